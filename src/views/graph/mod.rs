@@ -316,7 +316,7 @@ impl<'a> Graph<'a> {
     }
 
     /// The name of a stack by its index in [`Graph::stacks`].
-    pub fn name(&self, at: usize) -> &'a str {
+    pub fn name(&self, at: usize) -> &'static str {
         self.stacks[at].stack.name()
     }
 }

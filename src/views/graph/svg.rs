@@ -11,7 +11,7 @@ use crate::engine::plan::GapReason;
 use crate::views::report::summarise_harms;
 use crate::views::report::{OutputSyntax, escape_output};
 
-use super::layout::{BOX_HEIGHT, Layout, Point, Route, split_name};
+use super::layout::{LETTER_WIDTH, Layout, Point, Route, StackCaption};
 use super::{DuplicateLine, Graph, GraphDependency};
 
 const STYLE: &str = concat!(
@@ -33,7 +33,7 @@ stroke=\"#818b98\"/></marker>
 ";
 
 /// The width of a letter in a name, and in the directory above it.
-const LETTER_WIDTHS: (f64, f64) = (7.0, 5.9);
+const LETTER_WIDTHS: (f64, f64) = (LETTER_WIDTH, LETTER_WIDTH * 5.0 / 6.0);
 
 pub(super) fn render(graph: &Graph) -> String {
     let layout = Layout::new(graph);
@@ -103,12 +103,12 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String
         draw_duplicate(&mut out, graph, at, line, &layout.lines[at]);
     }
     out.push_str("</g>\n");
-    if let Some((Point { x, y }, count)) = layout.unconnected {
-        let (y, stacks) = (y + 12.0, count_noun(count, "stack"));
-        _ = writeln!(
-            out,
-            "<text class=\"title\" x=\"{x:.1}\" y=\"{y:.1}\">{stacks} without a line to another</text>"
-        );
+    if let Some((corner, title)) = &layout.title {
+        draw_heading(&mut out, "title", *corner, title);
+    }
+    for (corner, label) in &layout.labels {
+        let label = shorten(label, (layout.box_width / LETTER_WIDTH) as usize);
+        draw_heading(&mut out, "title group", *corner, &label);
     }
     out.push_str("<g id=\"stacks\" fill=\"#f6f8fa\" stroke=\"#8c959f\">\n");
     for at in 0..graph.stacks.len() {
@@ -122,6 +122,14 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String
     }
     out.push_str("</g>\n");
     out
+}
+
+fn draw_heading(out: &mut String, class: &str, corner: Point, text: &str) {
+    let (x, y, text) = (corner.x, corner.y + 17.0, escape(text));
+    _ = writeln!(
+        out,
+        "<text class=\"{class}\" x=\"{x:.1}\" y=\"{y:.1}\">{text}</text>"
+    );
 }
 
 fn draw_dependency(
@@ -204,29 +212,28 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
         Some(_) => " unread",
     };
     let harms = graph.harms_by(at).next().map_or("", |_| " harms");
-    let (width, Point { x, y }) = (layout.box_width, layout.stacks[at]);
+    let (width, height) = (layout.box_width, layout.box_height);
+    let Point { x, y } = layout.stacks[at];
     _ = write!(
         out,
         "<g class=\"stack{cycle}{kind}{harms}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
-         <title>{}</title><rect width=\"{width:.1}\" height=\"{BOX_HEIGHT}\" rx=\"5\"/>",
+         <title>{}</title><rect width=\"{width:.1}\" height=\"{height}\" rx=\"5\"/>",
         escape(name)
     );
     let mut draw_text = |class: &str, y: f64, text: &str, letter_width: f64| {
         let max_letters = ((width - 12.0) / letter_width) as usize;
-        let (text, middle) = (escape(&truncate_start(text, max_letters)), width / 2.0);
+        let (text, middle) = (escape(&shorten(text, max_letters)), width / 2.0);
         _ = write!(
             out,
             "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" text-anchor=\"middle\">{text}</text>"
         );
     };
-    // The repository stands above the name of its stack.
-    let parts = name.rsplit_once(" in ").filter(|_| stack.is_none());
-    match parts.map_or_else(|| split_name(name), |(name, repository)| (repository, name)) {
-        ("", name) => draw_text("name", 24.5, name, LETTER_WIDTHS.0),
-        (directory, name) => {
-            draw_text("above", 15.0, directory, LETTER_WIDTHS.1);
-            draw_text("name", 30.0, name, LETTER_WIDTHS.0);
-        }
+    let StackCaption { above, name } = layout.captions[at];
+    if above.is_empty() {
+        draw_text("name", height / 2.0 + 4.0, name, LETTER_WIDTHS.0);
+    } else {
+        draw_text("above", 15.0, above, LETTER_WIDTHS.1);
+        draw_text("name", 30.0, name, LETTER_WIDTHS.0);
     }
     if graph
         .duplicate_lines
@@ -241,14 +248,15 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
     out.push_str("</g>\n");
 }
 
-/// Removes letters from the start, because the ends of names differ more.
-fn truncate_start(text: &str, max_letters: usize) -> String {
+/// Removes letters from the middle, because names differ at both ends.
+fn shorten(text: &str, max_letters: usize) -> String {
     let letters = text.chars().count();
     if letters <= max_letters {
         return text.to_owned();
     }
-    let rest = text.chars().skip(letters + 1 - max_letters);
-    format!("…{}", rest.collect::<String>())
+    let kept = max_letters.saturating_sub(1) / 2;
+    let (start, end) = (text.chars().take(kept), text.chars().skip(letters - kept));
+    start.chain(['…']).chain(end).collect()
 }
 
 /// A line as the data of an SVG path. It leaves and reaches each point horizontally.

@@ -1,10 +1,11 @@
 //! Computes the positions of the stacks and lines in a picture.
 //!
 //! Owners are left of their readers. Connected stacks are laid out together, stacks without a line
-//! in a grid below. Lengths are in pixels.
+//! in a grid below. A larger graph becomes [`lists`]. Lengths are in pixels.
 
-mod columns;
+mod groups;
 mod layered;
+mod lists;
 mod ranks;
 #[cfg(test)]
 mod tests;
@@ -13,22 +14,25 @@ use std::collections::BTreeMap;
 
 use petgraph::unionfind::UnionFind;
 
+use crate::base::text::count_noun;
+
 use super::Graph;
 use ranks::Ranks;
 
+/// With more stacks, layers do not fit on a screen at a readable size.
+const MAX_LAYERED_STACKS: usize = 40;
+
 /// The height of a stack's box.
-pub(super) const BOX_HEIGHT: f64 = 40.0;
+const BOX_HEIGHT: f64 = 40.0;
 
 /// The smallest and the largest width of a box.
-const BOX_WIDTHS: (f64, f64) = (96.0, 216.0);
+const BOX_WIDTHS: (f64, f64) = (96.0, 310.0);
 
-const LETTER_WIDTH: f64 = 7.2;
+/// Names have a monospace font, so that they cannot overflow their boxes.
+pub(super) const LETTER_WIDTH: f64 = 7.2;
 
 /// The space beside the name in a box.
 const PADDING: f64 = 22.0;
-
-/// Lines between duplicates are this much higher than other lines of a stack.
-const DUPLICATE_OFFSET: f64 = 10.0;
 
 /// The space between two stacks of a list.
 const ROW_GAP: f64 = 14.0;
@@ -46,7 +50,7 @@ const MARGIN: f64 = 32.0;
 const TITLE_HEIGHT: f64 = 26.0;
 
 /// The best ratio of width and height.
-const ASPECT: f64 = 1.6;
+const ASPECT: f64 = 1.8;
 
 /// A position from the upper left corner.
 #[derive(Clone, Copy, PartialEq, Default, Debug)]
@@ -65,16 +69,46 @@ impl Point {
 #[derive(Default, Debug)]
 pub(super) struct Layout {
     pub(super) size: Point,
-    /// All boxes have the same width.
+    /// All boxes have the same size.
     pub(super) box_width: f64,
+    pub(super) box_height: f64,
+    /// The text in the box of each stack.
+    pub(super) captions: Vec<StackCaption>,
     /// The upper left corner of each stack.
     pub(super) stacks: Vec<Point>,
     /// The line of each dependency, from reader to owner.
     pub(super) dependencies: Vec<Route>,
     /// The lines between duplicates.
     pub(super) lines: Vec<Route>,
-    /// The position of the title above the grid, and the number of stacks in the grid.
-    pub(super) unconnected: Option<(Point, usize)>,
+    /// The text above the grid or above all lists, with its upper left corner.
+    pub(super) title: Option<(Point, String)>,
+    /// The same for each list.
+    pub(super) labels: Vec<(Point, String)>,
+}
+
+#[derive(Clone, Copy, Default, Debug)]
+pub(super) struct StackCaption {
+    /// The directory or the repository, in smaller letters. It can be empty.
+    pub(super) above: &'static str,
+    pub(super) name: &'static str,
+}
+
+impl StackCaption {
+    fn new(graph: &Graph, stack: usize) -> Self {
+        let whole = graph.name(stack);
+        let (above, name) = match (whole.rsplit_once(" in "), whole.rsplit_once('/')) {
+            (Some((name, repository)), _) if graph.is_elsewhere(stack) => (repository, name),
+            (_, Some((directory, name))) if !name.is_empty() => (directory, name),
+            _ => ("", whole),
+        };
+        Self { above, name }
+    }
+
+    /// The width, in letters of the name.
+    fn letters(&self) -> usize {
+        let [above, name] = [self.above, self.name].map(|text| text.chars().count());
+        name.max(above * 5 / 6)
+    }
 }
 
 /// The points of a line.
@@ -93,23 +127,30 @@ struct LayoutPart {
 
 impl Layout {
     pub(super) fn new(graph: &Graph) -> Self {
-        let box_width = box_width(graph);
         let (connected, unconnected) = connected_parts(graph);
-        let parts = connected.iter().map(|stacks| {
-            let ranks = Ranks::new(graph, stacks);
-            if layered::is_small_enough(&ranks) {
-                layered::lay_out(&ranks, box_width)
-            } else {
-                columns::lay_out(&ranks, box_width)
-            }
-        });
+        let parts = Vec::from_iter(connected.iter().map(|stacks| Ranks::new(graph, stacks)));
+        if graph.stacks.len() <= MAX_LAYERED_STACKS && parts.iter().all(layered::is_small_enough) {
+            return Self::in_layers(graph, &parts, &unconnected);
+        }
+        let mut layout = lists::lay_out(graph, &parts);
+        layout.route_lines(graph, &BTreeMap::new());
+        layout
+    }
+
+    fn in_layers(graph: &Graph, parts: &[Ranks], unconnected: &[usize]) -> Self {
+        let captions =
+            Vec::from_iter((0..graph.stacks.len()).map(|it| StackCaption::new(graph, it)));
+        let box_width = box_width(captions.iter().map(StackCaption::letters));
+        let parts = parts.iter().map(|ranks| layered::lay_out(ranks, box_width));
         let mut layout = Self {
             box_width,
+            box_height: BOX_HEIGHT,
+            captions,
             stacks: vec![Point::default(); graph.stacks.len()],
             ..Self::default()
         };
         let passed_columns = layout.place_parts(parts.collect());
-        layout.place_unconnected(&unconnected);
+        layout.place_unconnected(unconnected);
         layout.size.x += MARGIN;
         layout.size.y += MARGIN;
         layout.route_lines(graph, &passed_columns);
@@ -166,7 +207,8 @@ impl Layout {
             self.size.x = self.size.x.max(corner.x + self.box_width);
             self.size.y = corner.y + BOX_HEIGHT;
         }
-        self.unconnected = Some((title, stacks.len()));
+        let count = count_noun(stacks.len(), "stack");
+        self.title = Some((title, format!("{count} without a line to another")));
     }
 
     fn route_lines(&mut self, graph: &Graph, passed_columns: &BTreeMap<usize, Vec<Point>>) {
@@ -177,9 +219,10 @@ impl Layout {
         }
         for line in &graph.duplicate_lines {
             let mut route = self.route_between(line.stacks[0], line.stacks[1], &[]);
+            // above the other lines of its stacks
             route
                 .iter_mut()
-                .for_each(|point| point.y -= DUPLICATE_OFFSET);
+                .for_each(|point| point.y -= self.box_height / 4.0);
             self.lines.push(route);
         }
     }
@@ -192,7 +235,8 @@ impl Layout {
             route.reverse();
             return route;
         }
-        let [from, to] = [from, to].map(|stack| self.stacks[stack].moved(0.0, BOX_HEIGHT / 2.0));
+        let [from, to] =
+            [from, to].map(|stack| self.stacks[stack].moved(0.0, self.box_height / 2.0));
         let right = |point: Point| point.moved(self.box_width, 0.0);
         let mut route = vec![right(from)];
         route.extend(passed.iter().flat_map(|left| [*left, right(*left)]));
@@ -203,22 +247,9 @@ impl Layout {
 }
 
 /// The width that the longest name needs.
-fn box_width(graph: &Graph) -> f64 {
-    let letters = (0..graph.stacks.len()).map(|at| {
-        let (directory, name) = split_name(graph.name(at));
-        // the directory has smaller letters
-        name.chars().count().max(directory.chars().count() * 5 / 6)
-    });
+fn box_width(letters: impl Iterator<Item = usize>) -> f64 {
     let letters = letters.max().unwrap_or_default() as f64;
     (letters * LETTER_WIDTH + PADDING).clamp(BOX_WIDTHS.0, BOX_WIDTHS.1)
-}
-
-/// The directory of a stack's name, and the rest.
-pub(super) fn split_name(name: &str) -> (&str, &str) {
-    match name.rsplit_once('/') {
-        Some((directory, name)) if !name.is_empty() => (directory, name),
-        _ => ("", name),
-    }
 }
 
 /// The groups of stacks that lines connect, and the stacks without a line.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::groups::group_names;
 use super::ranks::{Arc, Ranks};
 use super::{BOX_HEIGHT, Layout, Point, layered};
 use crate::fixture::Fixture;
@@ -34,15 +35,12 @@ fn check(text: &str) -> Layout {
     let snapshot = Fixture::new(text).snapshot();
     let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
     let layout = Layout::new(&graph);
-    let width = layout.box_width;
+    let (width, height) = (layout.box_width, layout.box_height);
     for (at, a) in layout.stacks.iter().enumerate() {
         assert!(a.x >= 0.0 && a.x + width <= layout.size.x, "{at} at {a:?}");
-        assert!(
-            a.y >= 0.0 && a.y + BOX_HEIGHT <= layout.size.y,
-            "{at} at {a:?}"
-        );
+        assert!(a.y >= 0.0 && a.y + height <= layout.size.y, "{at} at {a:?}");
         for b in &layout.stacks[at + 1..] {
-            let apart = (a.x - b.x).abs() >= width || (a.y - b.y).abs() >= BOX_HEIGHT;
+            let apart = (a.x - b.x).abs() >= width || (a.y - b.y).abs() >= height;
             assert!(apart, "{a:?} lies over {b:?}");
         }
     }
@@ -51,9 +49,9 @@ fn check(text: &str) -> Layout {
         let (first, last) = (route[0], route[route.len() - 1]);
         for (end, stack) in [(first, reader), (last, owner)] {
             assert!(end.x == stack.x || end.x == stack.x + width, "{route:?}");
-            assert_eq!(end.y, stack.y + BOX_HEIGHT / 2.0);
+            assert_eq!(end.y, stack.y + height / 2.0);
         }
-        if it.cycle.is_none() {
+        if it.cycle.is_none() && layout.labels.is_empty() {
             assert!(
                 owner.x + width < reader.x,
                 "an owner must be left of its reader"
@@ -185,8 +183,8 @@ fn stacks_without_a_line_stand_below_all_others() {
     let layout = check(&text);
     // a m x y z
     let lowest = layout.stacks[2].y.max(layout.stacks[3].y) + BOX_HEIGHT;
-    let (title, count) = layout.unconnected.unwrap();
-    assert_eq!(count, 3);
+    let (title, text) = layout.title.unwrap();
+    assert_eq!(text, "3 stacks without a line to another");
     assert!(title.y >= lowest);
     for alone in [0, 1, 4] {
         assert!(layout.stacks[alone].y > title.y);
@@ -201,5 +199,54 @@ fn duplicates_are_laid_out_together() {
     };
     let layout = check(&(pairs(0) + &pairs(2) + &stack("t", "", &[])));
     assert_eq!(layout.lines.len(), 6);
-    assert_eq!(layout.unconnected.unwrap().1, 1);
+    assert_eq!(layout.title.unwrap().1, "1 stack without a line to another");
+}
+
+#[test]
+fn a_hundred_stacks_are_labelled_groups_that_fit_on_a_screen() {
+    let stages = ["dev", "production", "sandbox", "staging"];
+    for pattern in ["STAGE/*", "*/STAGE"] {
+        let labels = stages.map(|stage| pattern.replace("STAGE", stage));
+        let mut text = String::new();
+        for label in &labels {
+            let name = |own: &str| format!("live/{}", label.replace('*', own));
+            text += &stack(&name("vpc"), "", &[]);
+            for number in 0..24 {
+                text += &stack(
+                    &name(&format!("email-callbacks-of-team-{number}")),
+                    "",
+                    &[&name("vpc")],
+                );
+            }
+        }
+        let layout = check(&text);
+        assert!(
+            layout.size.x < 1280.0 && layout.size.y < 700.0,
+            "{:?}",
+            layout.size
+        );
+        assert_eq!(layout.title.unwrap().1, "100 stacks in live/");
+        let (corners, found): (Vec<_>, Vec<_>) = layout.labels.into_iter().unzip();
+        assert_eq!(found, labels);
+        assert!(corners.iter().all(|corner| corner.y == corners[0].y));
+        assert!(layout.captions.iter().all(|it| !it.name.contains('/')));
+        // Each line leads up to the owner.
+        assert_eq!(layout.dependencies.len(), 96);
+        assert!(
+            layout
+                .dependencies
+                .iter()
+                .all(|route| route[1].y < route[0].y)
+        );
+    }
+}
+
+#[test]
+fn stacks_are_grouped_by_their_backend_file() {
+    let names =
+        (0..20).flat_map(|number| ["production", "staging"].map(|it| format!("é{number}@{it}")));
+    let names = Vec::from_iter(names);
+    let groups = group_names(&Vec::from_iter(names.iter().map(String::as_str)));
+    assert_eq!(groups.len(), 2);
+    assert_eq!(groups[&("", "@staging")][0], (1, "é0"));
 }
