@@ -361,7 +361,7 @@ fn names_stay_text_in_the_editor() {
         "\n- ",
         "reads the state",
         "malformed",
-        "no effect",
+        "ordinary comment",
         "Workflows",
         "Hidden in",
     ] {

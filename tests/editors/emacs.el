@@ -46,7 +46,7 @@
   (let* ((asked (eglot--TextDocumentPositionParams))
          (hover (jsonrpc-request (eglot-current-server) :textDocument/hover asked))
          (text (plist-get (plist-get hover :contents) :value)))
-    (check (string-match-p "is malformed" text) text))
+    (check (string-match-p "removes the identity" text) text))
   (let ((actions (eglot-code-actions start end "quickfix")))
     (check (= 1 (length actions)) (format "one fix: %S" actions)))
   (eglot-code-actions start end "quickfix" t)

@@ -46,7 +46,7 @@ call cursor(22, 45)
 ALEHover
 call Check(WaitFor('len(Previews()) > 0'), 'there is a hover')
 let s:text = join(getbufline(winbufnr(Previews()[0]), 1, '$'))
-call Check(s:text =~# 'is malformed', s:text)
+call Check(s:text =~# 'removes the identity', s:text)
 pclose
 
 call cursor(22, 45)

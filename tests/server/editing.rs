@@ -635,8 +635,7 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
         format!(
             "Identity `arn:aws:kms:eu-west-1:000000000000:alias/app`  \n\
              discovered from its `arn`, no realm  \n\
-             The [realm localstack-alice of default_tags]({realm}#L22) does not reach it: \
-             `aws_kms_alias` takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29)  \n\
+             Without the [realm localstack-alice of default_tags]({realm}#L22)  \n\
              Also managed by [`aws_kms_alias.app` of `emulators/bob`]({other}#L6)  \n\
              Recorded in the state of stack `emulators/alice`, serial 9"
         )
@@ -658,7 +657,8 @@ fn hover_on_a_realm_shows_what_it_applies_to() {
                 Part of `emulators/alice`";
     assert_eq!((text.as_str(), at.as_str()), (good, "21:44-21:60"));
 
-    let bad = "The realm `localstack/bob` is malformed: it has the character `/`  \n\
+    let bad = "Realm `localstack/bob` removes the identity of every resource \
+               of this provider that has tags  \n\
                Part of `emulators/bob`";
     for (line, character, at) in [
         (21, 44, "21:44-21:58"),

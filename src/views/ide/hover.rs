@@ -73,9 +73,7 @@ fn find_hover(
     };
     if let Some(comment) = file.comments.iter().find(|it| it.span.touches(offset)) {
         let markdown = match &comment.directive {
-            IgnoreDirective::NearMiss { error, .. } => {
-                prose(&format!("This comment has no effect: {error}."))
-            }
+            IgnoreDirective::NearMiss { .. } => ORDINARY_COMMENT.to_owned(),
             IgnoreDirective::Ignore { ignore, .. } => {
                 printer.ignore_comment(file, *ignore, comment.target_block())
             }
@@ -173,6 +171,9 @@ fn tag_locations<'a>(
         .flat_map(|tag| tag.key.as_ref().into_iter().chain(tag.location()))
 }
 
+/// The diagnostic of the comment has the reason.
+const ORDINARY_COMMENT: &str = "gantrycd reads this as an ordinary comment.";
+
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
@@ -184,7 +185,7 @@ impl HoverPrinter<'_> {
         let block = block.and_then(|it| file.find_block(it));
         let resource = block.and_then(|block| Some((block.resource()?, block)));
         let Some(((_, resource_type, name), block)) = resource else {
-            return "This comment has no effect here: no resource follows.".to_owned();
+            return ORDINARY_COMMENT.to_owned();
         };
         if !ignore {
             return "`ignore=false` has no effect.".to_owned();
@@ -379,11 +380,7 @@ fn describe_tags(
     if let Some(value) = realm.and_then(Tag::text) {
         lines.push(match scheme.parse_realm(value) {
             Ok(_) => format!("Realm {} of {subject}", code(value)),
-            Err(reason) => format!(
-                "The realm {} is malformed: {}",
-                code(value),
-                prose(&reason.to_string())
-            ),
+            Err(_) => format!("Realm {} removes the identity of {subject}", code(value)),
         });
     }
     lines
@@ -453,8 +450,7 @@ locals {}
             hover_at("resource \"aws_kms_alias"),
             "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
              discovered from its `arn`, no realm  \n\
-             The [realm live of default_tags](account/main.tf:3) does not reach it: \
-             `aws_kms_alias` takes no tags (as aws_kms_alias.k in this stack's state shows)  \n\
+             Without the [realm live of default_tags](account/main.tf:3)  \n\
              Recorded in the state of stack `account`, serial 1"
         );
     }

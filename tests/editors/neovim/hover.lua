@@ -25,14 +25,13 @@ editor.run(function()
   editor.go(5, 12)
   expect_parts(editor.hover(client), {
     'arn:aws:kms:eu-west-1:000000000000:alias/app',
-    'realm localstack-alice of default_tags',
-    'does not reach it: `aws_kms_alias` takes no tags',
+    'Without the [realm localstack-alice of default_tags]',
     'Also managed by [`aws_kms_alias.app` of `emulators/bob`]',
   })
 
   client = editor.open('emulators/bob/providers.tf')
   editor.go(21, 50)
-  expect_parts(editor.hover(client), { 'The realm `localstack/bob` is malformed: it has the character `/`' })
+  expect_parts(editor.hover(client), { 'Realm `localstack/bob` removes the identity of every resource' })
 
   client = editor.open('live/legacy/main.tf')
   editor.go(20, 10)

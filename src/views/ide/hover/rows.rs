@@ -99,14 +99,8 @@ impl HoverPrinter<'_> {
     fn describe_unreached_tag(&self, at: RowRef) -> Option<String> {
         let unreached = unreached_tag(self.snapshot, at)?;
         let name = format!("{} of {}", unreached.declaration, unreached.section());
-        let resource_type = &self.snapshot.address(at).resource_type;
-        let tagging = unreached.tagging.describe(resource_type);
-        Some(format!(
-            "The {} does not reach it: {} {}",
-            self.markdown_link(prose(&name), Some(unreached.location.clone())),
-            code(resource_type),
-            prose(&format!("{tagging} ({})", unreached.evidence))
-        ))
+        let link = self.markdown_link(prose(&name), Some(unreached.location));
+        Some(format!("Without the {link}"))
     }
 
     /// The rows that are related to `rows`, in one line for each relation.
