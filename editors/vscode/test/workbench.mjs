@@ -23,10 +23,11 @@ await runScenario(async () => {
   await withEditor({
     install: PACKAGE,
     query: [['openFile', file('emulators/bob/providers.tf')]],
-    settings: { 'editor.fontFamily': 'DejaVu Sans Mono', 'editor.wordWrap': 'off' },
+    settings: { 'editor.fontFamily': 'DejaVu Sans Mono', 'editor.wordWrap': 'off', 'window.title': 'example' },
   }, async page => {
     const statusBar = page.locator('.statusbar-item', { hasText: /8 stacks\s+2 duplicates/ });
     await statusBar.waitFor();
+    await openStacks(page);
 
     // -- a malformed realm is underlined, and a hover explains it
     const lines = page.locator('.editor-group-container .monaco-editor .view-lines');
@@ -41,7 +42,6 @@ await runScenario(async () => {
 
     // -- the view of stacks
     await page.mouse.move(700, 600);
-    await openStacks(page);
     const tree = page.locator('.pane-body .monaco-list-rows');
     const row = text => tree.locator('.monaco-list-row', { hasText: text });
     await row('aws_s3_bucket').first().waitFor();
@@ -57,7 +57,17 @@ await runScenario(async () => {
     await page.locator('.statusbar-item', { hasText: 'Ln 4, Col 1' }).waitFor();
     const badge = page.locator('.activitybar .action-item', { has: page.locator('[aria-label^="gantrycd"]') });
     await badge.locator('.badge-content', { hasText: /^2$/ }).waitFor();
-    await showHover(page, page.locator('.monaco-editor .squiggly-error').last(), 'Also managed by');
+
+    // -- the hover of a duplicate needs no scrolling, so its quick fix is in sight
+    await waitUntil('"Quick Fix" is in sight', async () => {
+      const duplicate = await showHover(page, page.locator('.monaco-editor .squiggly-error').last(), 'Also managed by');
+      const link = duplicate.getByText('Quick Fix...');
+      if (!(await appears(link))) {
+        return false;
+      }
+      const [box, fix] = [await duplicate.boundingBox(), await link.boundingBox()];
+      return box !== null && fix !== null && fix.y + fix.height <= box.y + box.height;
+    });
     await screenshot(page, 'stacks');
     await page.keyboard.press('Escape');
 
