@@ -21,7 +21,7 @@ pub fn measure(
         workspace.beside("own-cache")?,
         workspace.beside("other-cache")?,
     ];
-    let mut editors = [0, 1].map(|side| connect(workspace, programs[side], &caches[side]));
+    let mut editors = [0, 1].map(|side| connect(workspace.root(), programs[side], &caches[side]));
     for (what, file) in [
         (
             "a stack's file",

@@ -17,6 +17,7 @@ mod editor;
 #[path = "../generate/mod.rs"]
 mod generate;
 mod keys;
+mod names;
 mod navigation;
 #[path = "../options/mod.rs"]
 mod options;
@@ -45,6 +46,9 @@ fn main() -> std::io::Result<()> {
     let options = Options::read();
     let mut table = Table::default();
     let mut smallest = None;
+    if options.against.is_none() {
+        names::measure(&options.binary)?;
+    }
     for stacks in &options.stacks {
         let workspace = SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep)?;
         let mut column = Column::new(*stacks);

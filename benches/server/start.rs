@@ -31,7 +31,7 @@ impl Start {
         opened: &FileLine,
     ) -> Self {
         let begin = Instant::now();
-        let mut editor = connect(workspace, program, cache);
+        let mut editor = connect(workspace.root(), program, cache);
         editor.open_from_disk(&opened.path);
         let has_finding = editor.read_until(MAX_WAIT, |it| {
             let mut list = it
@@ -77,14 +77,14 @@ impl Start {
 }
 
 /// Starts and initializes a server.
-pub fn connect(workspace: &SavedWorkspace, program: &Path, cache: &Path) -> Editor {
+pub fn connect(root: &Path, program: &Path, cache: &Path) -> Editor {
     let options = EditorOptions {
         watches_files: true,
         requests_diagnostics: false,
     };
     let mut server = Command::new(program);
-    let client = Client::run(server.env("XDG_CACHE_HOME", cache), workspace.root());
-    Editor::connect(client, workspace.root(), &[""], options)
+    let client = Client::run(server.env("XDG_CACHE_HOME", cache), root);
+    Editor::connect(client, root, &[""], options)
 }
 
 /// Lines and codes by file.

@@ -376,6 +376,14 @@ pub(crate) fn end_sentence(mut text: String) -> String {
     text
 }
 
+/// The first `length` characters of a text, and `…` if it has more.
+pub(crate) fn shorten(text: &str, length: usize) -> String {
+    match text.char_indices().nth(length) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
 /// A phrase as the start of a sentence.
 pub(crate) fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();

@@ -1,4 +1,4 @@
-//! `explain`: everything known about a resource, a stack or a check, as text or JSON.
+//! `explain`: everything known about a resource, a value, a stack or a check, as text or JSON.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -16,8 +16,8 @@ use crate::inputs::state::merge_objects;
 use crate::network::fetch::stack_states_json;
 use crate::views::report::json::{FORMAT_VERSION, format_json};
 use crate::views::report::{
-    Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, explanation_json,
-    find_resources, relations_elsewhere, render_stacks, render_text,
+    Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, ValueReport,
+    explanation_json, find_resources, relations_elsewhere, render_stacks, render_text,
 };
 use crate::views::setup::{Advisor, CoverageReport};
 
@@ -33,7 +33,8 @@ use super::{OutputFormat, WorkspaceArgs};
 #[derive(clap::Args)]
 pub(super) struct ExplainArgs {
     /// ADDRESS or STACK/ADDRESS (without a key: all instances), an ARN, the id of an identity tag,
-    /// FILE:LINE[:COLUMN], a stack or its directory, or the code of a finding
+    /// FILE:LINE[:COLUMN], STACK/local.NAME, STACK/var.NAME, a stack or its directory, or the code
+    /// of a finding
     subject: String,
     #[command(flatten)]
     workspace: WorkspaceArgs,
@@ -72,6 +73,13 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let snapshot = &loaded.snapshot;
     let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
     super::warn_unreadable_states(snapshot);
+    if let Some(report) = ValueReport::find(snapshot, subject, stack) {
+        super::print_as(
+            arguments.syntax(),
+            &redaction.apply(arguments.render_values(&report)),
+        )?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let output =
         match find_resources(snapshot, subject, &directory, stack).map_err(|it| it.to_string()) {
             Ok(found) => arguments.render_resources(snapshot, &found),
@@ -190,6 +198,16 @@ impl ExplainArgs {
         let severity = check.severity.as_str();
         let check = json!({ "code": check.code, "severity": severity, "page": check.page });
         self.document(json!({ "asked": "check", "check": check }))
+    }
+
+    fn render_values(&self, report: &ValueReport) -> String {
+        if !self.is_json() {
+            return report.to_text();
+        }
+        self.document(merge_objects([
+            json!({ "asked": "value" }),
+            report.to_json(),
+        ]))
     }
 
     fn render_resources(&self, snapshot: &Snapshot, found: &ResourceMatches) -> String {

@@ -2,20 +2,19 @@
 //! action.
 
 use std::hash::{DefaultHasher, Hash, Hasher as _};
-use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use crate::base::text::{Source, Span};
-use crate::engine::checks::{Finding, Fix};
+use crate::engine::checks::Finding;
 use crate::views::ide::{self, OfferedFix};
 
-use super::convert;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
+use super::workspace_edit::workspace_edit;
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
@@ -48,7 +47,7 @@ pub(super) fn code_actions(
             };
             (None, Some(json!(data)))
         } else {
-            (Some(workspace_edit(file, &action.fix)?), None)
+            (Some(workspace_edit(file, &action.fix.edits)?), None)
         };
         let is_preferred = kind == CodeActionKind::QUICKFIX && action.fix.is_safe;
         let finding = action.finding;
@@ -107,7 +106,7 @@ pub(super) fn resolve_action(
     let kind = action.kind.as_ref()?;
     let mut offered = offered_actions(&file, span, Some(std::slice::from_ref(kind))).into_iter();
     let (_, found) = offered.find(|(_, offered)| offered.fix.title == data.title)?;
-    action.edit = Some(workspace_edit(&file, &found.fix)?);
+    action.edit = Some(workspace_edit(&file, &found.fix.edits)?);
     Some(action)
 }
 
@@ -170,60 +169,4 @@ pub(super) fn hash_text(value: impl Hash) -> String {
 /// closed files have none, and versions restart when a file is opened.
 pub(super) fn text_hash(source: &Source) -> String {
     hash_text(source.text())
-}
-
-fn workspace_edit(file: &OpenFile, fix: &Fix) -> Option<lsp::WorkspaceEdit> {
-    let (session, capabilities) = (file.session, file.session.capabilities());
-    let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
-    let mut new_files = Vec::new();
-    for edit in &fix.edits {
-        let path = &*edit.location.path;
-        let range = match file.snapshot.source(path) {
-            Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
-            None if capabilities.creates_files && capabilities.document_changes => {
-                new_files.push(create_file(session.uri_of(path)?));
-                lsp::Range::default()
-            }
-            None => return None,
-        };
-        let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
-        match files.iter_mut().find(|(other, _)| *other == path) {
-            Some((_, edits)) => edits.push(text_edit),
-            None => files.push((path, vec![text_edit])),
-        }
-    }
-    let files = files.into_iter();
-    if !capabilities.document_changes {
-        let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));
-        return Some(lsp::WorkspaceEdit::new(changes.collect::<Option<_>>()?));
-    }
-    let edits = files.map(|(path, edits)| {
-        Some(lsp::TextDocumentEdit {
-            text_document: lsp::OptionalVersionedTextDocumentIdentifier {
-                uri: session.uri_of(path)?,
-                version: file.view.document_versions.get(path).copied(),
-            },
-            edits: edits.into_iter().map(lsp::OneOf::Left).collect(),
-        })
-    });
-    let edits: Vec<_> = edits.collect::<Option<_>>()?;
-    let changes = if new_files.is_empty() {
-        lsp::DocumentChanges::Edits(edits)
-    } else {
-        let edits = edits.into_iter().map(lsp::DocumentChangeOperation::Edit);
-        lsp::DocumentChanges::Operations(new_files.into_iter().chain(edits).collect())
-    };
-    Some(lsp::WorkspaceEdit {
-        document_changes: Some(changes),
-        ..Default::default()
-    })
-}
-
-/// Without options, the client refuses to overwrite a file that exists by now.
-fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
-    lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
-        uri,
-        options: None,
-        annotation_id: None,
-    }))
 }

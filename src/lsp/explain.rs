@@ -12,7 +12,7 @@ use tower_lsp::jsonrpc;
 use tower_lsp::ls_types::{Position, Uri};
 
 use crate::base::text::Encoding;
-use crate::views::report::{Explanation, find_resources, render_text};
+use crate::views::report::{Explanation, ValueReport, find_resources, render_text};
 
 use super::command_error::CommandError;
 use super::notice::notice_text;
@@ -72,6 +72,11 @@ fn explain(
 
 fn explain_subject(workspace: &WorkspaceView, subject: &str) -> Result<Value, CommandError> {
     let snapshot = &workspace.snapshot;
+    if let Some(report) = ValueReport::find(snapshot, subject, None) {
+        return Ok(
+            json!({ "title": subject, "text": report.to_text(), "root": uri_of(&snapshot.root) }),
+        );
+    }
     let found = find_resources(snapshot, subject, &snapshot.root, None)?;
     let findings: Vec<_> = workspace.findings.all().cloned().collect();
     let matches = found.matches.iter();

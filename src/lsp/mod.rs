@@ -37,6 +37,7 @@ mod preview;
 mod publish;
 mod pull_diagnostics;
 mod redact;
+mod rename;
 mod replay;
 mod session;
 mod session_log;
@@ -48,6 +49,7 @@ mod tree;
 mod uri;
 mod view;
 mod web_links;
+mod workspace_edit;
 
 use std::io::Write as _;
 use std::panic::resume_unwind;
@@ -241,6 +243,17 @@ impl LanguageServer for LspHandler {
             navigation::references(file, offset, with_declaration)
         })
         .await
+    }
+
+    async fn prepare_rename(
+        &self,
+        params: lsp::TextDocumentPositionParams,
+    ) -> Result<Option<lsp::PrepareRenameResponse>> {
+        rename::prepare(self.session.clone(), params).await
+    }
+
+    async fn rename(&self, params: lsp::RenameParams) -> Result<Option<lsp::WorkspaceEdit>> {
+        rename::rename(self.session.clone(), params).await
     }
 
     async fn document_link(

@@ -1,7 +1,7 @@
 //! Asks the organization index for the stacks of the open files.
 //!
-//! This is a task of its own, so no request waits for the database. An answer reaches the analysis
-//! like a changed state.
+//! This is a task of its own, so only the rename of an output waits for the database. An answer
+//! reaches the analysis like a changed state.
 
 mod link;
 mod workspace_answers;
@@ -13,11 +13,13 @@ use std::time::{Duration, SystemTime};
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until};
+use tokio::sync::{oneshot, watch};
+use tokio::time::{Instant, sleep_until, timeout};
 use tower_lsp::ls_types::MessageType;
 
+use crate::base::durations::adjustable;
 use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackId;
 use crate::network::elsewhere::IndexFacts;
 use crate::network::organization_index::{IndexServer, ServerUrlError};
 
@@ -33,6 +35,9 @@ const EDIT_DELAY: Duration = Duration::from_secs(2);
 /// While the user works, older answers are asked for again.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
 
+/// The longest time that a request waits for an answer.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+
 /// `None` if the user has set no server.
 type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
 
@@ -43,6 +48,15 @@ pub(super) struct IndexChannel {
     /// By the root of the workspace.
     facts: Mutex<BTreeMap<Arc<Path>, Arc<IndexFacts>>>,
     status: Mutex<IndexStatus>,
+    requests: watch::Sender<StackRequests>,
+}
+
+/// The stacks without an open file that requests have needed in this session.
+#[derive(Default)]
+struct StackRequests {
+    stacks: BTreeSet<StackId>,
+    /// Each learns whether the index has answered.
+    waiting: Vec<oneshot::Sender<bool>>,
 }
 
 impl IndexChannel {
@@ -58,6 +72,21 @@ impl IndexChannel {
         let chosen = chosen.transpose();
         self.server
             .send_if_modified(|current| std::mem::replace(current, chosen.clone()) != chosen);
+    }
+
+    pub(super) fn has_server(&self) -> bool {
+        self.server.borrow().is_some()
+    }
+
+    /// Asks for some stacks. Returns whether the next analysis has the answers.
+    pub(super) async fn ask_for(&self, stacks: &BTreeSet<StackId>) -> bool {
+        let (sender, has_answers) = oneshot::channel();
+        self.requests.send_modify(|requests| {
+            requests.stacks.extend(stacks);
+            requests.waiting.push(sender);
+        });
+        let limit = adjustable("INDEX_REQUEST", REQUEST_TIMEOUT);
+        timeout(limit, has_answers).await == Ok(Ok(true))
     }
 
     pub(super) fn facts(&self, root: &Path) -> Option<Arc<IndexFacts>> {
@@ -133,7 +162,9 @@ impl<'a> IndexTask<'a> {
     }
 
     async fn run(mut self) {
+        let mut waiting = Vec::new();
         loop {
+            (self.session.index.requests).send_modify(|it| waiting.append(&mut it.waiting));
             let paths = self.session.open_paths();
             let view = self.session.complete_view().await;
             let (revision, snapshots) = (view.revision, Vec::from_iter(view.snapshots().cloned()));
@@ -143,6 +174,9 @@ impl<'a> IndexTask<'a> {
                 has_new_keys |= self.update(snapshot, &paths).await.unwrap_or_default();
             }
             if !has_new_keys {
+                for request in waiting.drain(..) {
+                    _ = request.send(!self.link.is_failing());
+                }
                 self.wait(revision, &paths).await;
             }
         }
@@ -157,7 +191,8 @@ impl<'a> IndexTask<'a> {
             None => WorkspaceAnswers::load(self.link.server(), &root).await?,
         };
         self.link.remember_answer(known.answered_at());
-        let question = known.question(snapshot, paths.clone()).await?;
+        let requested = self.session.index.requests.borrow().stacks.clone();
+        let question = known.question(snapshot, paths.clone(), requested).await?;
         let facts = known.facts(&question, self.link.is_failing()).await?;
         let mut has_new_keys = self.session.set_index_facts(&root, facts);
 
@@ -178,20 +213,25 @@ impl<'a> IndexTask<'a> {
         Some(has_new_keys)
     }
 
-    /// Waits until the user opens a file, an edit is old enough, or the next attempt is due.
+    /// Waits until the user opens a file, a request needs a stack, an edit is old enough, or the next
+    /// attempt is due.
     async fn wait(&mut self, revision: u64, paths: &BTreeSet<Arc<Path>>) {
         let mut views = self.session.view.subscribe();
+        let mut requests = self.session.index.requests.subscribe();
         let (mut due, mut has_edit) = (self.link.retry_at(), false);
         loop {
             if !has_edit && views.borrow_and_update().revision > revision {
                 let after_edit = Instant::now() + EDIT_DELAY;
                 (due, has_edit) = (due.into_iter().chain([after_edit]).min(), true);
             }
-            if !self.session.open_paths().is_subset(paths) {
+            if !self.session.open_paths().is_subset(paths)
+                || !requests.borrow_and_update().waiting.is_empty()
+            {
                 return;
             }
             tokio::select! {
                 _ = views.changed() => {}
+                _ = requests.changed() => {}
                 () = self.link.close_when_idle() => {}
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => return,
             }

@@ -40,6 +40,7 @@ mod security;
 mod shown_uses;
 mod since;
 mod terragrunt;
+mod values;
 mod wrong_states;
 
 use std::path::Path;

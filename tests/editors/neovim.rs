@@ -123,6 +123,13 @@ fn terragrunt_units_have_findings_after_a_refresh() {
 }
 
 #[test]
+fn values_are_shown_and_a_rename_adds_a_moved_block() {
+    if let Some(neovim) = neovim() {
+        run_with_plugin("rename", &neovim, &[]);
+    }
+}
+
+#[test]
 fn hover_shows_the_identity() {
     run_without_plugin("hover", &Example::copy());
 }

@@ -220,3 +220,39 @@ fn a_lens_counts_the_readers_of_both_kinds() {
     let lenses = editor.wait_for_lenses(&["read by 2 stacks, 1 of them elsewhere", READ_BY]);
     assert_eq!(lenses[0]["command"], "gantrycd.showReferences");
 }
+
+#[test]
+fn the_rename_of_an_output_asks_for_its_readers_although_its_file_is_closed() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    let alerts = "live/alerts/main.tf";
+    let rename = |role: &str, file: &str| {
+        let line = events
+            .read(file)
+            .lines()
+            .position(|it| it.starts_with("output"));
+        let mut editor = IndexEditor::start(&events, &index.url(role), alerts);
+        let params = json!({
+            "textDocument": { "uri": editor.uri.replace(alerts, file) },
+            "position": { "line": line, "character": 9 },
+            "newName": "topic",
+        });
+        editor
+            .client
+            .request_answer("textDocument/rename", params)
+            .to_string()
+    };
+    for (role, file, expected) in [
+        (
+            "reader",
+            SALES,
+            "github.com/acme/orders reads it from another repository",
+        ),
+        ("reader", alerts, r#""newText":"topic""#),
+        ("stranger", alerts, "the organization index does not answer"),
+    ] {
+        let answer = rename(role, file);
+        assert!(answer.contains(expected), "{answer}");
+    }
+}

@@ -21,11 +21,12 @@ const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Environment variables that turn off the short timeouts of the binary. On a busy machine, it would
 /// otherwise answer before it has read all states, report its progress, or give up on PostgreSQL.
-pub const PATIENCE: [(&str, &str); 4] = [
+pub const PATIENCE: [(&str, &str); 5] = [
     ("GANTRYCD_LS_TEST_LOADING_MS", "3600000"),
     ("GANTRYCD_LS_TEST_PROGRESS_MS", "3600000"),
     ("GANTRYCD_LS_TEST_CONNECT_MS", "3600000"),
     ("GANTRYCD_LS_TEST_ANSWER_MS", "3600000"),
+    ("GANTRYCD_LS_TEST_INDEX_REQUEST_MS", "3600000"),
 ];
 
 /// A client and its server.
@@ -216,7 +217,8 @@ impl Client {
         code.unwrap_or_else(|| panic!("{method} was not refused: {answer}"))
     }
 
-    fn request_answer(&mut self, method: &str, params: Value) -> Value {
+    /// Sends a request and returns the whole answer.
+    pub fn request_answer(&mut self, method: &str, params: Value) -> Value {
         let id = self.send_request(method, params);
         let is_answer = |it: &Value| it.get("method").is_none() && it["id"] == id;
         self.receive(&format!("the answer to {method}"), is_answer)

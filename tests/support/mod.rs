@@ -14,6 +14,7 @@ pub mod process;
 pub mod programs;
 pub mod random;
 pub mod released;
+pub mod rename;
 pub mod server;
 pub mod simulated_aws;
 pub mod states;

@@ -14,6 +14,7 @@ mod outputs;
 mod planned;
 mod providers;
 mod random_edits;
+mod renames;
 mod shared_state;
 #[cfg(unix)]
 mod unit_readers;

@@ -6,6 +6,7 @@ import type { Location, Position } from 'vscode-languageclient/node';
 import type { Explanations } from './explain';
 import type { GraphPanel } from './graph';
 import type { Explanation, Graph } from './protocol';
+import { renameAtCursor } from './rename';
 import type { Session } from './session';
 import type { Node, StackTree } from './tree';
 
@@ -33,6 +34,7 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.openGraph': () => openGraph(parts),
     'gantrycd.explainResource': () => explainAtCursor(parts),
     'gantrycd.explainSubject': (subject?: string) => explainSubject(parts, subject),
+    'gantrycd.rename': (name?: unknown) => renameAtCursor(session, name),
     'gantrycd.ignoreUnreached': () => ignoreUnreached(),
     'gantrycd.showReferences': (uri: string, position: Position, locations: Location[]) =>
       showReferences(session, uri, position, locations),

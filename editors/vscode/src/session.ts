@@ -26,7 +26,7 @@ const LANGUAGES = ['terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', '
 // These files have no language if no other extension defines it, or share it with unrelated files.
 const PATTERNS = [
   '**/*.{tf,tofu,tfvars,tfbackend}',
-  '**/*.{tf,tofu,tfvars}.json',
+  '**/*.{tf,tofu,tfvars,tftest,tofutest}.json',
   '**/*.hcl',
   '**/terragrunt.hcl.json',
   '**/.github/settings.{hcl,yml}',
@@ -65,12 +65,17 @@ export class Session implements vscode.Disposable {
     if (client?.initializeResult?.capabilities.executeCommandProvider?.commands.includes(command)) {
       return client.sendRequest<T>('workspace/executeCommand', { command, arguments: args });
     }
+    this.warnUnable(action);
+    return undefined;
+  }
+
+  /** Warns the user that the server is too old for `action`, or is not running. */
+  warnUnable(action: string): void {
     void vscode.window.showWarningMessage(
       this.state.is === 'running'
         ? `gantrycd-ls ${this.state.version} cannot ${action}. Install a newer version.`
         : `gantrycd cannot ${action}, because its server is not running.`,
     );
-    return undefined;
   }
 
   /** Starts the server. Stops it first if it is running. */

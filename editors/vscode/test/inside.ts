@@ -10,6 +10,7 @@ import { elsewhere } from './suite/elsewhere';
 import { findings } from './suite/findings';
 import { folders } from './suite/folders';
 import { github } from './suite/github';
+import { names } from './suite/names';
 import { server } from './suite/server';
 import { terragrunt } from './suite/terragrunt';
 import { views } from './suite/views';
@@ -20,7 +21,7 @@ const SUITES: Record<string, Test[]> = {
   folders,
   accidents,
   accidentsWithIndex: [...accidents, ...elsewhere],
-  across,
+  across: [...across, ...names],
   backend,
   beside,
   github,

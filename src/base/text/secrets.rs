@@ -15,3 +15,18 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
     });
     NAMES.is_match(name)
 }
+
+/// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
+pub(crate) fn holds_secret(name: &str) -> bool {
+    let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
+    let descriptions = [
+        "arn",
+        "name",
+        "path",
+        "prefix",
+        "description",
+        "type",
+        "policy",
+    ];
+    is_secret_name(name) && !descriptions.contains(&last_word.trim_end_matches('s'))
+}

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use crate::base::text::{MAX_NAMES, count_noun, join_names};
+use crate::base::text::{MAX_NAMES, count_noun, join_names, shorten};
 use crate::cli::plans::{Redaction, find_notes};
 use crate::engine::checks::Finding;
 use crate::engine::claims::Harm;
@@ -239,10 +239,7 @@ impl SummaryPage<'_> {
     /// Hides sensitive ids first, because markup or a cut within an id would make it unrecognisable.
     fn printable(&self, text: &str) -> String {
         let text = self.redaction.apply(text.to_owned());
-        match text.char_indices().nth(MAX_TEXT_CHARACTERS) {
-            Some((end, _)) => format!("{}…", &text[..end]),
-            None => text,
-        }
+        shorten(&text, MAX_TEXT_CHARACTERS)
     }
 }
 

@@ -179,6 +179,19 @@ impl Snapshot {
         relative(&self.root, path)
     }
 
+    /// `live/web/main.tf:12`, for the text that the user wrote.
+    pub(crate) fn describe_line(&self, location: &Location) -> String {
+        let Location { path, span } = self.written_location(location.clone());
+        let position = self
+            .source(&path)
+            .map(|it| it.position(span.start, Default::default()));
+        format!(
+            "{}:{}",
+            self.relative(&path),
+            position.map_or(1, |it| it.line + 1)
+        )
+    }
+
     /// The configuration file with an absolute path.
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let file = self.files.get(path);
@@ -274,13 +287,21 @@ impl Snapshot {
             .map_or(path, |link| link)
     }
 
-    /// The stacks that use the text of a file, also through symbolic links.
-    pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
+    /// The nodes of all modules that have a file or a symbolic link to it. A node can occur twice.
+    pub(crate) fn nodes_of_linked_file<'a>(
+        &'a self,
+        file: &'a ConfigFile,
+    ) -> impl Iterator<Item = &'a ModuleNodeRef> {
         let real = self.resolve_symlink(&file.path);
         let links = self.links_to(real).map(|it| &**it);
         let names = links.chain([real, &*file.path]);
         let directories = names.filter_map(Path::parent);
-        let nodes = directories.flat_map(|it| self.nodes_of_directory(it));
+        directories.flat_map(|it| self.nodes_of_directory(it))
+    }
+
+    /// The stacks that use the text of a file, also through symbolic links.
+    pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
+        let nodes = self.nodes_of_linked_file(file);
         let units = self.units_reading(&file.path).map(|(stack, _)| stack);
         nodes.map(|it| it.stack).chain(units).collect()
     }

@@ -11,7 +11,8 @@ use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::{
     BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitFiles, may_be_terragrunt_file,
 };
-use crate::language::eval::Location;
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::Expression;
 
 use super::Snapshot;
 
@@ -108,6 +109,28 @@ impl Snapshot {
     /// The files that Terragrunt must parse, and cannot.
     pub(crate) fn broken_terragrunt_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
         &self.units.broken_files
+    }
+
+    /// The value that an expression of a Terragrunt file has in those of the stacks that evaluate it.
+    pub(crate) fn inspect_units(
+        &self,
+        stacks: &[StackId],
+        file: &Path,
+        expression: &Expression,
+    ) -> Vec<(StackId, Value)> {
+        let units = stacks
+            .iter()
+            .filter_map(|it| Some((*it, self.stacks.lazy(*it).unit.as_deref()?)));
+        let (stacks, units): (Vec<_>, Vec<_>) = units.unzip();
+        let values = self
+            .units
+            .files
+            .inspect(&self.root, &units, file, expression);
+        stacks
+            .into_iter()
+            .zip(values)
+            .filter_map(|(stack, value)| Some((stack, value?)))
+            .collect()
     }
 
     /// A unit as it would be after an edit of one file.

@@ -1,10 +1,21 @@
 //! Keeps the lists of the files and directories that could not be read.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use crate::inputs::project::Workspace;
 
 use super::{Snapshot, SnapshotDiff};
 
 impl Snapshot {
+    /// The configuration files that are unreadable or encrypted.
+    pub(crate) fn unread_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let unread = self.unread_paths.iter().filter(|(_, it)| !it.is_directory);
+        unread
+            .map(|(path, _)| path)
+            .chain(&self.missing_content.encrypted_files)
+    }
+
     /// Adds a path to the diff if its problem may have changed.
     pub(super) fn update_unread_paths(
         &mut self,

@@ -9,8 +9,10 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use crate::base::files::file_name;
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff};
 use crate::engine::claims::{ClaimIndex, SharedKey};
+use crate::inputs::config::is_test_file;
 use crate::inputs::project::{StackId, is_editable};
 use crate::inputs::settings::Settings;
 
@@ -332,9 +334,11 @@ impl Findings {
     }
 }
 
-/// Text in a Terragrunt file counts only if it reaches a unit.
+/// Text in a Terragrunt file counts only if it reaches a unit. No apply reads a test file.
 fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
-    !snapshot.is_skipped(path) && !snapshot.is_terragrunt_file(path)
+    !snapshot.is_skipped(path)
+        && !snapshot.is_terragrunt_file(path)
+        && !is_test_file(file_name(path))
 }
 
 pub(super) fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {

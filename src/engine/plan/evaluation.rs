@@ -9,6 +9,7 @@ mod defaults;
 mod endpoints;
 mod equal_expressions;
 mod failures;
+mod inspection;
 mod instances;
 mod literals;
 mod lookups;
@@ -53,6 +54,7 @@ use stack_limits::StackLimits;
 
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use defaults::Evaluations;
+pub(crate) use inspection::{InspectedExpression, InspectedValue};
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(crate) use literals::LiteralEdit;
@@ -114,6 +116,8 @@ pub(crate) struct Evaluation<'a> {
     /// The number of evaluations that stopped at a cycle or because they were too deep.
     cut_count: Cell<usize>,
     limits: Rc<StackLimits>,
+    /// Whether a user will read the values.
+    is_inspection: bool,
 }
 
 /// A name that is defined in a module.
@@ -160,6 +164,7 @@ impl<'a> Evaluation<'a> {
             active_expressions: RefCell::default(),
             cut_count: Cell::new(0),
             limits: Rc::default(),
+            is_inspection: false,
         }
     }
 
@@ -275,7 +280,10 @@ impl<'a> Evaluation<'a> {
             }
             ModuleSymbol::Output(name) => self.output_value(instance, name),
         };
-        let value = value.map(|value| self.keep(value));
+        let mut value = value.map(|value| self.keep(value));
+        if self.is_inspection {
+            value = value.map(|value| self.hide_secrets(&key, value));
+        }
         let mut values = self.symbol_values.borrow_mut();
         match &value {
             Some(_) => values.insert(key, value.clone()),

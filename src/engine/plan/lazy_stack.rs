@@ -155,13 +155,18 @@ impl LazyStack {
         (!files.is_empty()).then_some(files)
     }
 
+    /// The context for an evaluation that needs no plan.
+    pub(super) fn evaluation_context(&self) -> StackContext {
+        StackContext::without_observed_types(self.input.clone())
+    }
+
     /// How the provider configurations of its root module log in. It needs no plan.
     pub(crate) fn logins(&self) -> &[ProviderLogin] {
         self.logins.get_or_init(|| {
             let Some(tree) = &self.input.tree else {
                 return Box::default();
             };
-            let context = StackContext::new(self.input.clone(), None);
+            let context = self.evaluation_context();
             Evaluation::new(tree, &self.input.input_variables, &context).list_logins()
         })
     }

@@ -9,6 +9,7 @@ mod coverage;
 mod data_sources;
 mod evaluation;
 mod ignored_removals;
+mod inspection;
 mod lazy_stack;
 mod mentioned_ids;
 mod model;
@@ -17,6 +18,7 @@ mod outline;
 mod outputs;
 mod overlaps;
 mod planner;
+mod possible_states;
 mod real_plan;
 mod reuse;
 pub(crate) mod rows;
@@ -29,7 +31,8 @@ pub(crate) mod tag_support;
 pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use coverage::{GapExtent, ResourceCoverage};
 pub(crate) use evaluation::{
-    BlockInstances, Evaluation, InstanceId, LiteralEdit, Repetition, find_read_files,
+    BlockInstances, Evaluation, InspectedExpression, InspectedValue, InstanceId, LiteralEdit,
+    Repetition, find_read_files,
 };
 
 pub(crate) use lazy_stack::LazyStack;
@@ -49,6 +52,7 @@ pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName}
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputChanges, OutputSource, ShapeChange, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;
+pub(crate) use possible_states::PossibleState;
 pub(crate) use real_plan::is_needed_argument;
 pub(crate) use stacks::Stacks;
 pub(crate) use tag_support::{

@@ -349,6 +349,28 @@ impl ConfigFile {
         cached.unwrap_or_else(|| self.bodies.insert(index, parse()))
     }
 
+    /// The whole file as one body, without adding its blocks to the cache.
+    pub(crate) fn whole_body(&self) -> Body {
+        let mut body = match self.syntax() {
+            Some(syntax) => syntax.top_level(),
+            None => Arc::unwrap_or_clone(self.top_level()),
+        };
+        body.blocks.extend(self.blocks().map(|block| {
+            let name = |text: &str, span| syntax::Name {
+                text: text.into(),
+                span,
+            };
+            let start = block.header.range().start;
+            Arc::new(syntax::NestedBlock {
+                keyword: name(block.keyword, Span::new(start, start + block.keyword.len())),
+                labels: Vec::from_iter(block.labels.iter().map(|it| name(it.text, it.span))),
+                header: block.header,
+                body: Arc::unwrap_or_clone(self.parse_body_uncached(block.id)),
+            })
+        }));
+        body
+    }
+
     /// Frees the memory of all bodies. They are parsed again when needed.
     pub fn drop_bodies(&self) {
         self.bodies.clear();
@@ -435,7 +457,7 @@ fn root_error(errors: &[SyntaxError]) -> SyntaxError {
 
 fn is_json_tfvars(path: &Path) -> bool {
     // `-var-file` accepts any name
-    !super::is_configuration(file_name(path))
+    !super::is_configuration(file_name(path)) && !super::is_test_file(file_name(path))
 }
 
 /// The blocks of a JSON file without their bodies.

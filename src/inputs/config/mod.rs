@@ -36,7 +36,9 @@ pub(crate) use file::IgnoreComment;
 pub use generator::Generator;
 pub(crate) use mentions::mentions_gantrycd_tag;
 pub(crate) use merged_block::{Argument, IgnoredPart, META_ARGUMENTS, MergedBlock};
-pub(crate) use module::{MissingFiles, is_override, is_variables_file, provider_name};
+pub(crate) use module::{
+    MissingFiles, is_override, is_test_file, is_variables_file, provider_name,
+};
 pub use module::{Module, is_configuration};
 pub(crate) use named_blocks::NamedBlocks;
 pub(crate) use possible_ids::PossibleIds;

@@ -99,6 +99,13 @@ pub(crate) fn is_variables_file(name: &str) -> bool {
     name.ends_with(".tfvars") || name.ends_with(".tfvars.json")
 }
 
+/// Whether `terraform test` or `tofu test` reads a file with this name.
+pub(crate) fn is_test_file(name: &str) -> bool {
+    let stem = name.strip_suffix(".hcl").or(name.strip_suffix(".json"));
+    let kind = stem.and_then(|stem| stem.rsplit_once('.'));
+    matches!(kind, Some((_, "tftest" | "tofutest" | "tfmock"))) && !is_ignored(name)
+}
+
 /// Whether Terraform ignores a file with this name, such as a backup of an editor
 /// (`configs.IsIgnoredFile`).
 pub(crate) fn is_ignored(name: &str) -> bool {

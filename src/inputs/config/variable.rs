@@ -43,6 +43,15 @@ impl MergedBlock {
         }
     }
 
+    /// The same, but also for an ephemeral value, and if a syntax error may hide the argument.
+    pub(crate) fn secret_mark(&self) -> Marks {
+        if self.literal_bool("ephemeral") == Some(true) || !self.is_complete() {
+            Marks::SENSITIVE
+        } else {
+            self.sensitive_mark()
+        }
+    }
+
     /// The value of an argument that is `true` or `false`, with or without quotes.
     fn literal_bool(&self, name: &str) -> Option<bool> {
         let value = self.attribute(name)?.value;

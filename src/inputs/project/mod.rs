@@ -28,7 +28,7 @@ pub(crate) use crate::base::files::{FileStamp, normalize};
 pub(crate) use discovery::completeness::Completeness;
 pub(crate) use discovery::discover;
 pub(crate) use discovery::module_sources::{
-    SourcePattern, is_local, is_path, local_directories, source_patterns,
+    SourcePattern, is_local, is_path, local_directories, source_directory, source_patterns,
 };
 pub(crate) use discovery::root_modules::RootEvidence;
 pub(crate) use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
@@ -403,12 +403,13 @@ pub(crate) fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> 
     }
 }
 
-/// Whether a file is read as configuration, by its name: a module file, a variables file, the
-/// workspace file at the root, or a file for GitHub.
+/// Whether a file is read as configuration, by its name: a module file, a variables file, a
+/// test file, the workspace file at the root, or a file for GitHub.
 fn is_config_path(root: &Path, path: &Path) -> bool {
     let name = file_name(path);
     let has_known_name = crate::inputs::config::is_configuration(name)
         || is_variables_file(name)
+        || crate::inputs::config::is_test_file(name)
         || name == WORKSPACE_FILE && path.parent() == Some(root)
         || is_github_file(root, path);
     has_known_name && !is_companion(path)

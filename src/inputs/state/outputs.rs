@@ -8,6 +8,7 @@ mod shape;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -53,6 +54,22 @@ impl OutputShapes {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// The positions of the rows whose ids or names an output has.
+    pub(crate) fn named_rows(&self, output: &str) -> BTreeSet<usize> {
+        let own = self.iter().filter(|(name, _)| **name == output);
+        let (mut rows, mut pending) =
+            (BTreeSet::new(), Vec::from_iter(own.map(|(_, shape)| shape)));
+        while let Some(shape) = pending.pop() {
+            match shape {
+                OutputShape::Reference(reference) => _ = rows.insert(reference.row),
+                OutputShape::Sequence(_, shapes) => pending.extend(shapes),
+                OutputShape::Keyed(entries) => pending.extend(entries.iter().map(|(_, it)| it)),
+                _ => {}
+            }
+        }
+        rows
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&ArcStr, &OutputShape)> {

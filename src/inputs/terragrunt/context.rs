@@ -23,6 +23,7 @@ use super::file::TerragruntFile;
 use super::file_cache::{FileCache, PathEntry, PathKind, TrackedFile};
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
+use super::inspection::UnitInspection;
 use super::output_references::ReadConfig;
 use super::root_module::ModuleKey;
 
@@ -67,6 +68,7 @@ pub(super) struct SharedContext<'a> {
     configs: DashMap<EntryId, Arc<(Value, Reads)>, FxBuildHasher>,
     pub(super) generated: SharedResults<u64, Arc<GeneratedFile>>,
     pub(super) modules: SharedResults<ModuleKey, Arc<Module>>,
+    pub(super) inspection: Option<&'a UnitInspection<'a>>,
 }
 
 impl<'a> SharedContext<'a> {
@@ -86,6 +88,7 @@ impl<'a> SharedContext<'a> {
             configs: DashMap::default(),
             generated: SharedResults::default(),
             modules: SharedResults::default(),
+            inspection: None,
         }
     }
 

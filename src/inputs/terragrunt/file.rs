@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::base::text::Span;
 use crate::inputs::config::ConfigFile;
 use crate::language::eval::Location;
-use crate::language::syntax::{Body, HclFile, Name, NestedBlock, parse_json_body};
+use crate::language::syntax::{Body, NestedBlock, parse_json_body};
 
 /// The files that make a directory a unit. Terragrunt takes the first that exists.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
@@ -44,13 +44,7 @@ pub(super) struct TerragruntFile {
 
 impl TerragruntFile {
     pub(super) fn parse(file: &Arc<ConfigFile>) -> Self {
-        let body = match file.syntax() {
-            Some(syntax) => parse_native(file, syntax),
-            None => parse_json_body(file.source(), json_label_count).unwrap_or_else(|error| Body {
-                errors: vec![error],
-                ..Body::default()
-            }),
-        };
+        let body = parse_body(file);
         let mut errors = Vec::new();
         body.collect_errors(&mut errors);
         Self {
@@ -72,22 +66,15 @@ impl TerragruntFile {
     }
 }
 
-fn parse_native(file: &ConfigFile, syntax: &HclFile) -> Body {
-    let mut body = syntax.top_level();
-    body.blocks.extend(file.blocks().map(|block| {
-        let name = |text: &str, span| Name {
-            text: text.into(),
-            span,
-        };
-        let start = block.header.range().start;
-        Arc::new(NestedBlock {
-            keyword: name(block.keyword, Span::new(start, start + block.keyword.len())),
-            labels: Vec::from_iter(block.labels.iter().map(|it| name(it.text, it.span))),
-            header: block.header,
-            body: syntax.parse_body(block.id),
-        })
-    }));
-    body
+/// The arguments and blocks of a file, in either syntax.
+pub(crate) fn parse_body(file: &ConfigFile) -> Body {
+    if file.syntax().is_some() {
+        return file.whole_body();
+    }
+    parse_json_body(file.source(), json_label_count).unwrap_or_else(|error| Body {
+        errors: vec![error],
+        ..Body::default()
+    })
 }
 
 /// Terragrunt's JSON form has no label for `include`.

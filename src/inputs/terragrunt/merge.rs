@@ -33,6 +33,7 @@ impl FileScope<'_> {
     /// The sections of the file over those of its includes. Terragrunt starts with the last include.
     /// `autoinclude` is the block of a stack file, which replaces the file with that name.
     pub(super) fn merged_sections(&self, autoinclude: Option<Sections>) -> Sections {
+        self.inspect();
         let includes = self.includes().iter().rev();
         let merged = includes.filter(|it| it.strategy != MergeStrategy::NoMerge);
         let own = self.add_autoinclude(Sections::read(self, &self.file.body), autoinclude);

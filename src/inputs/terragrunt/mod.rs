@@ -19,6 +19,7 @@ mod gap;
 mod generated;
 mod guards;
 mod hooks;
+mod inspection;
 mod merge;
 mod output_references;
 mod outputs;
@@ -36,7 +37,9 @@ pub(crate) use arguments::VariableArgument;
 pub(crate) use dependencies::{DeclaredDependency, OutputNeed};
 pub(crate) use dependent_inputs::DependentInput;
 pub(crate) use download::{VERSION_FILE, is_in_download};
-pub(crate) use file::{CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file};
+pub(crate) use file::{
+    CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file, parse_body,
+};
 pub(crate) use file_cache::TrackedFile;
 pub(crate) use gap::UnitGap;
 pub(crate) use generated::GeneratedFile;

@@ -142,7 +142,10 @@ impl<'a> FileScope<'a> {
     /// The blocks and arguments of this file alone.
     pub(super) fn sections(&self) -> &Sections {
         let body = &self.file.body;
-        self.sections.get_or_init(|| Sections::read(self, body))
+        self.sections.get_or_init(|| {
+            self.inspect();
+            Sections::read(self, body)
+        })
     }
 
     pub(super) fn evaluate(&self, expression: &Expression) -> Value {
@@ -192,7 +195,10 @@ impl<'a> FileScope<'a> {
             Ok(position) => return self.results.borrow()[position].1.clone(),
             Err(position) => self.results.borrow_mut().insert(position, (key, None)),
         }
-        let value = self.evaluate(&attribute.value);
+        let mut value = self.evaluate(&attribute.value);
+        if self.is_inspection() {
+            value = value.hidden_by_name(&attribute.name.text);
+        }
         let value = Some(value).filter(|it| self.context.budget.keep(it));
         let position = find().ok()?;
         self.results.borrow_mut()[position].1.clone_from(&value);
@@ -200,6 +206,7 @@ impl<'a> FileScope<'a> {
     }
 
     pub(super) fn evaluate_locals(&self) {
+        self.inspect();
         self.local_attributes()
             .for_each(|local| _ = self.evaluate_once(local));
     }
@@ -323,6 +330,10 @@ impl Scope for FileScope<'_> {
 
     fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
         functions::find(name).map_or(Ok(Value::unknown()), |call| call(self, arguments))
+    }
+
+    fn is_inspection(&self) -> bool {
+        self.context.shared.inspection.is_some()
     }
 
     fn generates_code(&self) -> bool {

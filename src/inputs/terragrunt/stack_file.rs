@@ -180,6 +180,7 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     };
     let components = Value::object(vec![by_name("unit"), by_name("stack")]);
     scope.components.get_or_init(|| components);
+    scope.inspect();
     let components = blocks()
         .map(|block| Component::read(&scope, block))
         .collect();

@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::Arc;
 
+use dashmap::DashMap;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -13,11 +14,13 @@ use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
-use crate::language::eval::Location;
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::Expression;
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
+use super::inspection::UnitInspection;
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
 
@@ -242,6 +245,40 @@ impl UnitFiles {
         let names = UNIT_FILES.into_iter().chain([STACK_FILE]);
         let mut paths = names.map(|name| path.join(name)).chain([path.to_owned()]);
         paths.any(|path| self.files.entry(&path).is_file())
+    }
+
+    /// The value that an expression of a file has in each unit. `None` if the unit does not evaluate
+    /// the file.
+    pub(crate) fn inspect(
+        &self,
+        root: &Path,
+        units: &[&Unit],
+        file: &Path,
+        expression: &Expression,
+    ) -> Vec<Option<Value>> {
+        let inspection = UnitInspection {
+            file,
+            expression,
+            values: DashMap::new(),
+        };
+        let mut shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
+        shared.inspection = Some(&inspection);
+        let paths = units.iter().flat_map(|unit| unit.read_files());
+        let entries = BTreeSet::from_iter(paths.filter(|it| is_entry_file(file_name(it))));
+        entries
+            .into_par_iter()
+            .for_each(|path| _ = EntryFile::read(&shared, path));
+        let value = |directory: &Path| Some(inspection.values.get(directory)?.clone());
+        // A stack file has one value for all units below it.
+        let levels = if file_name(file) == STACK_FILE {
+            usize::MAX
+        } else {
+            1
+        };
+        units
+            .iter()
+            .map(|unit| unit.directory.ancestors().take(levels).find_map(value))
+            .collect()
     }
 
     /// A unit as it would be after an edit of one file.

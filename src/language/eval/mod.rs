@@ -15,6 +15,7 @@ mod functions;
 mod hashed_keys;
 mod number;
 mod operators;
+mod preview;
 mod repetition;
 pub mod scope;
 mod set;

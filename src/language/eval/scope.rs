@@ -82,6 +82,11 @@ pub trait Scope {
         false
     }
 
+    /// Whether a user will read the values, so that an unknown text keeps its known pieces.
+    fn is_inspection(&self) -> bool {
+        false
+    }
+
     /// Whether OpenTofu certainly evaluates the expression.
     fn is_opentofu(&self) -> bool {
         false

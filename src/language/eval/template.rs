@@ -39,7 +39,8 @@ impl Evaluator<'_> {
         if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
             return self.eval(inner, frame);
         }
-        let keeps_pieces = self.scope.generates_code() && may_be_code(template);
+        let keeps_pieces =
+            self.scope.generates_code() && may_be_code(template) || self.scope.is_inspection();
         let value = self.eval_parts(&template.parts, span, keeps_pieces, frame)?;
         Ok(self.fill_origins(value, span))
     }

@@ -432,6 +432,12 @@ impl Value {
         self.elements().iter().chain(values)
     }
 
+    /// The location of its text, or else that of its first element.
+    pub(crate) fn first_location(&self) -> Option<&Location> {
+        let own = self.origin.as_ref().map(|origin| &origin.location);
+        own.or_else(|| self.children().find_map(Self::first_location))
+    }
+
     /// The elements of a tuple, a list or a set.
     pub fn elements(&self) -> &[Value] {
         match &self.data {

@@ -464,7 +464,7 @@ impl Expression {
     }
 }
 
-fn add_children<'a>(parts: &'a [TemplatePart], found: &mut Vec<&'a Expression>) {
+pub(super) fn add_children<'a>(parts: &'a [TemplatePart], found: &mut Vec<&'a Expression>) {
     for part in parts {
         match part {
             TemplatePart::Literal(..) => {}

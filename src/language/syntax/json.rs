@@ -31,6 +31,8 @@ fn label_count(keyword: &str) -> usize {
     match keyword {
         "resource" | "data" | "ephemeral" => 2,
         "provider" | "module" | "variable" | "output" | "check" => 1,
+        // in test files
+        "run" | "mock_provider" => 1,
         _ => 0,
     }
 }

@@ -25,7 +25,7 @@ impl Body {
 
 impl Expression {
     /// Replaces every span in the expression with the result of `remap`.
-    pub(super) fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
+    pub(crate) fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
         self.span = remap(self.span);
         match &mut self.kind {
             ExpressionKind::Null

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
 use crate::engine::checks::format_age;
+use crate::inputs::project::StackId;
 use crate::lsp::run_blocking;
 use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
 use crate::network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
@@ -38,12 +39,13 @@ impl WorkspaceAnswers {
         self.answers.answered_at()
     }
 
-    /// The question of the stacks that use the open files. Of a module with very many stacks, only the
-    /// first ones ask.
+    /// The question of the `requested` stacks, and of those that use the open files. Of a module with
+    /// very many stacks, only the first ones ask.
     pub(super) async fn question(
         &self,
         snapshot: Snapshot,
         open_paths: BTreeSet<Arc<Path>>,
+        requested: BTreeSet<StackId>,
     ) -> Option<Arc<IndexQuestion>> {
         let checkout = self.checkout.clone();
         run_blocking(move || {
@@ -54,6 +56,7 @@ impl WorkspaceAnswers {
                     .chain(snapshot.stacks_passed(&file.path))
                     .take(MAX_ACTIVE_STACKS)
             });
+            let stacks = stacks.chain(snapshot.stacks.ids().filter(|it| requested.contains(it)));
             Some(IndexQuestion::new(&snapshot, &checkout, &stacks.collect()).into())
         })
         .await

@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 
 use crate::base::text::secrets::{SECRET_WORDS, is_secret_name};
+use crate::base::text::shorten;
 
 use super::pull::FailureKind;
 
@@ -117,10 +118,7 @@ fn paragraphs(stderr: &str) -> Vec<String> {
 }
 
 fn truncate(text: &str) -> String {
-    match text.char_indices().nth(MAX_MESSAGE_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    shorten(text, MAX_MESSAGE_CHARS)
 }
 
 fn regex(pattern: &str) -> Regex {

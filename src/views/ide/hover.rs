@@ -1,9 +1,12 @@
-//! The hover text for a resource, a provider block, a gantrycd tag or an ignore comment.
+//! The hover text for a resource, a provider block, a gantrycd tag, an ignore comment or a name.
 
+mod names;
+mod outputs;
 mod rows;
 mod state_reader;
 mod units;
 mod untaggable;
+mod values;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -46,7 +49,14 @@ pub fn hover(
     offset: u32,
     link: LinkBuilder,
 ) -> Option<Hover> {
-    let mut hover = find_hover(snapshot, editor, snapshot.used_path(path), offset, link)?;
+    let file = snapshot.file(snapshot.used_path(path))?;
+    let printer = HoverPrinter {
+        snapshot,
+        link,
+        states: Settings::merged(snapshot, editor).states,
+    };
+    let mut hover =
+        find_hover(&printer, editor, file, offset).or_else(|| printer.name(file, offset))?;
     if let Some(generator) = snapshot.generator(path) {
         hover.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
     }
@@ -54,23 +64,17 @@ pub fn hover(
 }
 
 fn find_hover(
-    snapshot: &Snapshot,
+    printer: &HoverPrinter,
     editor: &Settings,
-    path: &Path,
+    file: &Arc<ConfigFile>,
     offset: u32,
-    link: LinkBuilder,
 ) -> Option<Hover> {
-    let file = snapshot.file(path)?;
+    let (snapshot, link, path) = (printer.snapshot, printer.link, &*file.path);
     if let Some(repository) = snapshot.github().of_file(path)
         && let Some(hover) = super::github::hover(snapshot, repository, file, offset, link)
     {
         return Some(hover);
     }
-    let printer = HoverPrinter {
-        snapshot,
-        link,
-        states: Settings::merged(snapshot, editor).states,
-    };
     if let Some(comment) = file.comments.iter().find(|it| it.span.touches(offset)) {
         let markdown = match &comment.directive {
             IgnoreDirective::NearMiss { .. } => ORDINARY_COMMENT.to_owned(),
@@ -112,12 +116,6 @@ fn find_hover(
         let here = printer.resource(file, block).into_iter();
         let paragraphs: Vec<_> = here.chain(printer.elsewhere(file, block)).collect();
         let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
-        return Some(Hover { markdown, span });
-    }
-    if let Some(block) = block.as_ref().filter(|block| block.header.touches(offset))
-        && let Some(markdown) = printer.elsewhere(file, block)
-    {
-        let span = block.header;
         return Some(Hover { markdown, span });
     }
     let is_at_cursor_block = |provider: &&ProviderConfig| {
@@ -519,7 +517,7 @@ locals {}
     fn no_hover_without_an_identity_rule() {
         assert_eq!(hover_at("resource \"oracle"), "");
         assert_eq!(hover_at("locals {}"), "");
-        assert_eq!(hover_at("for_each"), "");
+        assert_eq!(hover_at("toset"), "");
     }
 
     /// The hover in a workspace where `net` owns a load balancer and `web` may read it. `owner` can

@@ -78,7 +78,7 @@ pub(super) fn references(
 }
 
 /// The reads of an output of a file, each with its stack.
-fn find_reads(
+pub(super) fn find_reads(
     snapshot: &Snapshot,
     file: &ConfigFile,
     name: &str,

@@ -30,7 +30,11 @@ pub(super) fn output_definition(
 }
 
 /// The reads of the innermost reference at byte `offset`, in all stacks that use the file.
-fn reads_at<'a>(snapshot: &'a Snapshot, file: &ConfigFile, offset: u32) -> Vec<&'a OutputRead> {
+pub(super) fn reads_at<'a>(
+    snapshot: &'a Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+) -> Vec<&'a OutputRead> {
     let stacks = snapshot.stacks_of(file);
     let mut reads: Vec<_> = stacks
         .into_iter()

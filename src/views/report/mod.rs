@@ -21,6 +21,7 @@ mod stack_report;
 mod suggestions;
 mod text;
 mod uses;
+mod values;
 
 pub(crate) use apply_order::ApplyOrder;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
@@ -43,6 +44,7 @@ pub(crate) use related::{
 };
 pub(crate) use stack_report::StackReport;
 pub(crate) use text::{render_stacks, render_text};
+pub(crate) use values::ValueReport;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;

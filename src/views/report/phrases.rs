@@ -1,12 +1,13 @@
 //! The sentences that several printers share.
 
+use std::fmt::Display;
 use std::time::SystemTime;
 
 use crate::base::text::{count_noun, join_names, join_with};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::format_age;
 use crate::engine::claims::{RowOrStack, StackDependency, Timing};
-use crate::identity::{Identity, NoIdentity};
+use crate::identity::Identity;
 use crate::inputs::project::{AddressGap, StackDefinition};
 use crate::inputs::settings::StateSettings;
 
@@ -33,7 +34,14 @@ impl Markup {
         }
     }
 
-    fn reason(self, reason: &NoIdentity) -> String {
+    pub(super) fn code(self, name: impl Display) -> String {
+        match self {
+            Markup::Plain => name.to_string(),
+            Markup::Markdown => code(name),
+        }
+    }
+
+    pub(super) fn reason(self, reason: impl Display) -> String {
         match self {
             Markup::Plain => reason.to_string(),
             Markup::Markdown => prose(&reason.to_string()),

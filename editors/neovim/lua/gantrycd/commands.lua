@@ -101,6 +101,11 @@ function M.ignore_all()
   })
 end
 
+--- Renames the name at the cursor with this server alone. Without a new name, Neovim asks for one.
+function M.rename(new_name)
+  vim.lsp.buf.rename(new_name ~= '' and new_name or nil, { name = server.NAME })
+end
+
 --- Stops all servers, and starts them again for their buffers.
 function M.restart()
   local clients = vim.lsp.get_clients({ name = server.NAME })
@@ -136,6 +141,10 @@ function M.create()
   })
   command('GantrycdIgnoreAll', M.ignore_all, {
     desc = 'Ignore every resource in this file that default_tags do not reach',
+  })
+  command('GantrycdRename', function(call) M.rename(call.args) end, {
+    nargs = '?',
+    desc = 'Rename the name at the cursor in all stacks, with a moved block',
   })
   command('GantrycdRestart', M.restart, { desc = 'Restart the server' })
   command('GantrycdLog', function() vim.cmd.tabedit(vim.lsp.get_log_path()) end, {

@@ -16,7 +16,10 @@ M.FILETYPES = { 'terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', 'hcl
 --- The latest `gantrycd/status` of the server, or nil.
 M.status = nil
 
-local ENDINGS = { '.tf', '.tofu', '.tf.json', '.tofu.json', '.tfvars', '.tfvars.json', '.tfbackend' }
+local ENDINGS = {
+  '.tf', '.tofu', '.tf.json', '.tofu.json', '.tfvars', '.tfvars.json', '.tfbackend',
+  '.tftest.hcl', '.tofutest.hcl', '.tfmock.hcl', '.tftest.json', '.tofutest.json',
+}
 
 local GITHUB_FILES = { '/%.github/settings%.hcl$', '/%.github/settings%.yml$', '/%.github/workflows/[^/]+%.ya?ml$' }
 

@@ -99,7 +99,7 @@ pub struct Edit {
 }
 
 impl Edit {
-    pub(super) fn new(location: Location, new_text: impl Into<String>) -> Self {
+    pub(crate) fn new(location: Location, new_text: impl Into<String>) -> Self {
         Self {
             location,
             new_text: new_text.into(),

@@ -124,7 +124,10 @@ impl Evaluation<'_> {
         if resource.may_ignore_changes(&|name, _| name == attribute) {
             return Value::unknown();
         }
-        let value = self.evaluate(instance, repetition, argument);
+        let mut value = self.evaluate(instance, repetition, argument);
+        if self.is_inspection {
+            value = value.hidden_by_name(attribute);
+        }
         // Providers keep strings, unless the attribute has another type. They may complete other
         // values.
         match &value.data {

@@ -160,6 +160,10 @@ impl Scope for EvaluationScope<'_> {
         Some(files)
     }
 
+    fn is_inspection(&self) -> bool {
+        self.evaluation.is_inspection
+    }
+
     fn is_opentofu(&self) -> bool {
         self.evaluation
             .stack
@@ -187,6 +191,10 @@ impl Evaluation<'_> {
             && !path.starts_with(&self.stack.directory)
             && package_root(&path).is_none()
         {
+            return None;
+        }
+        // A hover must not show the files of the user that a repository reaches with `..`.
+        if self.is_inspection && !normalize(&path).starts_with(&self.stack.root) {
             return None;
         }
         self.depend_on(&path);

@@ -62,6 +62,17 @@ impl StackContext {
         }
     }
 
+    /// A context that serves only to evaluate expressions. It does not load the rows of the state.
+    pub(crate) fn without_observed_types(input: StackInput) -> Self {
+        Self {
+            input,
+            observed_types: Arc::default(),
+            state_placement: Arc::default(),
+            recorded_ids: Arc::default(),
+            tool: OnceLock::new(),
+        }
+    }
+
     /// The same with a tool that was read earlier.
     pub(crate) fn with_tool(self, tool: Option<StackTool>) -> Self {
         Self {

@@ -22,12 +22,15 @@ pub(crate) struct PossibleRead {
 
 impl PossibleRead {
     pub(crate) fn may_read(&self, state: &StateAddress, name: &str) -> bool {
-        self.name.as_ref().is_none_or(|own| own == name) && self.may_have_state(state)
+        self.name.as_ref().is_none_or(|own| own == name) && self.state.may_match(state)
     }
+}
 
-    fn may_have_state(&self, state: &StateAddress) -> bool {
+impl StateAddress {
+    /// For an address with `*` for its unknown parts: whether it may be that of `state`.
+    pub(crate) fn may_match(&self, state: &Self) -> bool {
         let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
-        match (&*self.state, state) {
+        match (self, state) {
             (StateAddress::File(glob), StateAddress::File(path)) => {
                 matches(&glob.to_string_lossy(), &path.to_string_lossy())
             }

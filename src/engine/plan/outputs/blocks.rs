@@ -414,14 +414,10 @@ impl OutputTracer<'_> {
 
     fn visit_nested(&self, block: &NestedBlock, scope: &TraceScope) {
         let (keyword, body) = (&*block.keyword.text, &block.body);
-        let ("dynamic", [label], Some(collection)) =
+        let ("dynamic", [_], Some(collection)) =
             (keyword, &block.labels[..], body.attribute("for_each"))
         else {
             return self.visit_body(body, &scope.branch(!OPTIONAL_PARTS.contains(&keyword)));
-        };
-        let iterator = match body.attribute("iterator").map(|name| &name.kind) {
-            Some(ExpressionKind::Variable(name)) => name,
-            _ => &label.text,
         };
         self.trace_loop(collection, scope, &mut |element, scope| {
             let entries = vec![
@@ -430,7 +426,7 @@ impl OutputTracer<'_> {
             ];
             let mut scope = scope.clone();
             scope.bind(
-                iterator,
+                block.iterator_name(),
                 Value::object(entries),
                 OutputTrace::object([("value", element.trace)]),
             );

@@ -34,7 +34,7 @@ impl OutputSource {
     }
 
     /// The attributes whose value is an object of outputs.
-    pub(in crate::engine::plan) fn attributes(self) -> &'static [&'static str] {
+    pub(crate) fn attributes(self) -> &'static [&'static str] {
         match self {
             Self::RemoteState => &["outputs"],
             Self::TfeOutputs => &["values", "nonsensitive_values"],
@@ -66,7 +66,7 @@ impl OutputSource {
     }
 
     /// The address of an unknown state, with `*` for each unknown part of its arguments.
-    pub(super) fn find_state_glob(
+    pub(in crate::engine::plan) fn find_state_glob(
         self,
         stack: &StackContext,
         evaluation: &Evaluation,

@@ -22,7 +22,7 @@ pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
 }
 
 /// The directory that a source names. `None` for a module that `init` downloads.
-pub(super) fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
+pub(crate) fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
     is_path(source).then(|| normalize(&caller.directory.join(source)))
 }
 

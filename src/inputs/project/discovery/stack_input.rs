@@ -68,12 +68,17 @@ impl StackInput {
 
     /// Whether `required_version` or a version file asks for Terraform 0.11 or older.
     pub(crate) fn uses_old_syntax(&self) -> bool {
+        self.needs_tool_older_than((0, 12))
+    }
+
+    /// Whether `required_version` or a version file rules out this version and all later ones.
+    pub(crate) fn needs_tool_older_than(&self, version @ (major, minor): (u32, u32)) -> bool {
         let mut required = self
             .module()
             .into_iter()
             .flat_map(|it| it.required_versions());
-        required.any(|constraint| allows_only_older(constraint, "0.12.0"))
-            || self.read_tool().is_some_and(|it| it.is_older_than((0, 12)))
+        required.any(|constraint| allows_only_older(constraint, &format!("{major}.{minor}.0")))
+            || self.read_tool().is_some_and(|it| it.is_older_than(version))
     }
 
     /// The files that decide which tool applies the stack, if they exist.

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use crate::inputs::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::inputs::github::inputs::WorkflowInputs;
 use crate::inputs::github::repository::GithubRepositories;
-use crate::language::eval::{ValueEntry, ValueOrigin};
+use crate::inputs::settings::Settings;
+use crate::language::eval::{Value, ValueEntry, ValueOrigin};
 
 use super::layers::{InputVariables, VariableLayer};
 use super::unit_variables::UnitLayers;
@@ -232,10 +233,8 @@ impl InputSources {
     /// `gantrycd.hcl` for all stacks, then the editor's settings, then the stack's own block.
     fn settings_layers(&self, stack: &StackDefinition, root: &Module) -> Vec<VariableLayer> {
         let settings = &self.workspace_file.settings;
-        let block = stack.origin.find_block(&settings.stack);
-        let label = block.map_or(&*stack.name, |block| &block.label);
         let shared = settings.file_variables.for_all_stacks.iter();
-        let own = settings.file_variables.for_label(label).iter();
+        let own = stack.own_variables(settings).iter();
         let unread = self
             .workspace_file
             .is_unread()
@@ -259,6 +258,15 @@ impl InputSources {
             Some((Box::from(&*entry.key), value))
         });
         VariableLayer::Values(values.collect())
+    }
+}
+
+impl StackDefinition {
+    /// The values of `variables` in the stack's own blocks of `gantrycd.hcl`.
+    pub(crate) fn own_variables<'a>(&self, settings: &'a Settings) -> &'a [Value] {
+        let block = self.origin.find_block(&settings.stack);
+        let label = block.map_or(&*self.name, |block| &block.label);
+        settings.file_variables.for_label(label)
     }
 }
 

@@ -144,6 +144,12 @@ impl InputVariables {
         ))
     }
 
+    /// Whether the value of a variable is as uncertain as a default.
+    pub(crate) fn is_overridable(&self, name: &str) -> bool {
+        let certain = self.certain_parts.get(name);
+        self.overridable.contains(name) || certain.is_some_and(|it| !it.is_wholly_known())
+    }
+
     pub(crate) fn has_overridable_values(&self) -> bool {
         !self.overridable.is_empty()
     }

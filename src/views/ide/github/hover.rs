@@ -1,6 +1,6 @@
 //! The hover text for a variable, an environment, or a key of the settings file.
 
-use crate::base::text::{Encoding, count_noun, join_names};
+use crate::base::text::{Encoding, count_noun, join_names, shorten};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::format_age;
 use crate::inputs::config::ConfigFile;
@@ -102,8 +102,5 @@ fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<
 
 /// The start of a text as inline code.
 fn code(text: &str) -> String {
-    match text.char_indices().nth(MAX_CHARACTERS) {
-        Some((end, _)) => markdown::code(format!("{}…", &text[..end])),
-        None => markdown::code(text),
-    }
+    markdown::code(shorten(text, MAX_CHARACTERS))
 }

@@ -1,0 +1,213 @@
+//! Evaluates one expression that a user asks about, and explains its value.
+
+use compact_str::CompactString;
+
+use crate::identity::{InstanceKey, Mode, ModulePath};
+use crate::inputs::config::{ConfigFile, MergedBlock, Module};
+use crate::inputs::project::NodeId;
+use crate::language::eval::{Location, Value, ValueEntry};
+use crate::language::syntax::{Expression, NestedBlock};
+
+use super::super::model::UnknownReference;
+use super::scope::EvaluationScope;
+use super::{BlockInstances, Evaluation, InstanceId, ModuleSymbol, Repetition};
+
+/// An expression with the blocks that repeat it.
+pub(crate) struct InspectedExpression<'a> {
+    pub file: &'a ConfigFile,
+    pub expression: &'a Expression,
+    /// The top-level block, if the expression needs its `each` or `count`.
+    pub repeated_block: Option<&'a NestedBlock>,
+    /// The `dynamic` blocks whose iterators it needs, the outermost first.
+    pub dynamic_blocks: Vec<&'a NestedBlock>,
+}
+
+/// The value of an expression in one instance.
+pub(crate) struct InspectedValue {
+    pub module: ModulePath,
+    pub key: Option<InstanceKey>,
+    pub value: Value,
+    /// The variables that the evaluation has read, those of the root module first.
+    pub inputs: Vec<ReadInput>,
+    pub unknown_references: Vec<UnknownReference>,
+}
+
+/// A variable, and the text that sets it.
+#[derive(Clone)]
+pub(crate) struct ReadInput {
+    pub name: CompactString,
+    pub location: Location,
+    pub is_default: bool,
+    /// Whether the user may pass another value, which no known file has.
+    pub is_overridable: bool,
+}
+
+impl From<Value> for InspectedValue {
+    fn from(value: Value) -> Self {
+        Self {
+            module: ModulePath::default(),
+            key: None,
+            value,
+            inputs: Vec::new(),
+            unknown_references: Vec::new(),
+        }
+    }
+}
+
+impl Evaluation<'_> {
+    /// The values in the first `limit` instances. Unknown instances count as one.
+    pub(in crate::engine::plan) fn inspect(
+        mut self,
+        node: NodeId,
+        inspected: &InspectedExpression,
+        limit: usize,
+    ) -> Vec<InspectedValue> {
+        self.is_inspection = true;
+        self.collect_unknown_references();
+        let this = &self;
+        let modules = this.module_instances(node).unwrap_or_else(|| {
+            let calls = this.tree.call_path(node).into_iter();
+            vec![(
+                this.any_instance(node),
+                calls.map(|name| (name.into(), None)).collect(),
+            )]
+        });
+        let block = (inspected.repeated_block)
+            .map(|block| find_merged_block(&this.tree.nodes()[node].module, block));
+        let values = modules.iter().flat_map(|module| {
+            let repetitions =
+                match block.map(|block| block.map(|it| this.block_instances(module.0, it))) {
+                    None => vec![Repetition::Single],
+                    Some(Some(BlockInstances::Known(known))) => known.all.clone(),
+                    Some(_) => vec![Repetition::Unknown],
+                };
+            repetitions
+                .into_iter()
+                .flat_map(move |it| this.inspect_instance(module, &it, inspected, limit))
+        });
+        values.take(limit).collect()
+    }
+
+    /// There is one value for each block that the `dynamic` blocks create.
+    fn inspect_instance(
+        &self,
+        (instance, module): &(InstanceId, ModulePath),
+        repetition: &Repetition,
+        inspected: &InspectedExpression,
+        limit: usize,
+    ) -> Vec<InspectedValue> {
+        // Afterwards, the cache lists the variables that this instance has read.
+        self.symbol_values.take();
+        self.attribute_values.take();
+        let scope = EvaluationScope {
+            evaluation: self,
+            instance: *instance,
+            repetition,
+            file: inspected.file,
+            loop_variables: &[],
+        };
+        let mut loops = vec![Vec::new()];
+        for block in &inspected.dynamic_blocks {
+            let inner = loops.iter().flat_map(|loop_variables| {
+                let known = EvaluationScope {
+                    loop_variables,
+                    ..scope
+                }
+                .iterators(&block.body, block.effective_keyword());
+                let iterators = known.unwrap_or_else(|| {
+                    vec![ValueEntry::new(block.iterator_name(), Value::unknown())]
+                });
+                iterators
+                    .into_iter()
+                    .map(|it| [&loop_variables[..], &[it]].concat())
+            });
+            loops = inner.take(limit).collect();
+        }
+        let values = loops.iter().map(|loop_variables| {
+            let value = self.evaluate_in(
+                &EvaluationScope {
+                    loop_variables,
+                    ..scope
+                },
+                inspected.expression,
+            );
+            InspectedValue {
+                module: module.clone(),
+                key: repetition.key().cloned(),
+                inputs: self.list_read_inputs(),
+                unknown_references: self.unknown_references(value.all_marks()),
+                value,
+            }
+        });
+        values.collect()
+    }
+
+    fn list_read_inputs(&self) -> Vec<ReadInput> {
+        let symbols = self.symbol_values.borrow();
+        let mut variables = Vec::from_iter(symbols.keys().filter_map(|key| match key {
+            (instance, ModuleSymbol::Variable(name)) => Some((*instance, name)),
+            _ => None,
+        }));
+        variables.sort();
+        variables
+            .into_iter()
+            .filter_map(|(instance, name)| self.find_input(instance, name))
+            .collect()
+    }
+
+    /// `None` if no known text sets the variable, or if its call only passes on another variable.
+    fn find_input(&self, instance: InstanceId, name: &str) -> Option<ReadInput> {
+        let node = &self.tree.nodes()[self.module_node(instance)];
+        let given = match &node.caller {
+            Some((_, call)) => call.attribute(name).map(|argument| {
+                let is_passed_on = matches!(
+                    super::patterns::named_symbol(&argument.value),
+                    Some(ModuleSymbol::Variable(_))
+                );
+                (!is_passed_on).then(|| Location::new(&argument.file.path, argument.value.span))
+            }),
+            None => self
+                .inputs
+                .input(name)
+                .map(|it| it.first_location().cloned()),
+        };
+        let is_default = given.is_none();
+        let location = given.unwrap_or_else(|| {
+            let default = node.module.variables.get(name)?.attribute("default")?;
+            Some(Location::new(&default.file.path, default.value.span))
+        })?;
+        Some(ReadInput {
+            name: name.into(),
+            location,
+            is_default,
+            is_overridable: node.caller.is_none()
+                && (is_default || self.inputs.is_overridable(name)),
+        })
+    }
+
+    /// Also hides the values that Terraform does not mark: ephemeral ones, and those with a secret's name.
+    pub(super) fn hide_secrets(
+        &self,
+        (instance, symbol): &(InstanceId, ModuleSymbol),
+        value: Value,
+    ) -> Value {
+        let module = &self.tree.nodes()[self.module_node(*instance)].module;
+        let (name, block) = match symbol {
+            ModuleSymbol::Variable(name) => (name, module.variables.get(name)),
+            ModuleSymbol::Output(name) => (name, module.outputs.get(name)),
+            ModuleSymbol::Local(name) => (name, None),
+        };
+        value
+            .hidden_by_name(name)
+            .with_marks(block.map(MergedBlock::secret_mark).unwrap_or_default())
+    }
+}
+
+fn find_merged_block<'a>(module: &'a Module, block: &NestedBlock) -> Option<&'a MergedBlock> {
+    match (&*block.keyword.text, &block.labels[..]) {
+        ("resource", [kind, name]) => module.resource(Mode::Managed, &kind.text, &name.text),
+        ("data", [kind, name]) => module.resource(Mode::Data, &kind.text, &name.text),
+        ("module", [name]) => module.calls.get(&name.text),
+        _ => None,
+    }
+}

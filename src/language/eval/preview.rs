@@ -1,0 +1,83 @@
+//! Writes a value on one line, for a user to read. It never has a secret.
+
+use crate::base::text::secrets::holds_secret;
+use crate::language::syntax::string_literal;
+
+use super::composition::TextPiece;
+use super::value::{Marks, Value, ValueData};
+
+/// Stands for the unknown part of a text, and for the keys that an object may have.
+const GAP: &str = "…";
+const HIDDEN: &str = "sensitive";
+
+impl Value {
+    /// Marks its texts as sensitive if `name` says that they are secrets. Many modules forget that mark.
+    pub(crate) fn hidden_by_name(self, name: &str) -> Self {
+        let is_secret = holds_secret(name);
+        let mut keys = self.entries().iter().map(|entry| &*entry.key);
+        let data = self.map_children(&mut |child| {
+            let key = keys.next().filter(|_| !is_secret);
+            child.clone().hidden_by_name(key.unwrap_or(name))
+        });
+        match self.with_data(data) {
+            value @ Self {
+                data: ValueData::Text(_) | ValueData::Unknown(_),
+                ..
+            } if is_secret => value.with_marks(Marks::SENSITIVE),
+            value => value,
+        }
+    }
+
+    /// The value in HCL. `unknown` and `sensitive` replace such parts, and `${…}` does so within a text.
+    pub(crate) fn preview(&self) -> String {
+        match &self.data {
+            _ if self.is_sensitive() => HIDDEN.to_owned(),
+            ValueData::Text(text) if text.contains("PRIVATE KEY-----") => HIDDEN.to_owned(),
+            ValueData::Null(_) => "null".to_owned(),
+            ValueData::Bool(value) => value.to_string(),
+            ValueData::Number(number) => number.to_string(),
+            ValueData::Text(text) => string_literal(text),
+            ValueData::Tuple(elements)
+            | ValueData::List(_, elements)
+            | ValueData::Set(_, elements) => {
+                format!(
+                    "[{}]",
+                    Vec::from_iter(elements.iter().map(Self::preview)).join(", ")
+                )
+            }
+            ValueData::Map(..) | ValueData::Object(_) => self.preview_entries(None),
+            ValueData::Partial(partial) if !partial.entries.is_empty() => {
+                self.preview_entries((!partial.all_keys_known()).then_some(GAP))
+            }
+            ValueData::Partial(_) | ValueData::Unknown(_) => self
+                .preview_pieces()
+                .unwrap_or_else(|| "unknown".to_owned()),
+        }
+    }
+
+    fn preview_entries(&self, rest: Option<&str>) -> String {
+        let entries = self.entries().iter().map(|entry| {
+            let key = hcl::Identifier::new(&*entry.key)
+                .map_or_else(|_| string_literal(&entry.key), |it| it.to_string());
+            format!("{key} = {}", entry.value.preview())
+        });
+        match &Vec::from_iter(entries.chain(rest.map(String::from)))[..] {
+            [] => "{}".to_owned(),
+            entries => format!("{{ {} }}", entries.join(", ")),
+        }
+    }
+
+    /// The known parts of an unknown text. `None` if there are none.
+    fn preview_pieces(&self) -> Option<String> {
+        let pieces = &self.origin.as_ref()?.composition.as_ref()?.pieces;
+        let texts = pieces.iter().map(TextPiece::known_text);
+        if texts.clone().all(|it| it.is_some()) || texts.clone().all(|it| it.is_none()) {
+            return None;
+        }
+        let written = texts.map(|text| match text.map(string_literal) {
+            Some(quoted) => quoted[1..quoted.len() - 1].to_owned(),
+            None => format!("${{{GAP}}}"),
+        });
+        Some(format!("\"{}\"", String::from_iter(written)))
+    }
+}

@@ -1,0 +1,215 @@
+//! Finds expressions together with everything around them, and tells references from the variables
+//! of loops.
+
+use std::ptr;
+
+use crate::base::text::Span;
+
+use super::expression::{
+    Attribute, Body, Expression, ExpressionKind, Name, NestedBlock, TemplatePart, add_children,
+};
+
+/// The way from a body to one expression in it.
+#[derive(Clone, Debug)]
+pub(crate) struct SyntaxPath<'a> {
+    /// The outermost is first.
+    pub blocks: Vec<&'a NestedBlock>,
+    pub attribute: &'a Attribute,
+    /// The expressions around `expression`. The value of `attribute` is first.
+    pub parents: Vec<&'a Expression>,
+    pub expression: &'a Expression,
+}
+
+/// A `for` expression, or a `for` directive of a template.
+pub(crate) struct Loop<'a> {
+    key: Option<&'a Name>,
+    pub value: &'a Name,
+    pub collection: &'a Expression,
+    /// The expressions that can use the variables.
+    scope: Vec<&'a Expression>,
+}
+
+impl Body {
+    /// The values of all arguments, also in nested blocks.
+    pub(crate) fn argument_paths(&self) -> Vec<SyntaxPath<'_>> {
+        let own = self.attributes.iter().map(|attribute| SyntaxPath {
+            blocks: Vec::new(),
+            attribute,
+            parents: Vec::new(),
+            expression: &attribute.value,
+        });
+        let nested = self.blocks.iter().flat_map(|block| {
+            block.body.argument_paths().into_iter().map(|mut path| {
+                path.blocks.insert(0, block);
+                path
+            })
+        });
+        own.chain(nested).collect()
+    }
+
+    /// The innermost expression at byte `offset`. On the name of an argument, it is the whole value.
+    pub(crate) fn path_at(&self, offset: u32) -> Option<SyntaxPath<'_>> {
+        let mut path = self.argument_paths().into_iter().find(|path| {
+            path.attribute.name.span.touches(offset) || path.expression.span.touches(offset)
+        })?;
+        while let Some(child) =
+            (path.expression.children().into_iter()).find(|child| child.span.touches(offset))
+        {
+            path.enter(child);
+        }
+        Some(path)
+    }
+
+    /// All uses of a first name such as `var`, also where a loop declares that name.
+    pub(crate) fn find_variables(&self, name: &str) -> Vec<SyntaxPath<'_>> {
+        let is_wanted = |expression: &Expression| expression.variable() == Some(name);
+        let arguments = self.argument_paths().into_iter();
+        arguments.flat_map(|it| it.find(&is_wanted)).collect()
+    }
+}
+
+impl<'a> SyntaxPath<'a> {
+    pub fn enter(&mut self, child: &'a Expression) {
+        self.parents.push(self.expression);
+        self.expression = child;
+    }
+
+    /// Moves to the parent, and returns the expression that it has left.
+    pub fn leave(&mut self) -> Option<&'a Expression> {
+        let parent = self.parents.pop()?;
+        Some(std::mem::replace(&mut self.expression, parent))
+    }
+
+    /// The keywords of the blocks.
+    pub fn keywords(&self) -> Vec<&'a str> {
+        self.blocks.iter().map(|it| &*it.keyword.text).collect()
+    }
+
+    /// Each parent with its child on this path, the outermost first.
+    pub fn steps(&self) -> impl Iterator<Item = (&'a Expression, &'a Expression)> {
+        let children = self.parents.iter().skip(1).chain([&self.expression]);
+        self.parents.iter().copied().zip(children.copied())
+    }
+
+    /// The wanted expressions within this one, which counts too.
+    pub fn find(mut self, is_wanted: &dyn Fn(&Expression) -> bool) -> Vec<Self> {
+        let mut found = Vec::new();
+        self.collect(is_wanted, &mut found);
+        found
+    }
+
+    fn collect(&mut self, is_wanted: &dyn Fn(&Expression) -> bool, found: &mut Vec<Self>) {
+        if is_wanted(self.expression) {
+            found.push(self.clone());
+        }
+        for child in self.expression.children() {
+            self.enter(child);
+            self.collect(is_wanted, found);
+            self.leave();
+        }
+    }
+
+    /// The collection of the innermost loop or `dynamic` block that declares a variable here.
+    pub fn loop_collection(&self, variable: &str) -> Option<&'a Expression> {
+        let blocks = self.dynamic_blocks();
+        let of_blocks = blocks
+            .filter(|block| block.iterator_name() == variable)
+            .filter_map(|block| Some(&**block.body.attribute("for_each")?));
+        let loops = self.steps().flat_map(|(parent, child)| {
+            let loops = parent.loops().into_iter();
+            loops.filter(move |it| it.declares(variable, child))
+        });
+        of_blocks.chain(loops.map(|it| it.collection)).last()
+    }
+
+    /// The `dynamic` blocks whose iterator the expression can use, the outermost first.
+    pub fn dynamic_blocks(&self) -> impl Iterator<Item = &'a NestedBlock> {
+        let is_collection = self.attribute.name.text == "for_each";
+        let count = self.blocks.len().saturating_sub(is_collection.into());
+        let blocks = self.blocks[..count].iter().copied();
+        blocks.filter(|block| block.is_dynamic())
+    }
+
+    /// The names of the reference that the expression is part of, up to its first index. `None` if
+    /// it is no reference, or if it starts at the variable of a loop.
+    pub fn reference_names(&self) -> Option<Vec<(&'a str, Span)>> {
+        let is_attribute = |it: &&&Expression| matches!(it.kind, ExpressionKind::Attribute(..));
+        let outermost = self.parents.iter().rev().take_while(is_attribute).last();
+        let mut current = *outermost.unwrap_or(&self.expression);
+        let mut names = Vec::new();
+        while let ExpressionKind::Attribute(source, name) = &current.kind {
+            names.insert(0, (&*name.text, name.span));
+            current = source;
+        }
+        let root = current.variable()?;
+        names.insert(0, (root, current.span));
+        self.loop_collection(root).is_none().then_some(names)
+    }
+}
+
+impl Loop<'_> {
+    fn declares(&self, variable: &str, user: &Expression) -> bool {
+        let mut names = self.key.into_iter().chain([self.value]);
+        names.any(|name| name.text == variable) && self.scope.iter().any(|it| ptr::eq(*it, user))
+    }
+}
+
+impl NestedBlock {
+    /// For a `dynamic` block: the name of the variable that has the current element.
+    pub(crate) fn iterator_name(&self) -> &str {
+        let custom = self.body.attribute("iterator").and_then(|it| it.variable());
+        custom.unwrap_or_else(|| self.effective_keyword())
+    }
+}
+
+impl Expression {
+    /// The name, if it is the first name of a reference.
+    pub(crate) fn variable(&self) -> Option<&str> {
+        match &self.kind {
+            ExpressionKind::Variable(name) => Some(name),
+            _ => None,
+        }
+    }
+
+    /// The loops whose parts are its direct children, the outermost first.
+    pub(crate) fn loops(&self) -> Vec<Loop<'_>> {
+        match &self.kind {
+            ExpressionKind::For(parts) => {
+                let optional = parts.result_key.iter().chain(&parts.condition);
+                vec![Loop {
+                    key: parts.key.as_ref(),
+                    value: &parts.value,
+                    collection: &parts.collection,
+                    scope: optional.chain([&parts.result]).collect(),
+                }]
+            }
+            ExpressionKind::Template(template) => template_loops(&template.parts),
+            _ => Vec::new(),
+        }
+    }
+}
+
+fn template_loops(parts: &[TemplatePart]) -> Vec<Loop<'_>> {
+    let mut loops = Vec::new();
+    for part in parts {
+        match part {
+            TemplatePart::Literal(..) | TemplatePart::Interpolation(_) => {}
+            TemplatePart::If(_, then, otherwise) => {
+                loops.extend(template_loops(then));
+                loops.extend(template_loops(otherwise));
+            }
+            TemplatePart::For(directive) => {
+                let mut scope = Vec::new();
+                add_children(&directive.body, &mut scope);
+                loops.push(Loop {
+                    key: directive.key.as_ref(),
+                    value: &directive.value,
+                    collection: &directive.collection,
+                    scope,
+                });
+                loops.extend(template_loops(&directive.body));
+            }
+        }
+    }
+    loops
+}

@@ -1,0 +1,70 @@
+//! Converts edits to the form of the protocol that the client supports.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use tower_lsp::ls_types::{self as lsp, Uri};
+
+use crate::engine::checks::Edit;
+
+use super::convert;
+use super::view::OpenFile;
+
+/// `None` if the client cannot create a file that the edits need.
+pub(super) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::WorkspaceEdit> {
+    let (session, capabilities) = (file.session, file.session.capabilities());
+    let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
+    let mut positions = HashMap::new();
+    let mut new_files = Vec::new();
+    for edit in edits {
+        let path = &*edit.location.path;
+        let range = match file.snapshot.source(path) {
+            Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
+            None if capabilities.creates_files && capabilities.document_changes => {
+                new_files.push(create_file(session.uri_of(path)?));
+                lsp::Range::default()
+            }
+            None => return None,
+        };
+        let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
+        let position = *positions.entry(path).or_insert_with(|| {
+            files.push((path, Vec::new()));
+            files.len() - 1
+        });
+        files[position].1.push(text_edit);
+    }
+    let files = files.into_iter();
+    if !capabilities.document_changes {
+        let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));
+        return Some(lsp::WorkspaceEdit::new(changes.collect::<Option<_>>()?));
+    }
+    let edits = files.map(|(path, edits)| {
+        Some(lsp::TextDocumentEdit {
+            text_document: lsp::OptionalVersionedTextDocumentIdentifier {
+                uri: session.uri_of(path)?,
+                version: file.view.document_versions.get(path).copied(),
+            },
+            edits: edits.into_iter().map(lsp::OneOf::Left).collect(),
+        })
+    });
+    let edits: Vec<_> = edits.collect::<Option<_>>()?;
+    let changes = if new_files.is_empty() {
+        lsp::DocumentChanges::Edits(edits)
+    } else {
+        let edits = edits.into_iter().map(lsp::DocumentChangeOperation::Edit);
+        lsp::DocumentChanges::Operations(new_files.into_iter().chain(edits).collect())
+    };
+    Some(lsp::WorkspaceEdit {
+        document_changes: Some(changes),
+        ..Default::default()
+    })
+}
+
+/// Without options, the client refuses to overwrite a file that exists by now.
+fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
+    lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
+        uri,
+        options: None,
+        annotation_id: None,
+    }))
+}

@@ -1,0 +1,143 @@
+//! The hover for a name in the code: it finds the block or the value that the name stands for.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use crate::base::text::{Span, count_noun, join_names};
+use crate::engine::claims::RowRef;
+use crate::identity::Mode;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::is_module_file;
+use crate::language::syntax::{Body, SyntaxPath};
+use crate::views::ide::file_syntax::{ArgumentKind, read_body};
+use crate::views::ide::namespace::Namespace;
+use crate::views::report::markdown::code;
+
+use super::units::claiming_rows;
+use super::{Hover, HoverPrinter};
+
+/// The objects of a module call are listed for at most this many module nodes, which need a plan.
+const MAX_NODES: usize = 16;
+
+impl HoverPrinter<'_> {
+    pub(super) fn name(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
+        let body = read_body(file);
+        self.header(file, &body, offset).or_else(|| {
+            let path = body.path_at(offset)?;
+            (self.output_read(file, &path, offset))
+                .or_else(|| self.reference(file, &path, offset))
+                .or_else(|| self.value(file, &path, offset))
+        })
+    }
+
+    fn header(&self, file: &ConfigFile, body: &Body, offset: u32) -> Option<Hover> {
+        let block = file
+            .block_at(offset)
+            .filter(|it| it.header.touches(offset))?;
+        let markdown = match (block.keyword, block.label()?) {
+            ("dependency", label) => self.dependency(file, label),
+            _ if !is_module_file(&file.path) => None,
+            ("variable", name) => self.variable(file, name),
+            ("module", name) => self.module_call(file, name),
+            ("output", _) => self.output(file, body, &block),
+            _ => None,
+        }?;
+        Some(Hover {
+            markdown,
+            span: block.header,
+        })
+    }
+
+    /// A reference to a resource, a module call or a dependency.
+    fn reference(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
+        let names = path
+            .reference_names()
+            .filter(|_| ArgumentKind::at(path) != ArgumentKind::Names)?;
+        let span = Span::from(names[0].1.start..names.last()?.1.end);
+        let (namespace, (name, name_span)) =
+            Namespace::split_reference(&names).filter(|_| span.touches(offset))?;
+        let markdown = match &namespace {
+            Namespace::Resource(root) if root == "dependency" => self.dependency(file, name),
+            _ if !is_module_file(&file.path) => None,
+            Namespace::Call if offset <= name_span.end => self.module_call(file, name),
+            Namespace::Resource(kind) => {
+                self.referenced_resource(file, (Mode::Managed, kind, name))
+            }
+            Namespace::Data(kind) => self.referenced_resource(file, (Mode::Data, kind, name)),
+            _ => None,
+        }?;
+        Some(Hover { markdown, span })
+    }
+
+    fn referenced_resource(
+        &self,
+        file: &ConfigFile,
+        (mode, kind, name): (Mode, &str, &str),
+    ) -> Option<String> {
+        let node = self
+            .snapshot
+            .module_node(*self.snapshot.nodes_of_file(file).first()?);
+        let block = node.module.resource(mode, kind, name)?.base();
+        self.resource(&block.file, &block.block())
+    }
+
+    /// The instances of a call, and the objects in them.
+    fn module_call(&self, file: &ConfigFile, name: &str) -> Option<String> {
+        let nodes = self.snapshot.nodes_of_file(file);
+        self.snapshot
+            .module_node(*nodes.first()?)
+            .module
+            .calls
+            .get(name)?;
+        let (mut lines, mut rows) = (Vec::new(), BTreeSet::new());
+        for at in nodes.iter().take(MAX_NODES) {
+            let stack = &self.snapshot.stacks[at.stack];
+            let instances = match self
+                .snapshot
+                .stacks
+                .lazy(at.stack)
+                .call_instances(at.node, name)
+            {
+                None => "unknown instances".to_owned(),
+                Some(paths) if paths.is_empty() => "no instance".to_owned(),
+                Some(paths) => join_names(paths.iter().map(code), ", "),
+            };
+            let tree = stack.tree.as_ref()?;
+            let calls = [tree.call_path(at.node), vec![name.into()]].concat();
+            let is_inside = |row: &RowRef| {
+                let steps = self.snapshot.planned_address(*row).module.steps().iter();
+                steps
+                    .take(calls.len())
+                    .map(|it| &*it.0)
+                    .eq(calls.iter().map(|it| &**it))
+            };
+            let own = Vec::from_iter(claiming_rows(stack).filter(is_inside));
+            let unread = tree
+                .child(at.node, name)
+                .map_or("; the module was not read", |_| "");
+            lines.push(format!(
+                "{}: {instances}, with {}{unread}",
+                code(&stack.name),
+                count_noun(own.len(), "known object")
+            ));
+            rows.extend(own);
+        }
+        lines.extend(
+            (nodes.len() > MAX_NODES).then(|| format!("and {} more", nodes.len() - MAX_NODES)),
+        );
+        let objects = (!rows.is_empty()).then(|| self.list(&Vec::from_iter(rows)));
+        join_paragraphs([Some(lines.join("  \n")), objects])
+    }
+}
+
+/// `None` if there is no paragraph.
+pub(super) fn join_paragraphs(
+    paragraphs: impl IntoIterator<Item = Option<String>>,
+) -> Option<String> {
+    paragraphs
+        .into_iter()
+        .flatten()
+        .reduce(|text, next| text + "\n\n" + &next)
+}

@@ -1,0 +1,286 @@
+use crate::fixture;
+
+/// The hover at the start of the first `at`, without the marks of inline code.
+#[track_caller]
+fn hover(text: &str, at: &str) -> String {
+    assert!(text.contains(at), "{at}");
+    let hover = fixture::hover(&text.replacen(at, &format!("$0{at}"), 1));
+    hover
+        .unwrap_or_default()
+        .replace('`', "")
+        .replace("  \n", "\n")
+}
+
+/// Checks that each hover has a text. An empty text expects no hover.
+#[track_caller]
+fn check(text: &str, expected: &[(&str, &str)]) {
+    let hovers = expected
+        .iter()
+        .map(|(at, part)| (at, part, hover(text, at)));
+    let wrong = hovers
+        .filter(|(_, part, hover)| !hover.contains(**part) || part.is_empty() != hover.is_empty());
+    let wrong = Vec::from_iter(wrong);
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_shared_module_has_a_line_for_each_value() {
+    let mut text = String::from(
+        "#- m/main.tf\nvariable \"stage\" {}\nlocals { bucket = \"shop-${var.stage}\" }\n",
+    );
+    for (stack, default, value) in [
+        ("a", "", "dev"),
+        ("b", "", "dev"),
+        ("c", "", "prod"),
+        ("d", "default = \"qa\"", ""),
+        ("e", "", ""),
+    ] {
+        text += &format!(
+            "#- {stack}/main.tf\nvariable \"env\" {{ {default} }}\nmodule \"m\" {{\n  source = \"../m\"\n  stage = var.env\n}}\n"
+        );
+        if !value.is_empty() {
+            text += &format!("#- {stack}/terraform.tfvars\nenv = \"{value}\"\n");
+        }
+    }
+    let expected = r#"local.bucket
+"shop-dev" in a and 1 more, from [env in terraform.tfvars](a/terraform.tfvars:1)
+"shop-prod" in c, from [env in terraform.tfvars](c/terraform.tfvars:1)
+"shop-qa" in d, from [the default of env](d/main.tf:1); a pipeline may override env
+"shop-${…}" in e: [var.env](e/main.tf:1) has no default, and no .tfvars file or gantrycd.hcl gives a value"#;
+    assert_eq!(hover(&text, "bucket"), expected);
+    check(
+        &text,
+        &[
+            ("\"stage\"", "var.stage\n\"dev\" in a and 1 more"),
+            ("var.stage", "\nunknown in e: [var.env]"),
+            ("env = \"prod", "var.env\n\"prod\" in c, from"),
+            ("stage = ", "stage\n\"dev\" in a, from"),
+            ("shop-", ""),
+        ],
+    );
+}
+
+#[test]
+fn instances_have_their_own_values() {
+    let text = r#"
+#- a/main.tf
+locals { size = 1 }
+resource "x_y" "a" {
+  for_each = { x = [1], y = [2, 3] }
+  name     = "q-${each.key}"
+  tags     = { "Team" = upper("shop"), "a b" = x_y.b.id }
+  loop     = [for item in [{ a = 1 }] : item.a + local.size]
+  dynamic "rule" {
+    for_each = each.value
+    content { port = rule.value * 10 }
+  }
+  depends_on = []
+}
+resource "x_y" "none" {
+  count = 0
+  title = count.index
+}
+resource "x_y" "many" {
+  count  = 30
+  number = count.index
+}
+#- a/override.tf
+locals { size = 2 }
+"#;
+    check(
+        text,
+        &[
+            (
+                "name",
+                "\"q-x\" in a [\"x\"], from [main.tf](a/main.tf:4)\n\"q-y\" in a [\"y\"]",
+            ),
+            ("each.value", "[2, 3] in a [\"y\"]"),
+            (
+                "tags",
+                "{ Team = \"SHOP\", \"a b\" = unknown } in a: [x_y.b.id]",
+            ),
+            ("Team", "tags.Team\n\"SHOP\" in a"),
+            ("port", "\n30 in a [\"y\"]"),
+            ("loop", "[3] in a"),
+            ("size", "2 in a, from [override.tf]"),
+            ("title", "no instance in a"),
+            (
+                "number",
+                "and 10 more values\nFurther stacks or instances were not evaluated.",
+            ),
+            ("item.a", ""),
+            ("depends_on", ""),
+        ],
+    );
+}
+
+#[test]
+fn no_position_shows_a_secret() {
+    let text = r#"
+#- a/main.tf
+variable "marked" {
+  sensitive = true
+  default   = { a = "hunter2" }
+}
+variable "brief" { ephemeral = true }
+variable "db_password" {}
+variable "users" {}
+variable "unset" {}
+locals {
+  secret_name = "visible"
+  api_token   = "hunter2"
+  a = ["x-${var.marked.a}-${var.unset}", "${var.brief}!", lower("pg://${var.db_password}")]
+  b = [jsonencode(var.users), var.users.bob.password, sensitive("hunter2"), local.api_token]
+  key = "-----BEGIN PRIVATE KEY-----hunter2"
+  c = [for k, v in var.marked : v]
+  d = [x_y.a.password, module.m.out, { (var.db_password) = 1 }, toset([var.db_password])]
+}
+resource "x_y" "a" { password = "hunter2" }
+module "m" {
+  source = "../m"
+  hidden = { a = "hunter2" }
+}
+#- a/terraform.tfvars
+brief       = "hunter2"
+db_password = "hunter2"
+users       = { bob = { password = "hunter2", role = "admin" } }
+#- m/main.tf
+variable "hidden" { sensitive = true }
+output "out" {
+  sensitive = true
+  value     = "hunter2"
+}
+#- a/.terraform.lock.hcl
+#- unit/terragrunt.hcl
+terraform { source = "../m" }
+locals { plain = "hunter2" }
+inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
+"#;
+    let fixture = fixture::Fixture::new(text);
+    let snapshot = fixture.snapshot();
+    for file in snapshot.editable_files() {
+        for offset in 0..file.source().text().len() as u32 {
+            let hover = crate::views::ide::hover(
+                &snapshot,
+                &Default::default(),
+                &file.path,
+                offset,
+                &|_| String::new(),
+            );
+            assert!(!format!("{hover:?}").contains("hunter2"), "{hover:?}");
+        }
+    }
+    check(
+        text,
+        &[
+            ("secret_name", "\"visible\" in a"),
+            ("\"brief", "sensitive in a"),
+            (
+                "\"users",
+                "{ bob = { password = sensitive, role = \"admin\" } }",
+            ),
+            ("plain", "sensitive in unit"),
+        ],
+    );
+}
+
+#[test]
+fn a_value_is_short_and_stays_text() {
+    let hover = |value: &str| {
+        fixture::hover(&format!(
+            "#- main.tf\nresource \"x_y\" \"a\" {{ $0a = {value} }}\n"
+        ))
+        .unwrap()
+    };
+    assert!(hover(r#""`\n![x](y)""#).contains(r#"`` "`\n![x](y)" `` in"#));
+    let long = hover(&format!("\"{}\"", "é".repeat(500)));
+    assert!(
+        long.contains(&format!("`\"{}…` in", "é".repeat(199))),
+        "{long}"
+    );
+}
+
+#[test]
+fn terragrunt_has_a_value_in_each_unit() {
+    let text = r#"
+#- env.hcl
+locals { stage = "prod" }
+#- root.hcl
+locals {
+  env  = read_terragrunt_config("../env.hcl")
+  name = "${local.env.locals.stage}-${path_relative_to_include()}"
+}
+inputs = { prefix = "${local.name}-${get_env("X")}" }
+#- m/main.tf
+output "id" {
+  description = "The *network*"
+  value       = 1
+}
+#- net/terragrunt.hcl
+include "root" { path = "../root.hcl" }
+terraform { source = "../m" }
+#- app/terragrunt.hcl
+include "root" { path = "../root.hcl" }
+terraform { source = "../m" }
+dependency "net" { config_path = "../net" }
+inputs = { a = dependency.net.outputs.id }
+"#;
+    check(
+        text,
+        &[
+            ("stage", "\"prod\" in app and 1 more"),
+            (
+                "name",
+                "\"prod-app\" in app, from [root.hcl](root.hcl:3)\n\"prod-net\" in net",
+            ),
+            ("prefix", "inputs.prefix\n\"prod-app-${…}\" in app"),
+            (
+                "dependency",
+                "Depends on [net](net/terragrunt.hcl:2)\nOutput [id](m/main.tf:1): The *network*",
+            ),
+            ("id }", "Output [id](m/main.tf:1) of [net]"),
+        ],
+    );
+}
+
+#[test]
+fn references_calls_and_outputs_name_their_objects() {
+    let text = r#"
+#- m/main.tf
+resource "aws_iam_role" "ci" {}
+output "arn" { value = aws_iam_role.ci.arn }
+#- a/main.tf
+module "m" {
+  source   = "../m"
+  for_each = toset(["x"])
+}
+output "role" {
+  description = "For deployments"
+  value       = module.m["x"].arn
+}
+#- a/terraform.tfstate
+module.m["x"].aws_iam_role.ci arn=arn:aws:iam::111122223333:role/ci
+output.role="arn:aws:iam::111122223333:role/ci"
+#- b/main.tf
+data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+locals { a = data.terraform_remote_state.a.outputs.role }
+"#;
+    let arn = "arn:aws:iam::111122223333:role/ci";
+    check(
+        text,
+        &[
+            ("ci.arn", arn),
+            ("module \"m", "a: module.m[\"x\"], with 1 known object"),
+            ("module.m", arn),
+            ("output \"role", "Read by [b](b/main.tf:5)"),
+            (
+                "role }",
+                "Output [role](a/main.tf:5) of [a](a/main.tf:1): For deployments\nIt names [module.m[\"x\"].aws_iam_role.ci]",
+            ),
+            ("outputs.role", arn),
+        ],
+    );
+}

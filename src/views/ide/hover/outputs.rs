@@ -1,0 +1,146 @@
+//! The hover for both ends of an output: its block, and the stacks that read it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::{MAX_NAMES, join_names, shorten};
+use crate::engine::claims::RowRef;
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::{RowId, StackId, StateAddress};
+use crate::language::syntax::{Body, SyntaxPath};
+use crate::views::ide::output_readers::find_reads;
+use crate::views::ide::remote_output::reads_at;
+use crate::views::report::markdown::{code, prose};
+use crate::views::report::{Markup, ResourceReport};
+
+use super::names::join_paragraphs;
+use super::{Hover, HoverPrinter};
+
+/// In characters. A longer description is cut.
+const MAX_DESCRIPTION: usize = 300;
+
+impl HoverPrinter<'_> {
+    /// The value and the readers of an `output` block in `body`.
+    pub(super) fn output(
+        &self,
+        file: &ConfigFile,
+        body: &Body,
+        block: &BlockHeader,
+    ) -> Option<String> {
+        let name = block.label()?;
+        let value = body.argument_paths().into_iter().find(|path| {
+            path.attribute.name.text == "value" && block.span.contains(path.attribute.name.span)
+        });
+        let value = value.and_then(|it| self.module_value(file, &format!("output.{name}"), &it));
+        let readers = BTreeMap::from_iter(find_reads(self.snapshot, file, name).into_iter().rev());
+        let links = readers
+            .into_iter()
+            .map(|(stack, read)| self.markdown_link(code(stack), Some(read.location)));
+        let readers = (links.len() > 0).then(|| format!("Read by {}", join_names(links, ", ")));
+        join_paragraphs([readers, self.elsewhere(file, block), value])
+    }
+
+    /// The name of an output of another stack, or the word `outputs` before it.
+    pub(super) fn output_read(
+        &self,
+        file: &ConfigFile,
+        path: &SyntaxPath,
+        offset: u32,
+    ) -> Option<Hover> {
+        // The search plans all stacks that use the file, so it is not worth it for `var.NAME`.
+        let names = path.reference_names().filter(|names| names.len() <= 2);
+        if names.is_some() || !path.expression.span.touches(offset) {
+            return None;
+        }
+        let mut reads = reads_at(self.snapshot, file, offset);
+        reads.retain(|read| offset + "outputs.".len() as u32 >= read.location.span.start);
+        let outputs = BTreeSet::from_iter(reads.iter().flat_map(|read| {
+            self.snapshot
+                .state_owners(&read.state)
+                .iter()
+                .map(|owner| (*owner, &*read.name))
+        }));
+        let paragraphs = outputs.iter().map(|&(owner, name)| {
+            let owner_link = self.stack_link(owner.into());
+            self.describe_output(owner, name, &format!(" of {owner_link}"))
+        });
+        (!outputs.is_empty()).then(|| Hover {
+            markdown: join_names(paragraphs, "\n\n"),
+            span: reads[0].reference,
+        })
+    }
+
+    /// The units that a `dependency` block leads to, with the outputs that are read from them.
+    pub(super) fn dependency(&self, file: &ConfigFile, label: &str) -> Option<String> {
+        let mut owners: BTreeMap<StackId, BTreeSet<&str>> = BTreeMap::new();
+        for (_, unit) in self.snapshot.units_reading(&file.path) {
+            for dependency in unit
+                .dependencies
+                .iter()
+                .filter(|it| it.name.as_deref() == Some(label))
+            {
+                let reads = unit
+                    .output_reads
+                    .iter()
+                    .filter(|it| it.directory == dependency.directory);
+                for owner in self
+                    .snapshot
+                    .state_owners(&StateAddress::Unit(dependency.directory.to_path_buf()))
+                {
+                    owners
+                        .entry(*owner)
+                        .or_default()
+                        .extend(reads.clone().map(|it| &*it.output.text));
+                }
+            }
+        }
+        let paragraphs = owners.iter().map(|(&owner, names)| {
+            let outputs = names
+                .iter()
+                .map(|name| self.describe_output(owner, name, ""));
+            let text = format!(
+                "Depends on {}  \n{}",
+                self.stack_link(owner.into()),
+                join_names(outputs, "  \n")
+            );
+            text.trim_end().to_owned()
+        });
+        (!owners.is_empty()).then(|| join_names(paragraphs, "\n\n"))
+    }
+
+    /// The name, the description and the objects of an output. `suffix` follows the name.
+    fn describe_output(&self, owner: StackId, name: &str, suffix: &str) -> String {
+        let stack = self.snapshot.stacks.lazy(owner);
+        let block = stack.module().and_then(|module| module.outputs.get(name));
+        let link = self.markdown_link(code(name), block.map(|it| it.base().header_location()));
+        let mut text = format!("Output {link}{suffix}");
+        if let Some(description) = block.and_then(|block| block.attribute("description"))
+            && let Some((description, _)) = description.value.literal()
+        {
+            let line = Vec::from_iter(description.split_whitespace()).join(" ");
+            text += &format!(": {}", prose(&shorten(&line, MAX_DESCRIPTION)));
+        }
+        let rows = stack
+            .state
+            .iter()
+            .flat_map(|it| it.file.output_shapes.named_rows(name));
+        for row in rows
+            .filter(|row| *row < stack.record_count())
+            .take(MAX_NAMES)
+        {
+            let row = RowRef {
+                stack: owner,
+                row: RowId::new(row),
+            };
+            let address = self.markdown_link(
+                code(self.snapshot.address(row)),
+                self.snapshot.location(row),
+            );
+            let identity = ResourceReport::new(self.snapshot, row).recorded;
+            text += &format!(
+                "  \nIt names {address}: {}",
+                identity.describe(Markup::Markdown)
+            );
+        }
+        text
+    }
+}

@@ -1,0 +1,234 @@
+//! The hover for a variable, a local, an argument or `each`: its value in each stack.
+
+use crate::base::files::file_name;
+use crate::base::text::Span;
+use crate::engine::analysis::ModuleNodeRef;
+use crate::engine::plan::InspectedExpression;
+use crate::inputs::config::{ConfigFile, MergedBlock, is_variables_file};
+use crate::inputs::project::{NodeId, is_module_file, may_set_variables};
+use crate::language::eval::{Location, Marks};
+use crate::language::syntax::{Expression, ExpressionKind, SyntaxPath};
+use crate::views::ide::file_syntax::ArgumentKind;
+use crate::views::report::{Markup, ValueReport};
+
+use super::{Hover, HoverPrinter};
+
+/// The expression that the cursor asks about.
+struct HoveredValue<'a> {
+    path: SyntaxPath<'a>,
+    /// The reference, or the names of the argument and its keys.
+    subject: String,
+    /// The text at the cursor.
+    span: Span,
+}
+
+impl HoverPrinter<'_> {
+    /// `path` is the innermost expression at byte `offset`.
+    pub(super) fn value(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
+        let hovered = HoveredValue::at_name(path, offset)
+            .or_else(|| HoveredValue::at_reference(file, path))?;
+        let markdown = match path.keywords()[..] {
+            _ if ArgumentKind::at(path) != ArgumentKind::Value => None,
+            [] if is_variables_file(file_name(&file.path))
+                || self.snapshot.stacks_passed(&file.path).next().is_some() =>
+            {
+                self.input(file, &path.attribute.name.text)
+            }
+            _ if self.snapshot.is_terragrunt_file(&file.path) => self.unit_value(file, &hovered),
+            _ if !is_module_file(&file.path) => None,
+            ["variable"] if path.attribute.name.text == "default" => {
+                self.variable(file, &path.blocks[0].labels.first()?.text)
+            }
+            ["variable"] | ["terraform", ..] => None,
+            _ => self.module_value(file, &hovered.subject, &hovered.path),
+        }?;
+        Some(Hover {
+            markdown,
+            span: hovered.span,
+        })
+    }
+
+    pub(super) fn variable(&self, file: &ConfigFile, name: &str) -> Option<String> {
+        self.print_values(&ValueReport::for_reference(
+            self.snapshot,
+            &format!("var.{name}"),
+            &self.nodes_using(file),
+        ))
+    }
+
+    /// The value that counts in the stacks which may get a variable file.
+    fn input(&self, file: &ConfigFile, name: &str) -> Option<String> {
+        let stacks = self.snapshot.stacks.iter_lazy().filter(|stack| {
+            stack.module().is_some_and(|it| it.variables.contains(name))
+                && (stack.is_passed(&file.path)
+                    || may_set_variables(stack, &file.path)
+                    || stack.unit.as_ref().is_some_and(|unit| unit.uses(file)))
+        });
+        let nodes = Vec::from_iter(stacks.map(|it| ModuleNodeRef {
+            stack: it.id,
+            node: NodeId::ROOT,
+        }));
+        self.print_values(&ValueReport::for_reference(
+            self.snapshot,
+            &format!("var.{name}"),
+            &nodes,
+        ))
+    }
+
+    fn unit_value(&self, file: &ConfigFile, hovered: &HoveredValue) -> Option<String> {
+        list_outer_variables(&hovered.path)?;
+        let stacks = Vec::from_iter(
+            self.snapshot
+                .units_reading(&file.path)
+                .map(|(stack, _)| stack),
+        );
+        self.print_values(&ValueReport::in_units(
+            self.snapshot,
+            &hovered.subject,
+            &stacks,
+            (file, hovered.path.expression),
+        ))
+    }
+
+    pub(super) fn module_value(
+        &self,
+        file: &ConfigFile,
+        subject: &str,
+        path: &SyntaxPath,
+    ) -> Option<String> {
+        let nodes = self.nodes_using(file);
+        // An override file can replace a local.
+        if path.keywords() == ["locals"] && subject == format!("local.{}", path.attribute.name.text)
+        {
+            return self.print_values(&ValueReport::for_reference(self.snapshot, subject, &nodes));
+        }
+        let variables = list_outer_variables(path)?;
+        let uses_iterator = variables
+            .iter()
+            .any(|name| path.loop_collection(name).is_some());
+        let is_repeated =
+            uses_iterator || variables.iter().any(|it| matches!(*it, "each" | "count"));
+        let inspected = InspectedExpression {
+            file,
+            expression: path.expression,
+            repeated_block: path.blocks.first().copied().filter(|_| is_repeated),
+            dynamic_blocks: path.dynamic_blocks().filter(|_| uses_iterator).collect(),
+        };
+        let marks = nodes
+            .iter()
+            .filter_map(|at| self.receiver_mark(*at, path))
+            .collect();
+        self.print_values(&ValueReport::in_modules(
+            self.snapshot,
+            subject,
+            &nodes,
+            &inspected,
+            marks,
+        ))
+    }
+
+    /// The mark of the output or of the called module's variable that gets the value of an argument.
+    fn receiver_mark(&self, at: ModuleNodeRef, path: &SyntaxPath) -> Option<Marks> {
+        let stack = self.snapshot.stacks.lazy(at.stack);
+        let label = &path.blocks.first()?.labels.first()?.text;
+        let receiver = match path.keywords()[..] {
+            ["output"] => stack.node_module(at.node).outputs.get(label),
+            ["module"] => {
+                let called = stack.node_module(stack.tree.as_ref()?.child(at.node, label)?);
+                called.variables.get(&path.attribute.name.text)
+            }
+            _ => None,
+        };
+        receiver.map(MergedBlock::secret_mark)
+    }
+
+    /// The nodes of all modules that have a file or a link to it, sorted.
+    fn nodes_using(&self, file: &ConfigFile) -> Vec<ModuleNodeRef> {
+        let mut nodes = Vec::from_iter(self.snapshot.nodes_of_linked_file(file).copied());
+        nodes.sort_unstable();
+        nodes.dedup();
+        nodes
+    }
+
+    fn print_values(&self, report: &ValueReport) -> Option<String> {
+        let link = |label, location: &Location| self.markdown_link(label, Some(location.clone()));
+        (!report.is_empty()).then(|| report.describe(Markup::Markdown, &link).join("  \n"))
+    }
+}
+
+impl<'a> HoveredValue<'a> {
+    /// The value of the argument or of the key at byte `offset`.
+    fn at_name(path: &SyntaxPath<'a>, offset: u32) -> Option<Self> {
+        let (mut path, mut span) = (path.clone(), path.attribute.name.span);
+        if !span.touches(offset) {
+            if path.expression.literal().is_some() {
+                path.leave();
+            }
+            let mut entries = path.expression.entries().iter();
+            let entry = entries.find(|it| it.key.span().touches(offset))?;
+            span = entry.key.literal()?.1;
+            path.enter(&entry.value);
+        }
+        let keys = path.steps().filter_map(|(parent, child)| {
+            let entry = parent
+                .entries()
+                .iter()
+                .find(|it| std::ptr::eq(&it.value, child))?;
+            Some(entry.key.literal()?.0)
+        });
+        let root = (path.keywords() == ["locals"]).then_some("local");
+        let names = root
+            .into_iter()
+            .chain([&*path.attribute.name.text])
+            .chain(keys);
+        Some(Self {
+            subject: Vec::from_iter(names).join("."),
+            span,
+            path,
+        })
+    }
+
+    /// The reference at the cursor, up to the name that the cursor is on.
+    fn at_reference(file: &ConfigFile, path: &SyntaxPath<'a>) -> Option<Self> {
+        let mut path = path.clone();
+        if path.expression.variable().is_some() {
+            path.leave();
+        }
+        let span = path.expression.span;
+        let is_reference = matches!(path.expression.kind, ExpressionKind::Attribute(..));
+        is_reference.then(|| Self {
+            subject: file.source().slice(span).to_owned(),
+            span,
+            path,
+        })
+    }
+}
+
+/// The first names of the references in an expression. `None` if it depends on a `for` or a splat
+/// around it, so that it has no single value.
+fn list_outer_variables<'a>(path: &SyntaxPath<'a>) -> Option<Vec<&'a str>> {
+    let (own, argument) = (path.expression.span, path.attribute.value.span);
+    let is_start = |it: &Expression| {
+        matches!(
+            it.kind,
+            ExpressionKind::Variable(_) | ExpressionKind::Element
+        )
+    };
+    let mut names = Vec::new();
+    for start in path.clone().find(&is_start) {
+        let name = start.expression.variable();
+        let binder = match name {
+            Some(name) => start.loop_collection(name),
+            None => start
+                .parents
+                .iter()
+                .copied()
+                .rfind(|it| matches!(it.kind, ExpressionKind::Splat(_))),
+        };
+        if binder.is_some_and(|it| argument.contains(it.span) && !own.contains(it.span)) {
+            return None;
+        }
+        names.extend(name);
+    }
+    Some(names)
+}

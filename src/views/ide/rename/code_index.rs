@@ -1,0 +1,292 @@
+//! The code of each module directory, whichever tool reads it, and also if no stack uses it.
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::base::files::{file_name, normalize};
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::LazyStack;
+use crate::inputs::config::{ConfigFile, MergedBlock, Module, is_test_file};
+use crate::inputs::project::{NodeId, is_module_file, source_directory};
+use crate::language::eval::Location;
+use crate::language::syntax::{Body, NestedBlock};
+use crate::views::ide::file_syntax::read_body;
+
+use super::refusal::{Obstacle, Outcome};
+
+/// A file, or the blocks of a test file that concern one module.
+#[derive(Clone)]
+pub(super) struct Code<'a> {
+    pub file: &'a ConfigFile,
+    pub body: Rc<Body>,
+}
+
+/// A `module` block whose source is a known directory.
+pub(super) struct LocalCall<'a> {
+    pub caller: &'a Path,
+    pub name: &'a str,
+    pub block: &'a MergedBlock,
+    pub called: PathBuf,
+}
+
+#[derive(Default)]
+struct ModuleDirectory<'a> {
+    files: Vec<&'a Arc<ConfigFile>>,
+    tests: Vec<Code<'a>>,
+    module: OnceCell<Module>,
+}
+
+/// Parses a file when it is first needed.
+pub(super) struct CodeIndex<'a> {
+    pub snapshot: &'a Snapshot,
+    /// The editable files and those of all used modules, sorted.
+    pub files: Vec<&'a Arc<ConfigFile>>,
+    directories: BTreeMap<&'a Path, ModuleDirectory<'a>>,
+    /// The symbolic links to each file.
+    links: FxHashMap<&'a Path, BTreeSet<&'a Path>>,
+    bodies: RefCell<FxHashMap<Arc<Path>, Rc<Body>>>,
+}
+
+impl<'a> CodeIndex<'a> {
+    pub fn new(snapshot: &'a Snapshot) -> Self {
+        let mut index = Self {
+            snapshot,
+            files: list_files(snapshot),
+            directories: BTreeMap::new(),
+            links: FxHashMap::default(),
+            bodies: RefCell::default(),
+        };
+        for (link, target) in snapshot.symlinks.iter() {
+            index.links.entry(target).or_default().insert(link);
+        }
+        for file in index.files.iter().filter(|it| is_module_file(&it.path)) {
+            let directory = index.directories.entry(parent(&file.path)).or_default();
+            directory.files.push(file);
+        }
+        for file in index.files.clone() {
+            if is_test_file(file_name(&file.path)) {
+                index.add_test_file(file);
+            }
+        }
+        index
+    }
+
+    /// Gives each tested module its `run` blocks, and the blocks that all runs share.
+    fn add_test_file(&mut self, file: &'a ConfigFile) {
+        let whole = self.read(file).body;
+        let tested = Vec::from_iter(whole.blocks.iter().map(|it| self.module_of_block(file, it)));
+        for directory in BTreeSet::from_iter(&tested) {
+            let blocks = whole.blocks.iter().zip(&tested);
+            let blocks =
+                blocks.filter(|(block, own)| *own == directory || block.keyword.text != "run");
+            let body = Rc::new(Body {
+                blocks: blocks.map(|(block, _)| block.clone()).collect(),
+                ..Body::default()
+            });
+            if let Some((&key, _)) = self.directories.get_key_value(&**directory) {
+                self.directories
+                    .entry(key)
+                    .or_default()
+                    .tests
+                    .push(Code { file, body });
+            }
+        }
+    }
+
+    /// The module that the references of a top-level block belong to.
+    pub fn module_of_block(&self, file: &ConfigFile, block: &NestedBlock) -> PathBuf {
+        let directory = parent(&file.path);
+        if !is_test_file(file_name(&file.path)) {
+            return directory.to_owned();
+        }
+        let mut above = directory
+            .ancestors()
+            .skip(directory.ends_with("tests").into());
+        let root = above.find(|it| self.is_module(it)).unwrap_or(directory);
+        let source =
+            (block.body.blocks("module")).find_map(|it| it.body.attribute("source")?.literal());
+        normalize(&root.join(source.map_or(".", |(source, _)| source)))
+    }
+
+    pub fn is_module(&self, directory: &Path) -> bool {
+        self.directories.contains_key(directory)
+    }
+
+    /// All module directories, sorted.
+    pub fn directories(&self) -> impl Iterator<Item = &'a Path> {
+        self.directories.keys().copied()
+    }
+
+    /// The configuration files of a module, and the files of its tests.
+    pub fn files_of(&self, directory: &Path) -> impl Iterator<Item = &'a ConfigFile> {
+        self.directories
+            .get(directory)
+            .into_iter()
+            .flat_map(|directory| {
+                let tests = directory.tests.iter().map(|test| test.file);
+                directory.files.iter().map(|file| &***file).chain(tests)
+            })
+    }
+
+    pub fn read<'f>(&self, file: &'f ConfigFile) -> Code<'f> {
+        let mut bodies = self.bodies.borrow_mut();
+        let body = (bodies.entry(file.path.clone())).or_insert_with(|| read_body(file).into());
+        Code {
+            file,
+            body: body.clone(),
+        }
+    }
+
+    /// The code of a module and its tests, without the parts that have a syntax error.
+    pub fn readable_code(&self, directory: &Path) -> Vec<Code<'a>> {
+        let Some(directory) = self.directories.get(directory) else {
+            return Vec::new();
+        };
+        let files = directory.files.iter().map(|&file| self.read(file));
+        files.chain(directory.tests.iter().cloned()).collect()
+    }
+
+    /// All code of a module and its tests. Refuses a module that may have more.
+    pub fn code(&self, directory: &Path) -> Outcome<Vec<Code<'a>>> {
+        let unread = self
+            .snapshot
+            .unread_files()
+            .find(|it| parent(it) == directory);
+        Obstacle::UnreadableFile
+            .refuse_at(unread.map(|it| Location::new(it, Span::empty_at(0))))?;
+        self.files_of(directory).try_for_each(check_syntax)?;
+        Ok(self.readable_code(directory))
+    }
+
+    /// The same, with the files that Terragrunt adds to the module.
+    pub fn joined_code(&self, directory: &'a Path) -> Outcome<Vec<Code<'a>>> {
+        let parts = self
+            .joined_directories(directory)
+            .into_iter()
+            .map(|it| self.code(it));
+        Ok(parts.collect::<Outcome<Vec<_>>>()?.concat())
+    }
+
+    /// A directory, and those whose files Terragrunt copies into one root module with it.
+    pub fn joined_directories(&self, directory: &'a Path) -> BTreeSet<&'a Path> {
+        let units = self
+            .root_stacks(directory)
+            .filter_map(|it| it.unit.as_ref());
+        let files = units.flat_map(|unit| &unit.module.files);
+        files
+            .map(|it| parent(&it.path))
+            .chain([directory])
+            .collect()
+    }
+
+    /// The stacks whose root module has files of a directory.
+    pub fn root_stacks(&self, directory: &Path) -> impl Iterator<Item = &'a LazyStack> + use<'a> {
+        let snapshot = self.snapshot;
+        let nodes = snapshot.nodes_of_directory(directory).iter();
+        let roots = nodes.filter(|at| at.node == NodeId::ROOT);
+        roots.map(move |at| -> &LazyStack { snapshot.stacks.lazy(at.stack) })
+    }
+
+    /// The real path of a file, and all symbolic links to it.
+    pub fn names_of_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
+        let real = self.snapshot.resolve_symlink(path);
+        let links = self.links.get(real).into_iter().flatten();
+        links.copied().chain([real])
+    }
+
+    /// The module as OpenTofu reads it, and as Terraform reads it if that differs.
+    pub fn modules(&self, path: &Path) -> impl Iterator<Item = &Module> + Clone + use<'_> {
+        let module = self.directories.get(path).map(|directory| {
+            let files = directory.files.iter().copied().cloned();
+            (directory.module).get_or_init(|| Module::new(path.into(), files.collect(), None))
+        });
+        std::iter::successors(module, |module| module.without_tofu_files.as_deref())
+    }
+
+    /// `None` if the source is remote or computed, or if it depends on the tool.
+    pub fn find_call<'s>(&'s self, caller: &'s Path, name: &'s str) -> Option<LocalCall<'s>> {
+        let mut modules = self.modules(caller).filter(|it| it.calls.contains(name));
+        let module = modules.next()?;
+        let source = module.call_source(name)?;
+        let call = LocalCall {
+            caller,
+            name,
+            block: module.calls.get(name)?,
+            called: source_directory(module, source)?,
+        };
+        modules
+            .all(|other| other.call_source(name) == Some(source))
+            .then_some(call)
+    }
+
+    pub fn calls<'s>(&'s self, caller: &'s Path) -> impl Iterator<Item = LocalCall<'s>> {
+        let names = BTreeSet::from_iter(self.modules(caller).flat_map(|it| it.calls.names()));
+        names
+            .into_iter()
+            .filter_map(move |name| self.find_call(caller, name))
+    }
+}
+
+impl Code<'_> {
+    pub fn location(&self, span: Span) -> Location {
+        Location::new(&self.file.path, span)
+    }
+
+    pub fn is_test(&self) -> bool {
+        is_test_file(file_name(&self.file.path))
+    }
+}
+
+fn list_files(snapshot: &Snapshot) -> Vec<&Arc<ConfigFile>> {
+    let trees = snapshot
+        .stacks
+        .iter_lazy()
+        .filter_map(|it| it.tree.as_ref());
+    let modules = trees.flat_map(|tree| tree.distinct_modules());
+    let mut seen = FxHashSet::default();
+    let used = modules
+        .filter(|it| seen.insert(Arc::as_ptr(it)))
+        .flat_map(|it| &it.files);
+    let mut files = Vec::from_iter(snapshot.editable_files().chain(used));
+    files.sort_by_key(|&file| file.path.as_os_str());
+    files.dedup_by_key(|&mut file| file.path.as_os_str());
+    files
+}
+
+pub(super) fn parent(path: &Path) -> &Path {
+    path.parent().unwrap_or(path)
+}
+
+pub(super) fn check_syntax(file: &ConfigFile) -> Outcome {
+    let error = file.syntax_errors().first();
+    Obstacle::SyntaxError.refuse_at(error.map(|it| Location::new(&file.path, it.span())))
+}
+
+/// Finds a text that is neither in a comment nor part of a longer name. Such a search may only
+/// refuse a rename, or skip work.
+pub(super) fn find_word(file: &ConfigFile, word: &str) -> Vec<Location> {
+    if !file.source().text().contains(word) {
+        return Vec::new();
+    }
+    let code = file.code();
+    let is_letter = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
+    let ranges = code
+        .match_indices(word)
+        .map(|(start, _)| (start, start + word.len()));
+    ranges
+        .filter(|&(start, end)| {
+            !code[..start].ends_with(is_letter) && !code[end..].starts_with(is_letter)
+        })
+        .map(|(start, end)| Location::new(&file.path, Span::new(start, end)))
+        .collect()
+}
+
+pub(super) fn has_word(file: &ConfigFile, word: &str) -> bool {
+    !find_word(file, word).is_empty()
+}

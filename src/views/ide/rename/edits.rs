@@ -1,0 +1,112 @@
+//! Checks that each edit lasts, and that it suits all modules which share its text.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::base::files::file_name;
+use crate::engine::checks::Edit;
+use crate::inputs::config::is_test_file;
+use crate::inputs::project::{is_editable, is_module_file};
+use crate::language::eval::Location;
+use crate::views::ide::namespace::{Namespace, list_declarations};
+
+use super::Renamer;
+use super::code_index::{Code, parent};
+use super::refusal::{Obstacle, Outcome};
+use super::selections::{Route, find_selections};
+
+impl Renamer<'_> {
+    /// The sorted edits of the real files, each once.
+    pub(super) fn finish_edits(&self) -> Outcome<Vec<Edit>> {
+        let mut edited_names: BTreeMap<_, BTreeSet<&Path>> = BTreeMap::new();
+        for Edit { location, new_text } in &self.edits {
+            self.check_shared_test_block(location)?;
+            let real = self.snapshot.resolve_symlink(&location.path);
+            let names = edited_names
+                .entry((real, location.span, new_text))
+                .or_default();
+            names.insert(&location.path);
+        }
+        let edits = edited_names.into_iter().map(|((real, span, text), names)| {
+            let location = Location::new(&real.into(), span);
+            self.check_editable(&location)?;
+            self.check_links(&location, &names)?;
+            Ok(Edit::new(location, text))
+        });
+        edits.collect()
+    }
+
+    pub(super) fn check_editable(&self, location: &Location) -> Outcome {
+        let (snapshot, path) = (self.snapshot, &location.path);
+        let obstacle =
+            if snapshot.is_generated_in_memory(path) || snapshot.generator(path).is_some() {
+                Obstacle::GeneratedCode
+            } else if !is_editable(path) {
+                Obstacle::InstalledModule
+            } else if snapshot.source(path).is_none() || !path.starts_with(&snapshot.root) {
+                Obstacle::OutsideFile
+            } else {
+                return Ok(());
+            };
+        Err(obstacle.at(location.clone()))
+    }
+
+    /// Each module that links to a file needs the same edit, and must have seen the same text.
+    fn check_links(&self, real: &Location, edited: &BTreeSet<&Path>) -> Outcome {
+        let text = |path| self.snapshot.source(path).map(|source| source.text());
+        let other = self.index.names_of_file(&real.path).find(|&name| {
+            let is_link = *name != *real.path;
+            if edited.contains(name) {
+                return is_link && text(name) != text(&real.path);
+            }
+            is_module_file(name)
+                && (is_link || !self.snapshot.nodes_of_directory(parent(name)).is_empty())
+        });
+        other.map_or(Ok(()), |name| {
+            Err(Obstacle::SharedText(self.snapshot.relative(name)).at(real.clone()))
+        })
+    }
+
+    /// The blocks outside of `run` also apply to the runs of other modules.
+    fn check_shared_test_block(&self, location: &Location) -> Outcome {
+        // A shared block names an output only together with its module.
+        if !is_test_file(file_name(&location.path)) || *self.namespace == Namespace::Output {
+            return Ok(());
+        }
+        let block = self.snapshot.block_at(location);
+        let Some(shared) = block.filter(|it| it.block().keyword != "run") else {
+            return Ok(());
+        };
+        for run in self.index.read(&shared.file).body.blocks("run") {
+            let module = self.index.module_of_block(&shared.file, run);
+            if !self.directories.contains(&*module)
+                && self
+                    .index
+                    .code(&module)?
+                    .iter()
+                    .any(|it| self.has_own_use(it))
+            {
+                return Err(
+                    Obstacle::SharedText(self.snapshot.relative(&module)).at(location.clone())
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether another module declares the old or the new name, or one of its runs uses the old one.
+    fn has_own_use(&self, code: &Code) -> bool {
+        if !code.is_test() {
+            return list_declarations(&code.body).iter().any(|it| {
+                it.namespace == *self.namespace && [self.old, self.new].contains(&&*it.name.text)
+            });
+        }
+        let uses = find_selections(
+            std::slice::from_ref(code),
+            Route::new(self.namespace.prefix()),
+        );
+        let old = uses.iter().filter(|it| it.has_name(self.old));
+        old.filter_map(|it| code.file.block_at(it.location.span.start))
+            .any(|it| it.keyword == "run")
+    }
+}

@@ -1,0 +1,142 @@
+//! Renames the declarations and references within a module, and finds its callers.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::base::files::file_name;
+use crate::engine::analysis::ModuleNodeRef;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::{StackId, is_editable, is_module_file, source_patterns};
+use crate::views::ide::namespace::{Namespace, list_declarations};
+
+use super::Renamer;
+use super::code_index::{Code, LocalCall, check_syntax, has_word, parent};
+use super::refusal::{Obstacle, Outcome};
+use super::selections::{Route, SelectionKind, find_selections};
+
+impl<'a> Renamer<'a> {
+    /// Starts at one directory. An edited file takes the rename to all modules that have this file.
+    pub(super) fn rename_within_modules(&mut self, start: &'a Path) -> Outcome {
+        if !is_editable(start) {
+            return Err(Obstacle::InstalledModule.into());
+        }
+        let mut pending = Vec::from_iter(self.index.joined_directories(start));
+        while let Some(directory) = pending.pop() {
+            if !self.directories.insert(directory) {
+                continue;
+            }
+            for code in self.index.code(directory)? {
+                let edit_count = self.edits.len();
+                self.rename_in_code(directory, &code)?;
+                if self.edits.len() > edit_count && !code.is_test() {
+                    self.check_editable(&self.edits[edit_count].location)?;
+                    pending.extend(self.index.names_of_file(&code.file.path).map(parent));
+                    pending.extend(self.index.joined_directories(directory));
+                }
+            }
+        }
+        if self.declarations.is_empty() {
+            return Err(Obstacle::Undeclared.into());
+        }
+        Ok(())
+    }
+
+    fn rename_in_code(&mut self, directory: &'a Path, code: &Code) -> Outcome {
+        let mut declarations = list_declarations(&code.body);
+        declarations.retain(|declared| declared.namespace == *self.namespace);
+        for name in declarations.iter().map(|declared| declared.name) {
+            if name.text == self.old && !code.is_test() {
+                self.declarations.push(code.location(name.span));
+                self.declaring_directories.insert(directory);
+            }
+            self.visit_name(&name.text, code.location(name.span))?;
+        }
+        let route = Route::new(self.namespace.prefix());
+        let is_resource = matches!(self.namespace, Namespace::Resource(_));
+        let long_form = is_resource.then(|| route.clone().behind("resource"));
+        for route in long_form.into_iter().chain([route]) {
+            let mut selections = find_selections(std::slice::from_ref(code), route);
+            // Terraform allows no other use of `var`, so the word must be something else.
+            selections.retain(|it| matches!(it.kind, SelectionKind::Name(_)));
+            self.visit_selections(selections)?;
+        }
+        Ok(())
+    }
+
+    /// The nodes of the modules that declare the name.
+    pub(super) fn nodes(&self) -> impl Iterator<Item = ModuleNodeRef> {
+        let directories = self.declaring_directories.iter();
+        directories
+            .flat_map(|it| self.snapshot.nodes_of_directory(it))
+            .copied()
+    }
+
+    /// The stacks whose root module declares the name.
+    pub(super) fn root_stacks(&self) -> BTreeMap<StackId, &'a LazyStack> {
+        let directories = self.declaring_directories.iter();
+        let stacks = directories.flat_map(|it| self.index.root_stacks(it));
+        stacks.map(|stack| (stack.id, stack)).collect()
+    }
+
+    /// All calls of the modules that declare the name. Refuses if there may be more.
+    pub(super) fn find_calls(&self) -> Outcome<Vec<LocalCall<'a>>> {
+        let index = self.index;
+        for directory in &self.declaring_directories {
+            self.check_broken_files(file_name(directory))?;
+        }
+        self.check_computed_calls()?;
+        let calls = index.directories().flat_map(|it| index.calls(it));
+        Ok(calls
+            .filter(|call| self.is_declaring(&call.called))
+            .collect())
+    }
+
+    pub(super) fn is_declaring(&self, directory: &Path) -> bool {
+        self.declaring_directories.contains(directory)
+    }
+
+    fn check_computed_calls(&self) -> Outcome {
+        for node in self.nodes().map(|at| self.snapshot.module_node(at)) {
+            if let Some((_, block)) = &node.caller {
+                let call = self
+                    .index
+                    .find_call(parent(&block.base().file.path), &node.name);
+                if call.is_none_or(|call| !self.is_declaring(&call.called)) {
+                    return Err(Obstacle::UnknownCall.at(block.base().header_location()));
+                }
+            }
+        }
+        let mut modules = self
+            .index
+            .directories()
+            .flat_map(|it| self.index.modules(it));
+        let caller = modules.find(|module| {
+            source_patterns(module).any(|pattern| {
+                self.declaring_directories
+                    .iter()
+                    .any(|it| pattern.matches(it))
+            })
+        });
+        let call = caller.and_then(|it| it.calls.get(it.computed_sources().keys().next()?));
+        Obstacle::UnknownCall.refuse_at(call.map(|it| it.base().header_location()))
+    }
+
+    /// A syntax error can hide a whole call or reader. Refuses such a file if it has the old name
+    /// and a `hint` at the module.
+    pub(super) fn check_broken_files(&self, hint: &str) -> Outcome {
+        let files = self.index.files.iter();
+        let broken = files.filter(|file| !file.is_complete() && is_module_file(&file.path));
+        broken
+            .filter(|file| has_word(file, self.old) && has_word(file, hint))
+            .try_for_each(|file| check_syntax(file))
+    }
+
+    /// Variables and outputs are the interface of a module, which unknown callers can use.
+    pub(super) fn note_unknown_callers(&mut self) {
+        let mut roots = self.root_stacks().into_values();
+        if !roots.any(|stack| stack.completeness.is_root_module()) {
+            let note = "Calls of this module from other repositories, or by a remote address, keep the old name.";
+            self.notes.push(note.to_owned());
+        }
+    }
+}

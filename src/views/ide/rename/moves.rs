@@ -1,0 +1,296 @@
+//! Writes the `moved` block that keeps the objects of a renamed resource or module call.
+//!
+//! Any state can be old, so each earlier name must still lead to the current one.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::base::files::file_name;
+use crate::base::text::Span;
+use crate::engine::analysis::ModuleNodeRef;
+use crate::engine::checks::Edit;
+use crate::identity::{Address, InstanceKey, Mode};
+use crate::inputs::config::{BlockRef, ConfigFile, is_override};
+use crate::inputs::project::is_editable;
+use crate::language::eval::Location;
+use crate::language::syntax::ExpressionKind;
+use crate::views::ide::namespace::Namespace;
+
+use super::Renamer;
+use super::addresses::{AddressStep, WrittenMove};
+use super::code_index::parent;
+use super::refusal::{Obstacle, Outcome};
+
+impl WrittenMove {
+    /// Both steps, if the block only gives a resource or a call of its own module another name.
+    fn as_rename(&self) -> Option<[&AddressStep; 2]> {
+        let steps = [self.from.as_ref()?, self.to.as_ref()?];
+        (self.is_in_module && steps.iter().all(|step| self.is_whole(step))).then_some(steps)
+    }
+
+    /// Whether the block moves all instances of a step, with all that they contain.
+    fn is_whole(&self, step: &AddressStep) -> bool {
+        step.is_last && !self.moves_instance
+    }
+
+    /// The steps of `from` and `to` that have this name.
+    fn steps_named(&self, name: &str) -> [Option<&AddressStep>; 2] {
+        [&self.from, &self.to].map(|step| step.as_ref().filter(|step| step.name == name))
+    }
+}
+
+impl Renamer<'_> {
+    pub(super) fn move_objects(&mut self) -> Outcome {
+        self.find_calls()?;
+        let moves = self.rename_in_addresses()?;
+        let reversed = self.find_reversed_moves(&moves);
+        self.update_earlier_names(&moves, &reversed)?;
+        self.update_partial_moves(&moves)?;
+        let has_moves = moves
+            .iter()
+            .flat_map(|it| it.steps_named(self.old))
+            .any(|it| it.is_some());
+        for at in self.nodes() {
+            let is_reversed =
+                reversed.contains_key(&*self.snapshot.module_node(at).module.directory);
+            self.check_state(at, is_reversed, has_moves)?;
+        }
+        if *self.namespace == Namespace::Call {
+            self.check_downloads()?;
+        }
+        let addresses = [self.old, self.new].map(|name| self.namespace.reference(name));
+        let declarations = self.declarations.iter().filter(|declaration| {
+            !is_override(file_name(&declaration.path))
+                && !reversed.contains_key(parent(&declaration.path))
+        });
+        for declaration in declarations {
+            let block = self
+                .snapshot
+                .block_at(declaration)
+                .ok_or(Obstacle::Undeclared)?;
+            self.edits.extend(insert_move(&block, &addresses));
+        }
+        Ok(())
+    }
+
+    /// For each module in which the new name is an earlier one: the block that has replaced it.
+    fn find_reversed_moves<'m>(
+        &self,
+        moves: &'m [WrittenMove],
+    ) -> BTreeMap<&'m Path, [&'m AddressStep; 2]> {
+        let renames = moves.iter().filter_map(WrittenMove::as_rename);
+        let next = BTreeMap::from_iter(
+            renames
+                .clone()
+                .map(|[from, to]| ((&from.directory, &from.name), to)),
+        );
+        let leads_to_old = |start| {
+            let chain = std::iter::successors(Some(start), |it: &&AddressStep| {
+                next.get(&(&it.directory, &it.name)).copied()
+            });
+            chain.take(next.len()).any(|step| step.name == self.old)
+        };
+        let reversed = renames.filter(|[from, to]| from.name == self.new && leads_to_old(*to));
+        reversed
+            .map(|steps| (&*steps[0].directory, steps))
+            .collect()
+    }
+
+    /// Takes the new name out of its chain, and puts it at the end. Refuses any other use of it.
+    fn update_earlier_names(
+        &mut self,
+        moves: &[WrittenMove],
+        reversed: &BTreeMap<&Path, [&AddressStep; 2]>,
+    ) -> Outcome {
+        for block in moves {
+            let [from, to] = block.steps_named(self.new);
+            let Some(step) = from.or(to) else { continue };
+            let in_use = || Obstacle::NameInUse.at(step.location.clone());
+            let [_, successor] = reversed.get(&*step.directory).ok_or_else(in_use)?;
+            match (from, block.as_rename()) {
+                (Some(_), Some([from, to])) if to.name == successor.name => {
+                    self.edits.push(Edit::new(from.location.clone(), self.old));
+                    self.edits.push(Edit::new(to.location.clone(), self.new));
+                }
+                (Some(_), _) => return Err(in_use()),
+                // Terraform refuses two blocks with the same target.
+                (None, _) if block.is_whole(step) => {
+                    self.edits
+                        .push(Edit::new(step.location.clone(), &*successor.name));
+                }
+                (None, _) => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// A move into the old name stays, and runs before the new block. A move of a part out of it gets
+    /// the new name, and runs after the new block.
+    fn update_partial_moves(&mut self, moves: &[WrittenMove]) -> Outcome {
+        let (mut has_incoming, mut outgoing) = (false, None);
+        for block in moves.iter().filter(|block| block.as_rename().is_none()) {
+            match block.steps_named(self.old) {
+                [Some(from), to] => {
+                    outgoing = outgoing.or(to.is_none().then(|| from.location.clone()));
+                    let steps = to.into_iter().chain([from]);
+                    self.edits
+                        .extend(steps.map(|it| Edit::new(it.location.clone(), self.new)));
+                }
+                [None, to] => has_incoming |= to.is_some(),
+            }
+        }
+        Obstacle::CrossingMoves.refuse_at(outgoing.filter(|_| has_incoming))
+    }
+
+    fn check_state(&self, at: ModuleNodeRef, is_reversed: bool, has_moves: bool) -> Outcome {
+        let stack = self.snapshot.stacks.lazy(at.stack);
+        if stack.needs_tool_older_than((1, 1)) {
+            return Err(Obstacle::OldTerraform(at.stack).into());
+        }
+        let module = stack.node_module(at.node);
+        let block = match self.namespace {
+            Namespace::Resource(kind) => module.resource(Mode::Managed, kind, self.old),
+            _ => module.calls.get(self.old),
+        };
+        let has_argument = |name| block.is_some_and(|it| it.attribute(name).is_some());
+        // Terraform adds or removes `[0]` by itself, but only if no `moved` block names the resource.
+        let implied_key = (!has_argument("count")).then_some(InstanceKey::Index(0));
+        let may_imply_move = !has_moves && !has_argument("for_each");
+        let calls = stack
+            .tree
+            .as_ref()
+            .map(|it| it.call_path(at.node))
+            .unwrap_or_default();
+        for (name, key) in stack
+            .records()
+            .filter_map(|it| self.recorded_step(&calls, &it.row.address))
+        {
+            if name == self.new && !is_reversed {
+                return Err(Obstacle::NameInState(at.stack).into());
+            }
+            if name == self.old && may_imply_move && *key == implied_key {
+                return Err(Obstacle::PendingCount(at.stack).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The name and the key that an address has in the renamed namespace of the module behind `calls`.
+    fn recorded_step<'r>(
+        &self,
+        calls: &[Box<str>],
+        address: &'r Address,
+    ) -> Option<(&'r str, &'r Option<InstanceKey>)> {
+        let (above, below) = address.module.steps().split_at_checked(calls.len())?;
+        let is_in_module = above
+            .iter()
+            .zip(calls)
+            .all(|((name, _), call)| **name == **call);
+        match (self.namespace, below) {
+            _ if !is_in_module || address.mode != Mode::Managed => None,
+            (Namespace::Call, [(name, key), ..]) => Some((name, key)),
+            (Namespace::Resource(kind), []) if **kind == *address.resource_type => {
+                Some((&address.name, &address.key))
+            }
+            _ => None,
+        }
+    }
+
+    /// Terraform downloads a module into a directory that is named after the calls above it.
+    fn check_downloads(&mut self) -> Outcome {
+        let (mut downloads, mut has_unread_module) = (BTreeMap::new(), false);
+        for at in self.nodes() {
+            let Some(tree) = &self.snapshot.stacks.lazy(at.stack).tree else {
+                continue;
+            };
+            let mut pending = vec![tree.child(at.node, self.old)];
+            while let Some(node) = pending.pop() {
+                has_unread_module |= node.is_none();
+                let Some(node) = node else { continue };
+                let module = &tree.nodes()[node].module;
+                pending.extend(module.calls.names().map(|name| tree.child(node, name)));
+                downloads.extend(
+                    (!is_editable(&module.directory)).then_some((&module.directory, module)),
+                );
+            }
+        }
+        let mut files = downloads.values().flat_map(|module| &module.files);
+        Obstacle::ModulePath.refuse_at(files.find_map(|file| self.find_kept_module_path(file)))?;
+        self.notes
+            .push("Run `init` before the next plan.".to_owned());
+        if has_unread_module {
+            let note = "A called module was not read. If its resources store `path.module`, the plan changes them.";
+            self.notes.push(note.to_owned());
+        }
+        Ok(())
+    }
+
+    /// A use of `path.module` that does more than to read a file.
+    fn find_kept_module_path(&self, file: &ConfigFile) -> Option<Location> {
+        let code = self.index.read(file);
+        let kept = code.body.find_variables("path").into_iter().find(|path| {
+            let reads_file = path.parents.iter().any(|parent| {
+                matches!(&parent.kind, ExpressionKind::Call(call) if call.name.text.contains("file"))
+            });
+            !reads_file && matches!(path.reference_names().as_deref(), Some([_, ("module", _)]))
+        });
+        Some(code.location(kept?.expression.span))
+    }
+}
+
+/// Adds a `moved` block below the line on which a block ends.
+fn insert_move(block: &BlockRef, addresses @ [from, to]: &[String; 2]) -> Vec<Edit> {
+    let (file, end) = (&block.file, block.block().span.range().end);
+    if file.syntax().is_none() {
+        return insert_json_move(file, addresses);
+    }
+    let text = file.source().text();
+    let rest_of_line = text[end..].lines().next().unwrap_or_default();
+    // Such a comment can go on in the next line.
+    let end = if rest_of_line.contains("/*") {
+        text.trim_end().len()
+    } else {
+        end + rest_of_line.len()
+    };
+    let moved = format!("\n\nmoved {{\n  from = {from}\n  to   = {to}\n}}");
+    vec![insert(
+        file,
+        end,
+        moved.replace('\n', file.source().line_ending()),
+    )]
+}
+
+/// Extends the property `moved`, or adds it as the first one.
+fn insert_json_move(file: &ConfigFile, [from, to]: &[String; 2]) -> Vec<Edit> {
+    let (text, moved) = (
+        file.source().text(),
+        format!(r#"{{"from": "{from}", "to": "{to}"}}"#),
+    );
+    let Some(last) = file
+        .blocks()
+        .filter(|block| block.keyword == "moved")
+        .last()
+    else {
+        let start = text.find('{').map_or(0, |brace| brace + 1);
+        let indent = &text[start..text.len() - text[start..].trim_start().len()];
+        return vec![insert(
+            file,
+            start,
+            format!(r#"{indent}"moved": [{moved}],"#),
+        )];
+    };
+    let value = text[last.header.range().end..].trim_start_matches(|it| !matches!(it, '[' | '{'));
+    let (start, end) = (text.len() - value.len(), last.span.range().end);
+    if value.starts_with('[') {
+        vec![insert(file, end, format!(", {moved}"))]
+    } else {
+        vec![
+            insert(file, start, "[".to_owned()),
+            insert(file, end, format!(", {moved}]")),
+        ]
+    }
+}
+
+fn insert(file: &ConfigFile, offset: usize, text: String) -> Edit {
+    Edit::new(Location::new(&file.path, Span::empty_at(offset)), text)
+}

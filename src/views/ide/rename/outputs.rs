@@ -1,0 +1,88 @@
+//! Renames an output where calling modules and tests read it.
+
+use std::path::{Path, PathBuf};
+
+use crate::base::files::file_name;
+use crate::inputs::config::is_test_file;
+use crate::language::syntax::Expression;
+
+use super::Renamer;
+use super::code_index::{Code, CodeIndex, LocalCall};
+use super::refusal::{Obstacle, Outcome};
+use super::selections::{Route, RouteStep, find_selections, written_keys};
+
+impl LocalCall<'_> {
+    pub(super) fn route_to_outputs(&self) -> Route {
+        Route::new(["module", self.name]).then(RouteStep::to_instances(self.block))
+    }
+}
+
+impl CodeIndex<'_> {
+    /// The module of each run of a test file, and the route to its outputs.
+    pub(super) fn run_outputs(&self, test: &Code) -> Vec<(PathBuf, Route)> {
+        let runs = test.body.blocks("run").filter_map(|run| {
+            let route = Route::new(["run", &run.labels.first()?.text]);
+            Some((self.module_of_block(test.file, run), route))
+        });
+        runs.collect()
+    }
+
+    /// The module of each `override_module` block of a test file, and the outputs that replace its own.
+    pub(super) fn mocked_outputs<'c>(&self, test: &'c Code) -> Vec<(PathBuf, &'c Expression)> {
+        let mocks = test.body.argument_paths().into_iter().filter_map(|path| {
+            let block = path
+                .blocks
+                .last()
+                .filter(|it| it.keyword.text == "override_module")?;
+            let target = block
+                .body
+                .attribute("target")
+                .filter(|_| path.attribute.name.text == "outputs")?;
+            let tested = self.module_of_block(test.file, path.blocks[0]);
+            let call = self.resolve_address(&tested, test, target).pop()?;
+            Some((
+                self.called_directory(&call.directory, &call.name)?,
+                path.expression,
+            ))
+        });
+        mocks.collect()
+    }
+}
+
+impl Renamer<'_> {
+    pub(super) fn rename_output_reads(&mut self) -> Outcome {
+        for call in self.find_calls()? {
+            let code = self.index.joined_code(call.caller)?;
+            self.visit_selections(find_selections(&code, call.route_to_outputs()))?;
+        }
+        let is_test = |path: &Path| is_test_file(file_name(path));
+        for file in self.index.files.iter().filter(|file| is_test(&file.path)) {
+            self.rename_in_test(&self.index.read(file))?;
+        }
+        self.note_unknown_callers();
+        self.rename_in_other_stacks()
+    }
+
+    fn rename_in_test(&mut self, test: &Code) -> Outcome {
+        for (module, route) in self.index.run_outputs(test) {
+            if self.is_declaring(&module) {
+                self.visit_selections(find_selections(std::slice::from_ref(test), route))?;
+            }
+        }
+        for (module, outputs) in self.index.mocked_outputs(test) {
+            if self.is_declaring(&module) {
+                self.rename_in_mock(test, outputs)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Renames the key in an object that replaces the real outputs.
+    pub(super) fn rename_in_mock(&mut self, code: &Code, outputs: &Expression) -> Outcome {
+        written_keys(outputs).into_iter().try_for_each(|key| {
+            let (name, span) =
+                key.ok_or_else(|| Obstacle::ComputedMock.at(code.location(outputs.span)))?;
+            self.visit_name(name, code.location(span))
+        })
+    }
+}

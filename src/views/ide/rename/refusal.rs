@@ -1,0 +1,115 @@
+//! The reasons why a rename is refused.
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackId;
+use crate::inputs::terragrunt::UnitGap;
+use crate::language::eval::Location;
+
+pub(super) type Outcome<T = ()> = Result<T, LocatedObstacle>;
+
+/// The message for the user.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct RenameRefusal(String);
+
+/// An obstacle, and the text that causes it.
+#[derive(Debug)]
+pub(super) struct LocatedObstacle(Obstacle, Option<Location>);
+
+/// Each message follows "Cannot rename NAME:".
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Obstacle {
+    #[error("a name starts with a letter or `_`, and has only letters, digits, `_` and `-`")]
+    InvalidName,
+    #[error("Terraform reserves the new name")]
+    ReservedName,
+    #[error("the new name is already in use")]
+    NameInUse,
+    #[error("the state of {0} already has the new name")]
+    NameInState(StackId),
+    #[error("no block of the module declares it")]
+    Undeclared,
+    #[error("a syntax error may hide a reference")]
+    SyntaxError,
+    #[error("an unreadable file may have a reference")]
+    UnreadableFile,
+    #[error("its module is not in this workspace")]
+    UnreadModule,
+    #[error("an installed module has the name, and the next download would undo the edit")]
+    InstalledModule,
+    #[error("a file outside of the workspace has the name")]
+    OutsideFile,
+    #[error("generated code has the name")]
+    GeneratedCode,
+    #[error("a text in a Terragrunt file has the reference, and may become code")]
+    TerragruntText,
+    #[error("{0} may have unknown references, because {1}")]
+    IncompleteUnit(StackId, UnitGap),
+    #[error("{0} has an unknown `source`, and may use this module")]
+    UnknownSource(StackId),
+    #[error("a call with a computed or indirect `source` may use this module")]
+    UnknownCall,
+    #[error("{0} uses the same text, and may need the old name")]
+    SharedText(Box<str>),
+    #[error("other Terragrunt files can read the locals of this file")]
+    SharedLocals,
+    #[error("a computed key may select it")]
+    ComputedKey,
+    #[error("it is part of an object that is used as a whole, whose value would change")]
+    WholeUse,
+    #[error("a reference may read it, or another output with this name")]
+    AmbiguousRead,
+    #[error("a reader would use its fallback until the owner is applied")]
+    Fallback,
+    #[error("{0} reads it from another repository")]
+    ReaderElsewhere(String),
+    #[error("the keys of a mock are computed")]
+    ComputedMock,
+    #[error("no known file sets it for {0}, so a pipeline may pass the old name")]
+    UnsetVariable(StackId),
+    #[error("HCP Terraform may set it for {0}")]
+    CloudVariable(StackId),
+    #[error("its name is passed in a way that the rename cannot follow")]
+    IndirectInput,
+    #[error("a variable file sets it, and no `var_files` setting says for which stack")]
+    UnassignedFile,
+    #[error("{0} uses a Terraform older than 1.1, which has no `moved` block")]
+    OldTerraform(StackId),
+    #[error("a `moved` block would destroy it, because {0} has not applied its change of `count`")]
+    PendingCount(StackId),
+    #[error("`moved` blocks lead both into it and out of it, so their order could change")]
+    CrossingMoves,
+    #[error("a downloaded module uses `path.module`, which contains the name of the call")]
+    ModulePath,
+}
+
+impl Obstacle {
+    pub fn at(self, location: Location) -> LocatedObstacle {
+        LocatedObstacle(self, Some(location))
+    }
+
+    /// Refuses the rename if a search for this obstacle has a result.
+    pub fn refuse_at(self, found: Option<Location>) -> Outcome {
+        found.map_or(Ok(()), |location| Err(self.at(location)))
+    }
+}
+
+impl From<Obstacle> for LocatedObstacle {
+    fn from(obstacle: Obstacle) -> Self {
+        Self(obstacle, None)
+    }
+}
+
+impl RenameRefusal {
+    pub(super) fn new(
+        snapshot: &Snapshot,
+        subject: &str,
+        LocatedObstacle(obstacle, location): &LocatedObstacle,
+    ) -> Self {
+        let hint = (location.as_ref()).map(|it| format!(" See {}.", snapshot.describe_line(it)));
+        Self(format!(
+            "Cannot rename {subject}: {obstacle}.{}",
+            hint.unwrap_or_default()
+        ))
+    }
+}

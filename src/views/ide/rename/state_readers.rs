@@ -1,0 +1,205 @@
+//! Renames an output of a stack in the stacks that read its state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::base::text::join_briefly;
+use crate::engine::plan::{OutputSource, PossibleState};
+use crate::identity::InstanceKey;
+use crate::inputs::config::MergedBlock;
+use crate::inputs::project::{StackId, StateAddress};
+use crate::language::eval::Location;
+use crate::views::ide::namespace::Namespace;
+use crate::views::report::block_relations_elsewhere;
+
+use super::Renamer;
+use super::code_index::has_word;
+use super::refusal::{Obstacle, Outcome};
+use super::selections::{Route, RouteStep, Selection, find_selections, written_keys};
+
+/// Whether a data source reads a state that has the renamed output.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum StateMatch {
+    Always,
+    Never,
+    Perhaps,
+}
+
+impl StateMatch {
+    /// The result for a text that stands for both.
+    fn join(self, other: Self) -> Self {
+        if self == other { self } else { Self::Perhaps }
+    }
+}
+
+impl<'a> Renamer<'a> {
+    pub(super) fn output_owners(&self) -> BTreeSet<StackId> {
+        let stacks = self.root_stacks().into_keys();
+        stacks
+            .filter(|_| *self.namespace == Namespace::Output)
+            .collect()
+    }
+
+    pub(super) fn rename_in_other_stacks(&mut self) -> Outcome {
+        let owners = self.output_owners();
+        if owners.is_empty() {
+            return Ok(());
+        }
+        self.check_readers_elsewhere()?;
+        self.check_broken_files("outputs")?;
+        let (index, edit_count) = (self.index, self.edits.len());
+        for directory in index.directories() {
+            for (_, block) in index.modules(directory).flat_map(|it| it.data_sources()) {
+                self.rename_in_reader(&owners, directory, block)?;
+            }
+        }
+        self.rename_in_dependent_units()?;
+        if self.edits.len() > edit_count {
+            let owners = join_briefly(owners.len(), &owners);
+            self.notes.push(format!(
+                "Apply {owners} first: the readers cannot plan before."
+            ));
+        }
+        Ok(())
+    }
+
+    fn check_readers_elsewhere(&self) -> Outcome {
+        let blocks = self
+            .declarations
+            .iter()
+            .filter_map(|it| self.snapshot.block_at(it));
+        let mut readers =
+            blocks.flat_map(|it| block_relations_elsewhere(self.snapshot, &it.file, &it.block()));
+        readers.next().map_or(Ok(()), |it| {
+            Err(Obstacle::ReaderElsewhere(it.row.describe()).into())
+        })
+    }
+
+    fn rename_in_reader(
+        &mut self,
+        owners: &BTreeSet<StackId>,
+        directory: &'a Path,
+        block: &MergedBlock,
+    ) -> Outcome {
+        let Some((_, kind, name)) = block.base().resource() else {
+            return Ok(());
+        };
+        let Some(source) = OutputSource::from_type(kind) else {
+            return Ok(());
+        };
+        for (instances, state_match) in self.match_instances(owners, directory, block) {
+            let code = self.index.joined_code(directory)?;
+            for attribute in source.attributes() {
+                let route = Route::new(["data", kind, name]).then(instances.clone());
+                let route = route
+                    .then([(*attribute).into()])
+                    .certain_if(state_match == StateMatch::Always);
+                self.visit_reads(find_selections(&code, route))?;
+            }
+            if let Some(defaults) = block.attribute("defaults") {
+                let mut keys = written_keys(&defaults.value).into_iter();
+                if keys.any(|key| key.is_none_or(|(name, _)| name == self.old || name == self.new))
+                {
+                    return Err(Obstacle::Fallback
+                        .at(Location::new(&defaults.file.path, defaults.value.span)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Until the owner's apply, its state lacks the new name. A reader must then fail, and not go on.
+    pub(super) fn visit_reads(&mut self, reads: Vec<Selection>) -> Outcome {
+        let guarded = reads
+            .iter()
+            .find(|it| it.has_name(self.old) && it.has_fallback);
+        Obstacle::Fallback.refuse_at(guarded.map(|it| it.location.clone()))?;
+        self.visit_selections(reads)
+    }
+
+    /// The instances of a data source that may read a state of the `owners` in any stack.
+    fn match_instances(
+        &self,
+        owners: &BTreeSet<StackId>,
+        directory: &Path,
+        block: &MergedBlock,
+    ) -> Vec<(Option<RouteStep>, StateMatch)> {
+        let mut by_key: BTreeMap<Option<InstanceKey>, StateMatch> = BTreeMap::new();
+        for at in self.snapshot.nodes_of_directory(directory) {
+            for (key, state) in self
+                .snapshot
+                .stacks
+                .lazy(at.stack)
+                .possible_states(at.node, block)
+            {
+                let found = self.match_state(owners, &state);
+                by_key
+                    .entry(key)
+                    .and_modify(|it| *it = it.join(found))
+                    .or_insert(found);
+            }
+        }
+        let overall = by_key.values().copied().reduce(StateMatch::join);
+        let overall = overall.unwrap_or_else(|| self.match_unused_module(directory, block));
+        let mut found = vec![(RouteStep::to_instances(block), overall)];
+        if overall == StateMatch::Perhaps && by_key.len() > 1 && !by_key.contains_key(&None) {
+            let to_step = |key| match key {
+                InstanceKey::Index(index) => RouteStep::from(&*index.to_string()),
+                InstanceKey::Name(name) => RouteStep::from(&*name),
+            };
+            found = by_key
+                .into_iter()
+                .map(|(key, it)| (key.map(to_step), it))
+                .collect();
+        }
+        found.retain(|(_, state_match)| *state_match != StateMatch::Never);
+        found
+    }
+
+    /// Without a stack, the state is unknown. A file with links is judged where the links are.
+    fn match_unused_module(&self, directory: &Path, block: &MergedBlock) -> StateMatch {
+        let is_link_target = self.index.names_of_file(&block.base().file.path).count() > 1;
+        if !is_link_target
+            && self
+                .index
+                .files_of(directory)
+                .any(|it| has_word(it, self.old))
+        {
+            StateMatch::Perhaps
+        } else {
+            StateMatch::Never
+        }
+    }
+
+    fn match_state(&self, owners: &BTreeSet<StackId>, state: &PossibleState) -> StateMatch {
+        let claims = &self.snapshot.claims;
+        let may_match = |is_possible: &dyn Fn(&StateAddress) -> bool| {
+            let mut addresses = owners
+                .iter()
+                .map(|it| claims.facts(*it).state.address.as_ref());
+            if addresses.any(|it| it.is_none_or(is_possible)) {
+                StateMatch::Perhaps
+            } else {
+                StateMatch::Never
+            }
+        };
+        match state {
+            PossibleState::Known(address) => {
+                let writers = claims.states.owners(address).iter().copied();
+                let writers = writers.chain(claims.states.workspace_owner(address));
+                let matches = writers.map(|it| {
+                    if owners.contains(&it) {
+                        StateMatch::Always
+                    } else {
+                        StateMatch::Never
+                    }
+                });
+                matches
+                    .reduce(StateMatch::join)
+                    .unwrap_or_else(|| may_match(&|_| false))
+            }
+            PossibleState::Matching(glob) => may_match(&|address| glob.may_match(address)),
+            PossibleState::Any => StateMatch::Perhaps,
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Resources and module calls.
+
+use super::{check, check_refusal, check_to};
+
+fn moved(from: &str, to: &str) -> String {
+    format!("\n\nmoved {{\n  from = {from}\n  to   = {to}\n}}")
+}
+
+#[test]
+fn a_resource_gets_a_move_and_changes_in_all_addresses() {
+    let text = r#"
+#- m/main.tf
+resource "aws_vpc" "«old»" {} # stays‹→MOVED›
+resource "aws_subnet" "old" {
+  vpc_id = [aws_vpc.«old»[0].id, resource.aws_vpc.«old», data.aws_vpc.old]
+  lifecycle { replace_triggered_by = [aws_vpc.«old».id] }
+}
+#- m/override.tf.json
+{"resource": {"aws_vpc": {"«old»": {}}, "aws_subnet": {"old": {"depends_on": ["aws_vpc.«old»[\"a\"]"]}}}}
+#- main.tf
+module "m" { source = "./m" }
+import { to = module.m.aws_vpc.«old»[each.key] }
+import { to = aws_vpc.old }
+moved {
+  from = aws_vpc.first
+  to   = module.m.aws_vpc.old
+}
+#- a.tftest.hcl
+run "a" {
+  plan_options { target = [module.m.aws_vpc.«old»] }
+}
+"#;
+    check(&text.replace("MOVED", &moved("aws_vpc.old", "aws_vpc.new")));
+}
+
+#[test]
+fn removed_blocks_and_outgoing_moves_follow_a_call() {
+    let text = r#"
+#- main.tf
+module "«old»" { source = "acme/m/aws" }‹→MOVED›
+removed { from = module.«old».aws_vpc.gone }
+moved {
+  from = module.«old».aws_vpc.a
+  to   = aws_vpc.a
+}
+#- a.tf.json
+{"import": {"to": "module.«old».aws_vpc.b[\"old\"]", "id": "${module.«old».id}"}}
+"#;
+    check(&text.replace("MOVED", &moved("module.old", "module.new")));
+}
+
+#[test]
+fn an_earlier_name_moves_to_the_end_of_its_chain() {
+    let check_chain = |new: &str, first: [&str; 2], second: [&str; 2], added: &str| {
+        let blocks =
+            [first, second].map(|[from, to]| moved(&format!("x_y.{from}"), &format!("x_y.{to}")));
+        check_to(
+            new,
+            &format!(
+                "#- main.tf\nresource \"x_y\" \"«c»\" {{}}‹→{added}›{}\n",
+                blocks.concat()
+            ),
+        );
+    };
+    check_chain("d", ["a", "b"], ["b", "c"], &moved("x_y.c", "x_y.d"));
+    check_chain("a", ["‹a→c›", "‹b→a›"], ["b", "c"], "");
+    check_chain("b", ["a", "‹b→c›"], ["‹b→c›", "‹c→b›"], "");
+}
+
+#[test]
+fn json_gets_its_move_in_json() {
+    for start in [
+        r#"‹→"moved": [NEW],›"#,
+        r#""moved": [OTHER‹→, NEW›],"#,
+        r#""moved": ‹→[›OTHER‹→, NEW]›,"#,
+    ] {
+        let start = start
+            .replace("NEW", r#"{"from": "x_y.old", "to": "x_y.new"}"#)
+            .replace("OTHER", r#"{"from": "x_y.a", "to": "x_y.b"}"#);
+        check(
+            &[
+                "#- main.tf.json\n{",
+                &start,
+                r#""resource": {"x_y": {"«old»": {}}}}"#,
+                "\n",
+            ]
+            .concat(),
+        );
+    }
+}
+
+#[test]
+fn a_move_that_could_lose_an_object_is_refused() {
+    let crossing = moved("aws_vpc.old[0]", "aws_vpc.a") + &moved("aws_vpc.a", "aws_vpc.old[1]");
+    for (reason, more) in [
+        ("already in use", "removed { from = aws_vpc.new }"),
+        ("already in use", &moved("aws_vpc.new", "aws_vpc.other")),
+        ("already in use", &moved("aws_vpc.other", "aws_vpc.new")),
+        (
+            "the state of a already has",
+            "#- a/terraform.tfstate\naws_vpc.new",
+        ),
+        (
+            "change of `count`",
+            "#- a/terraform.tfstate\naws_vpc.old[0]",
+        ),
+        (
+            "older than 1.1",
+            "terraform { required_version = \"~> 0.14\" }",
+        ),
+        ("both into it and out of it", &crossing),
+    ] {
+        check_refusal(
+            reason,
+            &format!("#- a/main.tf\nresource \"aws_vpc\" \"$0old\" {{}}\n{more}\n"),
+        );
+    }
+}
+
+#[test]
+fn an_installed_module_keeps_its_names_and_its_path() {
+    let text = r#"
+#- main.tf
+module "CALL" { source = "acme/m/aws" }MOVED
+#- .terraform/modules/modules.json
+{"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
+#- .terraform/modules/old/main.tf
+resource "x_y" "NAME" { a = file("${path.module}/a") }
+"#;
+    let added = format!("‹→{}›", moved("module.old", "module.new"));
+    check(&text.replace("CALL", "«old»").replace("MOVED", &added));
+    let text = text.replace("MOVED", "");
+    check_refusal(
+        "`path.module`",
+        &text.replace("CALL", "$0old").replace("file", ""),
+    );
+    check_refusal(
+        "an installed module",
+        &text.replace("CALL", "old").replace("NAME", "$0a"),
+    );
+}

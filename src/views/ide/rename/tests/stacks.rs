@@ -1,0 +1,241 @@
+//! The inputs and outputs of stacks, with and without Terragrunt.
+
+use super::{check, check_refusal};
+
+/// `BACKEND(a)` stores a state, and `STATE(a)` has the arguments that read it.
+fn with_backends(text: &str) -> String {
+    let [backend, state] =
+        [r"BACKEND\((.*)\)", r"STATE\((.*)\)"].map(|it| regex::Regex::new(it).unwrap());
+    let text = backend.replace_all(
+        text,
+        "terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"$1\"\n  }\n}",
+    );
+    state
+        .replace_all(
+            &text,
+            "backend = \"s3\"\n  config = { bucket = \"b\", key = \"$1\" }",
+        )
+        .into_owned()
+}
+
+#[test]
+fn a_root_variable_changes_in_all_files_that_set_it() {
+    check(&with_backends(
+        r#"
+#- gantrycd.hcl
+stack "a" {
+  var_files = ["../values/a.tfvars"]
+  variables = { "«old»" = 1 }
+}
+#- a/main.tf
+BACKEND(a)
+variable "«old»" { default = 0 }
+#- a/terraform.tfvars.json
+{"«old»": {"old": 1}}
+#- a/env/unused.tfvars
+«old» = 2
+#- values/a.tfvars
+«old» = 3
+#- a/nested/main.tf
+BACKEND(b)
+variable "old" {}
+#- a/nested/terraform.tfvars
+old = 4
+"#,
+    ));
+}
+
+#[test]
+fn a_root_variable_is_refused_if_a_value_could_be_lost() {
+    let set = "#- a/terraform.tfvars\nold = 1\n";
+    for (reason, set, more) in [
+        ("no known file sets it for a", "", ""),
+        (
+            "no known file sets it for a",
+            "",
+            "#- gantrycd.hcl\nvariables = { old = 1 }",
+        ),
+        ("already in use", set, "new = 2"),
+        (
+            "no `var_files` setting",
+            set,
+            "#- values/prod.tfvars\nold = 2",
+        ),
+        (
+            "cannot follow",
+            set,
+            "#- .github/workflows/a.yml\nenv:\n  TF_VAR_old: x",
+        ),
+        (
+            "cannot follow",
+            set,
+            "#- .github/workflows/a.yml\nenv:\n  OPTIONS: -var='old=x'",
+        ),
+        (
+            "b uses the same text",
+            set,
+            "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" {}",
+        ),
+    ] {
+        let stack = "#- a/main.tf\nBACKEND(a)\nvariable \"$0old\" { default = 0 }\n";
+        check_refusal(reason, &with_backends(&format!("{stack}{set}{more}\n")));
+    }
+}
+
+const READER: &str = r#"
+#- other/main.tf
+BACKEND(other)
+output "old" { value = 1 }
+#- app/main.tf
+BACKEND(app)
+variable "x" {}
+data "terraform_remote_state" "net" {
+  STATE(net)
+}
+data "terraform_remote_state" "all" {
+  for_each = toset(["net", "other"])
+  STATE(${each.key})
+}
+data "terraform_remote_state" "unknown" {
+  STATE(${var.x})
+}
+data "terraform_remote_state" "unrelated" {
+  STATE(teams/${var.x})
+}
+"#;
+
+#[test]
+fn an_output_changes_in_the_readers_of_its_state() {
+    let uses = r#"
+locals {
+  net = data.terraform_remote_state.net.outputs
+  a   = [local.net.«old», false ? data.terraform_remote_state.net.outputs["«old»"] : 1]
+  b   = data.terraform_remote_state.all["net"].outputs.«old»
+  c   = data.terraform_remote_state.all["other"].outputs.old
+  d   = [data.terraform_remote_state.unrelated.outputs.old, data.terraform_remote_state.unknown.outputs.a]
+  e   = data.terraform_remote_state.ignored[0].outputs.‹old→new›
+}
+# gantrycd:resource-identity: ignore=true
+data "terraform_remote_state" "ignored" {
+  count = 0
+  STATE(net)
+}
+#- net/main.tf
+BACKEND(net)
+output "«old»" { value = 1 }
+"#;
+    check(&with_backends(&[READER, uses].concat()));
+}
+
+#[test]
+fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
+    let owner = "#- net/main.tf\nBACKEND(net)\noutput \"$0old\" { value = 1 }\n";
+    for (reason, value) in [
+        ("fallback", "try(DATA.net.outputs.old, 1)"),
+        ("fallback", "lookup(DATA.net.outputs, \"old\", 1)"),
+        ("another output", "merge({ old = 1 }, DATA.net.outputs).old"),
+        ("another output", "DATA.unknown.outputs.old"),
+        ("another output", "[for s in DATA.all : s.outputs.old]"),
+        ("as a whole", "DATA.net.outputs"),
+        ("computed key", "DATA.net.outputs[var.x]"),
+    ] {
+        let value = value.replace("DATA", "data.terraform_remote_state");
+        check_refusal(
+            reason,
+            &with_backends(&format!(
+                "{READER}output \"a\" {{ value = {value} }}\n{owner}"
+            )),
+        );
+    }
+    let defaults = READER.replacen("STATE", "defaults = { old = 1 }\n  STATE", 1);
+    check_refusal("fallback", &with_backends(&(defaults + owner)));
+}
+
+const UNITS: &str = r#"
+#- root.hcl
+inputs = { region = "eu" }
+#- modules/net/main.tf
+variable "region" {}
+output "OUTPUT" { value = 1 }
+#- modules/app/main.tf
+variable "region" {}
+variable "INPUT" {}
+#- net/terragrunt.hcl
+include "root" { path = "../root.hcl" }
+terraform { source = "../modules/net" }
+#- app.hcl
+inputs = { "INPUT" = 0 }
+#- app/terragrunt.hcl
+include "root" { path = "../root.hcl" }
+include "app" { path = "../app.hcl" }
+terraform { source = "../modules/app" }
+locals { LOCAL = {} }
+dependency "net" {
+  config_path  = "../net"
+  mock_outputs = { OUTPUT = "mock" }
+}
+inputs = merge(local.LOCAL, { INPUT = dependency.net.outputs.OUTPUT })
+"#;
+
+#[test]
+fn terragrunt_follows_inputs_outputs_and_locals() {
+    let names = ["OUTPUT", "INPUT", "LOCAL"];
+    for renamed in names {
+        let text = UNITS.replace(renamed, "«old»");
+        check(
+            &names
+                .iter()
+                .fold(text, |text, other| text.replace(other, "old")),
+        );
+    }
+}
+
+#[test]
+fn terragrunt_refuses_shared_computed_and_generated_names() {
+    let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
+    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \"locals { a = var.INPUT }\"\n}\nlocals";
+    let disabled = generate.replace("path", "disable = true\n  path");
+    for (reason, name, [from, to]) in [
+        ("uses the same text", "region", ["", ""]),
+        ("fallback", "OUTPUT", ["mock_outputs", merged]),
+        (
+            "as a whole",
+            "OUTPUT",
+            ["local.LOCAL", "dependency.net.outputs"],
+        ),
+        (
+            "keys of a mock",
+            "OUTPUT",
+            ["{ OUTPUT = \"mock\" }", "local.LOCAL"],
+        ),
+        (
+            "another output",
+            "OUTPUT",
+            ["\"../net\"", "get_env(\"NET\")"],
+        ),
+        (
+            "unknown `source`",
+            "OUTPUT",
+            ["\"../modules/net\"", "get_env(\"NET\")"],
+        ),
+        (
+            "cannot follow",
+            "INPUT",
+            ["OUTPUT })", "OUTPUT }, tomap({ INPUT = 1 }))"],
+        ),
+        ("generated code", "INPUT", ["locals", generate]),
+        ("may become code", "INPUT", ["locals", &disabled]),
+        (
+            "can read the locals",
+            "shared",
+            ["#- app.hcl", "#- app.hcl\nlocals { shared = 1 }"],
+        ),
+    ] {
+        check_refusal(
+            reason,
+            &UNITS
+                .replacen(from, to, 1)
+                .replacen(name, &format!("$0{name}"), 1),
+        );
+    }
+}

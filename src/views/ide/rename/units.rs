@@ -1,0 +1,94 @@
+//! The files of Terragrunt: their own locals, and the references that they may add to a module.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::base::files::file_name;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackId;
+use crate::inputs::terragrunt::{Unit, UnitGap, is_entry_file};
+use crate::language::syntax::ExpressionKind;
+use crate::views::ide::namespace::{Namespace, list_declarations};
+
+use super::Renamer;
+use super::code_index::{Code, CodeIndex, check_syntax, find_word, parent};
+use super::refusal::{Obstacle, Outcome};
+use super::selections::{Route, find_selections};
+
+impl<'a> CodeIndex<'a> {
+    pub(super) fn units(&self) -> impl Iterator<Item = (StackId, &'a Unit)> + use<'a> {
+        let stacks = self.snapshot.stacks.iter_lazy();
+        stacks.filter_map(|stack| Some((stack.id, stack.unit.as_deref()?)))
+    }
+
+    /// The file of a unit, and those that it includes or reads as configuration. Sorted.
+    pub(super) fn unit_code(&self, unit: &Unit) -> Vec<Code<'a>> {
+        let snapshot = self.snapshot;
+        let paths = unit
+            .read_files()
+            .filter(|it| snapshot.is_terragrunt_file(it));
+        let mut code = Vec::from_iter(paths.filter_map(|it| Some(self.read(snapshot.file(it)?))));
+        code.sort_by_key(|it| &it.file.path);
+        code
+    }
+}
+
+impl Renamer<'_> {
+    pub(super) fn rename_terragrunt_local(&mut self, file: &Arc<ConfigFile>) -> Outcome {
+        check_syntax(file)?;
+        // Other files can use all locals at once, so that their names become those of inputs.
+        let is_own_file = |unit: &Unit| {
+            is_entry_file(file_name(&file.path)) && *unit.directory == *parent(&file.path)
+        };
+        let mut users = self.snapshot.units_reading(&file.path).peekable();
+        if users.peek().is_none() || !users.all(|(_, unit)| is_own_file(unit)) {
+            return Err(Obstacle::SharedLocals.into());
+        }
+        let code = self.index.read(file);
+        for declared in list_declarations(&code.body) {
+            self.visit_name(&declared.name.text, code.location(declared.name.span))?;
+        }
+        if self.edits.is_empty() {
+            return Err(Obstacle::Undeclared.into());
+        }
+        self.visit_selections(find_selections(&[code], Route::new(["local"])))
+    }
+
+    /// Refuses if a unit that uses the module, or may use it, can have further references.
+    pub(super) fn check_units(&self) -> Outcome {
+        let roots = self.root_stacks();
+        let may_be_source = roots.values().all(|stack| stack.unit.is_some());
+        let mut files = BTreeMap::new();
+        for (stack, unit) in self.index.units() {
+            let is_user = roots.contains_key(&stack);
+            if let Some(
+                gap @ (UnitGap::UnreadableFile | UnitGap::UnknownInclude | UnitGap::Limit(_)),
+            ) = unit.gap.filter(|_| is_user)
+            {
+                return Err(Obstacle::IncompleteUnit(stack, gap).at(unit.location.clone()));
+            }
+            let may_be_user = may_be_source && unit.has_unknown_source;
+            if may_be_user && matches!(self.namespace, Namespace::Variable | Namespace::Output) {
+                return Err(Obstacle::UnknownSource(stack).at(unit.location.clone()));
+            }
+            if is_user || may_be_user {
+                files.extend(
+                    self.index
+                        .unit_code(unit)
+                        .into_iter()
+                        .map(|it| (&it.file.path, it)),
+                );
+            }
+        }
+        files.values().try_for_each(|code| self.check_texts(code))
+    }
+
+    /// Finds references in `generate` blocks that are turned off or unknown, and in the commands of hooks.
+    fn check_texts(&self, code: &Code) -> Outcome {
+        let mut words = find_word(code.file, &self.namespace.reference(self.old)).into_iter();
+        Obstacle::TerragruntText.refuse_at(words.find(|word| {
+            let path = code.body.path_at(word.span.start);
+            path.is_some_and(|it| matches!(it.expression.kind, ExpressionKind::Template(_)))
+        }))
+    }
+}

@@ -1,0 +1,379 @@
+//! The value of one expression in each stack. The hover and `explain` print it.
+
+use std::collections::BTreeSet;
+
+use rayon::prelude::*;
+use serde_json::json;
+
+use crate::base::files::file_name;
+use crate::base::text::{
+    MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
+};
+use crate::engine::analysis::{ModuleNodeRef, Snapshot};
+use crate::engine::plan::{InspectedExpression, InspectedValue, LazyStack};
+use crate::identity::stand_in::has_stand_in;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{NodeId, StackId};
+use crate::language::eval::{Location, Marks, Value};
+use crate::language::syntax::{Expression, parse_expression};
+
+use super::phrases::Markup;
+
+/// A hover must be quick, so further module nodes are only counted.
+const MAX_NODES: usize = 500;
+/// The most instances of one module node that are evaluated.
+const MAX_INSTANCES: usize = 20;
+/// In characters. A longer value is cut.
+const MAX_VALUE_LENGTH: usize = 200;
+/// The most variables that a line names.
+const MAX_INPUTS: usize = 3;
+
+/// Makes a link from its label and its target.
+pub(crate) type Linker<'a> = &'a dyn Fn(String, &Location) -> String;
+
+pub(crate) struct ValueReport<'a> {
+    snapshot: &'a Snapshot,
+    /// The reference, or the name of the argument.
+    subject: String,
+    /// In the order of their first stacks.
+    lines: Vec<ValueLine>,
+    /// The stacks in which the module or the block has no instance.
+    unused: Vec<StackId>,
+    /// Whether some stacks or instances were not evaluated.
+    is_partial: bool,
+}
+
+/// The instances with one value.
+struct ValueLine {
+    value: String,
+    /// A stack with several values also has the address of the instance.
+    users: Vec<String>,
+    /// Explains the value of the first user.
+    first: InspectedValue,
+    /// The variables that may get another value in any of the users.
+    overridable: BTreeSet<String>,
+}
+
+impl<'a> ValueReport<'a> {
+    /// The values of an expression in some module nodes, which are sorted. `marks` can hide all of them.
+    pub(crate) fn in_modules(
+        snapshot: &'a Snapshot,
+        subject: &str,
+        nodes: &[ModuleNodeRef],
+        inspected: &InspectedExpression,
+        marks: Marks,
+    ) -> Self {
+        let evaluated = nodes.par_iter().take(MAX_NODES);
+        let values = evaluated.map(|at| {
+            (
+                at.stack,
+                snapshot
+                    .stacks
+                    .lazy(at.stack)
+                    .inspect(at.node, inspected, MAX_INSTANCES + 1),
+            )
+        });
+        let mut values: Vec<_> = values.collect();
+        let mut report = Self::new(snapshot, subject, nodes.len());
+        for nodes in values.chunk_by_mut(|a, b| a.0 == b.0) {
+            report.is_partial |= nodes.iter().any(|(_, it)| it.len() > MAX_INSTANCES);
+            let stack = nodes[0].0;
+            let values = nodes
+                .iter_mut()
+                .flat_map(|(_, it)| it.drain(..).take(MAX_INSTANCES));
+            report.add_stack(stack, values.collect(), marks);
+        }
+        report
+    }
+
+    /// The values of a reference such as `var.region`, which need not be written anywhere.
+    pub(crate) fn for_reference(
+        snapshot: &'a Snapshot,
+        reference: &str,
+        nodes: &[ModuleNodeRef],
+    ) -> Self {
+        let source = Source::new(reference);
+        let inspected = InspectedExpression {
+            expression: &parse_expression(&source, Span::new(0, source.text().len())),
+            file: &ConfigFile::parse(snapshot.root.clone(), source),
+            repeated_block: None,
+            dynamic_blocks: Vec::new(),
+        };
+        Self::in_modules(snapshot, reference, nodes, &inspected, Marks::default())
+    }
+
+    /// The values of an expression of a Terragrunt file, in the units that read the file.
+    pub(crate) fn in_units(
+        snapshot: &'a Snapshot,
+        subject: &str,
+        stacks: &[StackId],
+        (file, expression): (&ConfigFile, &Expression),
+    ) -> Self {
+        let mut report = Self::new(snapshot, subject, stacks.len());
+        let evaluated = &stacks[..stacks.len().min(MAX_NODES)];
+        for (stack, value) in snapshot.inspect_units(evaluated, &file.path, expression) {
+            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), &value);
+            report.add_stack(stack, vec![value.into()], Marks::default());
+        }
+        report
+    }
+
+    /// Answers `[STACK/][module.CALL.]…local.NAME`, and the same with `var`. Without a stack, all count.
+    pub(crate) fn find(snapshot: &'a Snapshot, query: &str, stack: Option<&str>) -> Option<Self> {
+        let (stack, address) = query
+            .rsplit_once('/')
+            .map_or((stack, query), |it| (Some(it.0), it.1));
+        let names = Vec::from_iter(address.split('.'));
+        let [ref calls @ .., root @ ("local" | "var"), name] = names[..] else {
+            return None;
+        };
+        let stacks = snapshot.stacks.iter_lazy();
+        let stacks = stacks
+            .filter(|it| stack.is_none_or(|name| *it.name == *name || it.base_name() == name));
+        let nodes = Vec::from_iter(stacks.clone().filter_map(|stack| {
+            let tree = stack.tree.as_ref()?;
+            let node = calls
+                .chunks(2)
+                .try_fold(NodeId::ROOT, |node, step| match step {
+                    ["module", call] => tree.child(node, call),
+                    _ => None,
+                })?;
+            let module = stack.node_module(node);
+            let is_declared = if root == "var" {
+                module.variables.contains(name)
+            } else {
+                module.local(name).is_some()
+            };
+            is_declared.then_some(ModuleNodeRef {
+                stack: stack.id,
+                node,
+            })
+        }));
+        if !nodes.is_empty() {
+            return Some(Self::for_reference(
+                snapshot,
+                &format!("{root}.{name}"),
+                &nodes,
+            ));
+        }
+        let mut units = stacks.filter(|_| stack.is_some() && calls.is_empty() && root == "local");
+        units.find_map(|unit| {
+            let file = snapshot.file(&unit.unit.as_ref()?.location.path)?;
+            let body = file.whole_body();
+            let local = body
+                .blocks("locals")
+                .find_map(|it| it.body.attribute(name))?;
+            Some(Self::in_units(snapshot, address, &[unit.id], (file, local)))
+        })
+    }
+
+    fn new(snapshot: &'a Snapshot, subject: &str, node_count: usize) -> Self {
+        Self {
+            snapshot,
+            subject: subject.to_owned(),
+            lines: Vec::new(),
+            unused: Vec::new(),
+            is_partial: node_count > MAX_NODES,
+        }
+    }
+
+    fn add_stack(&mut self, stack: StackId, values: Vec<InspectedValue>, marks: Marks) {
+        self.unused.extend(values.is_empty().then_some(stack));
+        let texts = Vec::from_iter(values.iter().map(|it| self.preview(&it.value, marks)));
+        let has_one_value = texts.iter().all(|text| *text == texts[0]);
+        for (value, text) in values.into_iter().zip(texts) {
+            let user = if has_one_value {
+                stack.to_string()
+            } else {
+                describe_instance(stack, &value)
+            };
+            let overridable = value.inputs.iter().filter(|input| input.is_overridable);
+            let overridable = BTreeSet::from_iter(overridable.map(|it| it.name.to_string()));
+            let is_same = |line: &&mut ValueLine| {
+                line.value == text && line.first.unknown_references == value.unknown_references
+            };
+            if let Some(line) = self.lines.iter_mut().find(is_same) {
+                line.users
+                    .extend((line.users.last() != Some(&user)).then_some(user));
+                line.overridable.extend(overridable);
+            } else {
+                self.lines.push(ValueLine {
+                    value: text,
+                    users: vec![user],
+                    first: value,
+                    overridable,
+                });
+            }
+        }
+    }
+
+    fn preview(&self, value: &Value, marks: Marks) -> String {
+        let real = value.map_all(&mut |part| match part.as_text() {
+            Some(text) if has_stand_in(text) => Value::unknown().with_marks(part.marks),
+            _ => part,
+        });
+        let text = real
+            .hidden_by_name(&self.subject)
+            .with_marks(marks)
+            .preview();
+        self.snapshot.stacks.hide_sensitive_ids(text)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lines.is_empty() && self.unused.is_empty()
+    }
+
+    /// The subject, then a line for each value.
+    pub(crate) fn describe(&self, markup: Markup, link: Linker) -> Vec<String> {
+        let mut lines = vec![markup.code(&self.subject)];
+        lines.extend(
+            self.lines
+                .iter()
+                .take(MAX_NAMES)
+                .map(|it| self.describe_line(it, markup, link)),
+        );
+        if let Some(omitted @ 1..) = self.lines.len().checked_sub(MAX_NAMES) {
+            lines.push(format!("and {}", count_noun(omitted, "more value")));
+        }
+        if !self.unused.is_empty() {
+            let stacks = self.unused.iter().map(|stack| markup.code(stack));
+            lines.push(format!(
+                "no instance in {}",
+                join_first(1, self.unused.len(), stacks)
+            ));
+        }
+        lines.extend(
+            self.is_partial
+                .then(|| "Further stacks or instances were not evaluated.".to_owned()),
+        );
+        lines
+    }
+
+    fn describe_line(&self, line: &ValueLine, markup: Markup, link: Linker) -> String {
+        let users = join_first(
+            1,
+            line.users.len(),
+            line.users.iter().map(|it| markup.code(it)),
+        );
+        let mut text = format!(
+            "{} in {users}",
+            markup.code(shorten(&line.value, MAX_VALUE_LENGTH))
+        );
+        if let Some(cause) = line
+            .first
+            .unknown_references
+            .first()
+            .filter(|_| !line.first.value.is_sensitive())
+        {
+            let reason = markup.reason(cause.reason);
+            text += &format!(
+                ": {} {reason}",
+                link(markup.code(&cause.reference), &cause.location)
+            );
+        } else if let Some(sources) = self.describe_sources(&line.first, markup, link) {
+            text += &format!(", from {sources}");
+        }
+        if !line.overridable.is_empty() {
+            let names = line.overridable.iter().map(|name| markup.code(name));
+            text += &format!(
+                "; a pipeline may override {}",
+                join_first(MAX_INPUTS, names.len(), names)
+            );
+        }
+        text
+    }
+
+    /// The texts that set the variables behind a value. Without a variable, the text of the value.
+    fn describe_sources(
+        &self,
+        value: &InspectedValue,
+        markup: Markup,
+        link: Linker,
+    ) -> Option<String> {
+        let file = |location: &Location| {
+            markup.code(file_name(
+                &self.snapshot.written_location(location.clone()).path,
+            ))
+        };
+        if value.inputs.is_empty() {
+            return value.value.first_location().map(|it| link(file(it), it));
+        }
+        let inputs = value.inputs.iter().map(|input| {
+            let name = markup.code(&input.name);
+            let label = if input.is_default {
+                format!("the default of {name}")
+            } else {
+                format!("{name} in {}", file(&input.location))
+            };
+            link(label, &input.location)
+        });
+        Some(join_first(MAX_INPUTS, inputs.len(), inputs))
+    }
+
+    /// For a terminal, in which a link is a path and a line.
+    pub(crate) fn to_text(&self) -> String {
+        let link = |label, location: &Location| {
+            format!("{label} ({})", self.snapshot.describe_line(location))
+        };
+        let lines = self.describe(Markup::Plain, &link).into_iter();
+        lines
+            .map(|line| escape_control_characters(&line) + "\n")
+            .collect()
+    }
+
+    pub(crate) fn to_json(&self) -> serde_json::Value {
+        let lines = self.lines.iter().map(|line| {
+            let inputs = line.first.inputs.iter().map(|input| {
+                json!({ "name": input.name, "at": self.snapshot.describe_line(&input.location), "default": input.is_default })
+            });
+            let causes = line.first.unknown_references.iter();
+            json!({
+                "value": shorten(&line.value, MAX_VALUE_LENGTH),
+                "stacks": line.users,
+                "inputs": Vec::from_iter(inputs),
+                "overridable": line.overridable,
+                "unknown": Vec::from_iter(causes.map(|it| format!("{} {}", it.reference, it.reason))),
+            })
+        });
+        json!({ "values": Vec::from_iter(lines), "partial": self.is_partial })
+    }
+}
+
+/// `live/web module.a ["x"]`
+fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
+    let key = value.key.as_ref().map(ToString::to_string);
+    let parts = [
+        stack.to_string(),
+        value.module.to_string(),
+        key.unwrap_or_default(),
+    ];
+    Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" ")
+}
+
+/// Terragrunt has no sensitive values, but the variables that get them are marked.
+fn hide_sensitive_inputs(stack: &LazyStack, value: &Value) -> Value {
+    let variables = stack
+        .module()
+        .into_iter()
+        .flat_map(|it| it.variables.iter());
+    let sensitive = variables.filter(|(_, block)| block.secret_mark().is_sensitive());
+    let mut secrets = Vec::new();
+    for input in sensitive.filter_map(|(name, _)| stack.unit.as_ref()?.inputs.entry_value(name)) {
+        input.map_all(&mut |part| {
+            secrets.extend(part.to_visible_text().filter(|text| !text.is_empty()));
+            part
+        });
+    }
+    value.map_all(&mut |part| {
+        let is_leaf = part.children().next().is_none();
+        let text = is_leaf.then(|| {
+            part.to_visible_text()
+                .unwrap_or_else(|| part.preview().into())
+        });
+        if text.is_some_and(|text| secrets.iter().any(|secret| text.contains(&**secret))) {
+            part.with_marks(Marks::SENSITIVE)
+        } else {
+            part
+        }
+    })
+}

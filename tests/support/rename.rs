@@ -1,0 +1,50 @@
+//! Renames a name through the real server, and saves the edited files.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value as Json, json};
+
+use super::client::{Client, uri};
+
+/// Renames the name at a byte of an ASCII file. Returns whether there is one, or else the refusal.
+pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bool, String> {
+    let text = fs::read_to_string(root.join(file)).unwrap();
+    let line_start = text[..byte].rfind('\n').map_or(0, |it| it + 1);
+    let params = json!({
+        "textDocument": { "uri": uri(&root.join(file)) },
+        "position": { "line": text[..byte].matches('\n').count(), "character": byte - line_start },
+        "newName": new_name,
+    });
+    let answer = Client::start(root, json!({})).request_answer("textDocument/rename", params);
+    if let Some(refusal) = answer["error"]["message"].as_str() {
+        assert_eq!(answer["error"]["code"], -32803, "{refusal}");
+        return Err(refusal.to_owned());
+    }
+    let changes = answer["result"]["changes"].as_object();
+    for (document, edits) in changes.into_iter().flatten() {
+        let path = document.strip_prefix(&uri(root)).unwrap();
+        apply(
+            &root.join(path.trim_start_matches('/')),
+            edits.as_array().unwrap(),
+        );
+    }
+    Ok(changes.is_some())
+}
+
+fn apply(path: &Path, edits: &[Json]) {
+    let mut text = fs::read_to_string(path).unwrap();
+    for edit in edits.iter().rev() {
+        let [start, end] = ["start", "end"].map(|side| {
+            let [line, character] =
+                ["line", "character"].map(|it| edit["range"][side][it].as_u64().unwrap() as usize);
+            text.split_inclusive('\n')
+                .take(line)
+                .map(str::len)
+                .sum::<usize>()
+                + character
+        });
+        text.replace_range(start..end, edit["newText"].as_str().unwrap());
+    }
+    fs::write(path, text).unwrap();
+}
