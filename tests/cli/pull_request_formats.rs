@@ -221,7 +221,7 @@ fn a_report_that_cannot_be_written_is_an_error() {
 }
 
 #[test]
-fn markdown_links_to_tracked_files_on_a_known_host() {
+fn markdown_links_to_the_commit_on_a_known_host() {
     let workspace = workspace();
     let git = |arguments: &str| {
         let mut git = Command::new("git");
@@ -244,5 +244,8 @@ fn markdown_links_to_tracked_files_on_a_known_host() {
     let (markdown, commit) = (check(&workspace, "markdown"), git("rev-parse HEAD"));
     let link = format!("`](https://github.com/acme/shop/blob/{commit}/legacy/main.tf#L");
     assert!(markdown.contains(&link), "{markdown}");
-    assert!(markdown.contains("  - `account/"), "{markdown}");
+    for change in ["pack-refs --all", "checkout --detach"] {
+        git(change);
+        assert_eq!(check(&workspace, "markdown"), markdown);
+    }
 }

@@ -10,9 +10,10 @@ use crate::cli::{binary, run};
 use crate::support::example::Example;
 use crate::support::tools;
 
-const READING_COMMANDS: [&[&str]; 7] = [
+const READING_COMMANDS: [&[&str]; 8] = [
     &["init", "--dry-run"],
     &["check"],
+    &["check", "--format", "markdown"],
     &["explain", "a/aws_s3_bucket.b"],
     &["export"],
     &["graph", "--format", "html"],
@@ -67,6 +68,7 @@ resource "terraform_data" "d" {
         ".github/workflows/w.yml",
         "jobs:\n  j:\n    steps:\n      - run: ./program\n",
     );
+    workspace.write(".git/HEAD", "ref: refs/heads/main\n");
     for arguments in READING_COMMANDS {
         let calls = "trace=%network,/^exec,/^open,/^rename,/^unlink,/^mkdir";
         Command::new("strace")

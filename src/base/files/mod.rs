@@ -3,6 +3,7 @@
 //! Reading gives the same result if a file comes from Windows, from a wrapper or through a link.
 //! Writing replaces a file completely or not at all.
 
+pub(crate) mod git_directory;
 mod json_document;
 mod overlay;
 mod paths;

@@ -121,7 +121,7 @@ fn section(
 struct SummaryPage<'a> {
     report: &'a CheckReport<'a>,
     redaction: &'a Redaction,
-    links: Option<SourceLinks>,
+    links: Option<SourceLinks<'a>>,
     paths: RepositoryPaths<'a>,
 }
 

@@ -2,35 +2,41 @@
 
 use std::path::Path;
 
+use crate::base::files::git_directory::{find_git_directory, head_commit, origin_url};
+use crate::base::files::relative;
 use crate::engine::analysis::Snapshot;
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::is_editable;
 use crate::inputs::published::links;
-use crate::network::elsewhere::IndexedCheckout;
+use crate::network::elsewhere::normalize_repository_name;
 
-pub(super) struct SourceLinks {
-    checkout: IndexedCheckout,
+pub(super) struct SourceLinks<'a> {
+    snapshot: &'a Snapshot,
+    repository: &'a Path,
     template: String,
     commit: String,
 }
 
-impl SourceLinks {
+impl<'a> SourceLinks<'a> {
     /// `None` without a commit, or if the web pages of the repository are unknown.
-    pub(super) fn find(snapshot: &Snapshot) -> Option<Self> {
-        let checkout = IndexedCheckout::find(&snapshot.root);
-        let setting = snapshot.settings().index.links.clone();
+    pub(super) fn find(snapshot: &'a Snapshot) -> Option<Self> {
+        let repository = find_repository_root(&snapshot.root)?;
+        let git = find_git_directory(repository);
+        let default = || links::default_template(&normalize_repository_name(&origin_url(&git)?));
         Some(Self {
-            template: setting
-                .or_else(|| links::default_template(&checkout.repository(snapshot)?))?,
-            commit: checkout.commit()?.id,
-            checkout,
+            snapshot,
+            repository,
+            template: snapshot.settings().index.links.clone().or_else(default)?,
+            commit: head_commit(&git)?,
         })
     }
 
-    /// `None` for a file that Git does not track.
+    /// `None` for a state and for a downloaded module, which are not committed.
     pub(super) fn url(&self, path: &Path, line: u32) -> Option<String> {
-        let relative = self
-            .checkout
-            .is_tracked(path)
-            .then(|| self.checkout.relative(path))?;
-        links::fill(&self.template, &self.commit, &relative, line)
+        let is_source = self.snapshot.source(path).is_some()
+            && is_editable(path)
+            && path.starts_with(self.repository);
+        let path = is_source.then(|| relative(self.repository, path))?;
+        links::fill(&self.template, &self.commit, &path, line)
     }
 }

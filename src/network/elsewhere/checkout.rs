@@ -66,7 +66,7 @@ impl IndexedCheckout {
         &self.root
     }
 
-    pub(crate) fn relative(&self, path: &Path) -> Box<str> {
+    pub(super) fn relative(&self, path: &Path) -> Box<str> {
         relative(&self.root, path)
     }
 
@@ -92,7 +92,7 @@ impl IndexedCheckout {
         index.is_some_and(|path| self.root.join(path).exists())
     }
 
-    pub(crate) fn is_tracked(&self, path: &Path) -> bool {
+    pub(super) fn is_tracked(&self, path: &Path) -> bool {
         let tracked = self.tracked_files.get_or_init(|| {
             let paths = program_output(&self.root, "git", &["ls-files", "-z"]);
             let paths = paths.unwrap_or_default();

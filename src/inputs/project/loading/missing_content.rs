@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use ignore::gitignore::GitignoreBuilder;
 
+use crate::base::files::git_directory::{config_values, find_git_directory};
 use crate::base::files::read_text;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::project::Workspace;
@@ -64,20 +65,4 @@ fn is_sparse(repository: &Path, root: &Path) -> Option<bool> {
     }
     let (included, new_file) = (included.build().ok()?, root.join("new stack/main.tf"));
     Some(is_on && !(included.matched_path_or_any_parents(new_file, false)).is_ignore())
-}
-
-/// In a linked worktree or a submodule, `.git` is a file that names the directory.
-fn find_git_directory(repository: &Path) -> PathBuf {
-    let git = repository.join(".git");
-    let text = read_text(&git).unwrap_or_default();
-    let linked = text.strip_prefix("gitdir:");
-    linked.map_or(git, |path| repository.join(path.trim()))
-}
-
-/// The values of a key in any section of a configuration file of git.
-fn config_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
-    let entries = text.lines().filter_map(|line| line.split_once('='));
-    entries
-        .filter(move |(name, _)| name.trim().eq_ignore_ascii_case(key))
-        .map(|(_, value)| value.trim().trim_matches('"'))
 }
