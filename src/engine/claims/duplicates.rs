@@ -106,8 +106,14 @@ impl Duplicate {
             return None;
         }
         if causes.is_empty() && planned.len() > 1 {
+            // An import shows that the object exists. A stack with an unknown state may have it already.
+            let is_imported = recorded.is_empty() && !existing.is_empty();
+            let mut newcomers = planned.clone();
+            newcomers.retain(|it| {
+                !is_imported || it.role.action == Action::Import || it.stack.state.is_known()
+            });
             causes.extend(
-                find_harm(&planned)
+                find_harm(&newcomers)
                     .filter(|(_, harm)| matches!(harm, Harm::Fails | Harm::TakesOver)),
             );
         }

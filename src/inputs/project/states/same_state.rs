@@ -163,6 +163,11 @@ impl StateIdentity {
         }
     }
 
+    /// Whether a state or a real plan shows which objects the stack has.
+    pub(crate) fn is_known(&self) -> bool {
+        self.file.is_some() || self.is_applied
+    }
+
     /// The addresses by which other stacks can read the state.
     pub(crate) fn addresses(&self) -> impl Iterator<Item = &StateAddress> + Clone {
         self.address.iter().chain(&self.unit_address)

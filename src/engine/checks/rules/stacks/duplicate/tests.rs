@@ -626,3 +626,39 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
         assert_eq!([before, with_file, count_destroyers()], expected, "{main}");
     }
 }
+
+#[test]
+fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
+    let text = r#"
+#- old/main.tf
+terraform {
+  backend "http" { address = "https://states.example/old" }
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+resource "aws_iam_policy" "p" { name = "uploads" }
+#- new/main.tf
+terraform {
+  backend "http" { address = "https://states.example/new" }
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+resource "aws_iam_policy" "p" { name = "uploads" }
+import {
+  to = aws_iam_policy.p
+  id = "arn:aws:iam::111122223333:policy/uploads"
+}
+"#;
+    for (state, fails) in [
+        ("", false),
+        ("#- old/terraform.tfstate\naws_vpc.other\n", true),
+    ] {
+        let snapshot = crate::fixture::Fixture::new(&[text, state].concat()).snapshot();
+        let findings = crate::engine::checks::run(&snapshot, &Default::default());
+        let titles = Vec::from_iter(findings.iter().map(|it| &it.title));
+        assert_eq!(titles.len(), 2, "{titles:?}");
+        assert_eq!(
+            titles.iter().any(|it| it.contains("fails")),
+            fails,
+            "{titles:?}"
+        );
+    }
+}
