@@ -27,6 +27,9 @@ pub(crate) fn holds_secret(name: &str) -> bool {
         "description",
         "type",
         "policy",
+        "ttl",
+        "length",
     ];
-    is_secret_name(name) && !descriptions.contains(&last_word.trim_end_matches('s'))
+    last_word == "pass"
+        || is_secret_name(name) && !descriptions.contains(&last_word.trim_end_matches('s'))
 }

@@ -338,6 +338,17 @@ impl Module {
             .then_some(index)
     }
 
+    /// The resource, call or output that a block declares or overrides.
+    pub(crate) fn merged_block(&self, block: &NestedBlock) -> Option<&MergedBlock> {
+        match (&*block.keyword.text, &block.labels[..]) {
+            ("resource", [kind, name]) => self.resource(Mode::Managed, &kind.text, &name.text),
+            ("data", [kind, name]) => self.resource(Mode::Data, &kind.text, &name.text),
+            ("module", [name]) => self.calls.get(&name.text),
+            ("output", [name]) => self.outputs.get(&name.text),
+            _ => None,
+        }
+    }
+
     /// Provider blocks, in order.
     pub fn providers(&self) -> &[MergedBlock] {
         &self.providers

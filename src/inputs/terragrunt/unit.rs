@@ -81,7 +81,7 @@ pub(crate) struct Unit {
     /// The directory with its `terragrunt.hcl`. For a stack file, that is the source of its block.
     template: Arc<Path>,
     pub(super) code: UnitCode,
-    pub(super) includes: Vec<Arc<Path>>,
+    pub(crate) includes: Vec<Arc<Path>>,
     pub(super) broken_files: Box<[TrackedFile]>,
     reads: Box<[Arc<PathEntry>]>,
 }

@@ -24,8 +24,21 @@ impl Value {
                 data: ValueData::Text(_) | ValueData::Unknown(_),
                 ..
             } if is_secret => value.with_marks(Marks::SENSITIVE),
-            value => value,
+            value => {
+                // The environment of a container is a list of names and values.
+                let name = value.entry_value("name").and_then(Self::as_text);
+                value.with_hidden_entries(|key| key == "value" && name.is_some_and(holds_secret))
+            }
         }
+    }
+
+    /// Marks the values of some keys as sensitive.
+    pub(crate) fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
+        let mut keys = self.entries().iter().map(|entry| &*entry.key);
+        self.with_data(self.map_children(&mut |child| match keys.next() {
+            Some(key) if is_hidden(key) => child.clone().with_marks(Marks::SENSITIVE),
+            _ => child.clone(),
+        }))
     }
 
     /// The value in HCL. `unknown` and `sensitive` replace such parts, and `${…}` does so within a text.

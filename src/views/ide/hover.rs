@@ -18,8 +18,8 @@ use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::StackId;
+use crate::inputs::config::{BlockHeader, ConfigFile, mentions_gantrycd_tag};
+use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::language::eval::Location;
 use crate::language::syntax::BlockId;
@@ -55,8 +55,17 @@ pub fn hover(
         link,
         states: Settings::merged(snapshot, editor).states,
     };
-    let mut hover =
-        find_hover(&printer, editor, file, offset).or_else(|| printer.name(file, offset))?;
+    let name = || printer.name(file, offset);
+    let identity = || find_hover(&printer, editor, file, offset);
+    // The search for an identity plans all stacks that use the file, but a value needs no plan.
+    let may_declare = file.block_at(offset).is_some_and(|block| {
+        block.keyword == "provider" || mentions_gantrycd_tag(file.source().slice(block.span))
+    });
+    let mut hover = if may_declare || !is_module_file(path) {
+        identity().or_else(name)
+    } else {
+        name().or_else(identity)
+    }?;
     if let Some(generator) = snapshot.generator(path) {
         hover.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
     }

@@ -8,6 +8,7 @@ mod code_index;
 mod cursor;
 mod edits;
 mod modules;
+mod move_risks;
 mod moves;
 mod outputs;
 mod refusal;
@@ -114,7 +115,8 @@ fn rename_symbol(
         notes: Vec::new(),
     };
     let subject = symbol.namespace.reference(&symbol.name);
-    (renamer.run(symbol)).map_err(|blocker| RenameRefusal::new(index.snapshot, &subject, &blocker))
+    (renamer.run(symbol))
+        .map_err(|obstacle| RenameRefusal::new(index.snapshot, &subject, &obstacle))
 }
 
 /// One rename while its edits are collected.

@@ -6,6 +6,7 @@ use rayon::prelude::*;
 use serde_json::json;
 
 use crate::base::files::file_name;
+use crate::base::text::secrets::holds_secret;
 use crate::base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
@@ -27,6 +28,8 @@ const MAX_INSTANCES: usize = 20;
 const MAX_VALUE_LENGTH: usize = 200;
 /// The most variables that a line names.
 const MAX_INPUTS: usize = 3;
+/// A shorter text occurs in other values by chance.
+const MIN_SECRET_LENGTH: usize = 4;
 
 /// Makes a link from its label and its target.
 pub(crate) type Linker<'a> = &'a dyn Fn(String, &Location) -> String;
@@ -112,7 +115,7 @@ impl<'a> ValueReport<'a> {
         let mut report = Self::new(snapshot, subject, stacks.len());
         let evaluated = &stacks[..stacks.len().min(MAX_NODES)];
         for (stack, value) in snapshot.inspect_units(evaluated, &file.path, expression) {
-            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), &value);
+            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), subject, &value);
             report.add_stack(stack, vec![value.into()], Marks::default());
         }
         report
@@ -350,30 +353,35 @@ fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
     Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" ")
 }
 
-/// Terragrunt has no sensitive values, but the variables that get them are marked.
-fn hide_sensitive_inputs(stack: &LazyStack, value: &Value) -> Value {
-    let variables = stack
-        .module()
-        .into_iter()
-        .flat_map(|it| it.variables.iter());
-    let sensitive = variables.filter(|(_, block)| block.secret_mark().is_sensitive());
+/// Terragrunt has no sensitive values, but the variables that get them are marked. Hides their
+/// entries in `inputs`, and their texts anywhere.
+fn hide_sensitive_inputs(stack: &LazyStack, subject: &str, value: &Value) -> Value {
+    let is_marked = |name: &str| {
+        let variable = stack.module().and_then(|module| module.variables.get(name));
+        variable.is_some_and(|block| block.secret_mark().is_sensitive())
+    };
+    if subject.split('.').any(is_marked) {
+        return Value::unknown().with_marks(Marks::SENSITIVE);
+    }
     let mut secrets = Vec::new();
-    for input in sensitive.filter_map(|(name, _)| stack.unit.as_ref()?.inputs.entry_value(name)) {
-        input.map_all(&mut |part| {
-            secrets.extend(part.to_visible_text().filter(|text| !text.is_empty()));
+    let inputs = stack.unit.iter().flat_map(|unit| unit.inputs.entries());
+    for input in inputs.filter(|it| is_marked(&it.key) || holds_secret(&it.key)) {
+        input.value.map_all(&mut |part| {
+            secrets.extend(
+                part.as_text()
+                    .filter(|it| it.len() >= MIN_SECRET_LENGTH)
+                    .map(String::from),
+            );
             part
         });
     }
     value.map_all(&mut |part| {
         let is_leaf = part.children().next().is_none();
-        let text = is_leaf.then(|| {
-            part.to_visible_text()
-                .unwrap_or_else(|| part.preview().into())
-        });
-        if text.is_some_and(|text| secrets.iter().any(|secret| text.contains(&**secret))) {
+        let text = is_leaf.then(|| part.as_text().map_or_else(|| part.preview(), String::from));
+        if text.is_some_and(|text| secrets.iter().any(|secret| text.contains(secret))) {
             part.with_marks(Marks::SENSITIVE)
         } else {
-            part
+            part.with_hidden_entries(is_marked)
         }
     })
 }

@@ -2,8 +2,8 @@
 
 use compact_str::CompactString;
 
-use crate::identity::{InstanceKey, Mode, ModulePath};
-use crate::inputs::config::{ConfigFile, MergedBlock, Module};
+use crate::identity::{InstanceKey, ModulePath};
+use crate::inputs::config::{ConfigFile, MergedBlock};
 use crate::inputs::project::NodeId;
 use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::{Expression, NestedBlock};
@@ -73,7 +73,7 @@ impl Evaluation<'_> {
             )]
         });
         let block = (inspected.repeated_block)
-            .map(|block| find_merged_block(&this.tree.nodes()[node].module, block));
+            .map(|block| this.tree.nodes()[node].module.merged_block(block));
         let values = modules.iter().flat_map(|module| {
             let repetitions =
                 match block.map(|block| block.map(|it| this.block_instances(module.0, it))) {
@@ -200,14 +200,5 @@ impl Evaluation<'_> {
         value
             .hidden_by_name(name)
             .with_marks(block.map(MergedBlock::secret_mark).unwrap_or_default())
-    }
-}
-
-fn find_merged_block<'a>(module: &'a Module, block: &NestedBlock) -> Option<&'a MergedBlock> {
-    match (&*block.keyword.text, &block.labels[..]) {
-        ("resource", [kind, name]) => module.resource(Mode::Managed, &kind.text, &name.text),
-        ("data", [kind, name]) => module.resource(Mode::Data, &kind.text, &name.text),
-        ("module", [name]) => module.calls.get(&name.text),
-        _ => None,
     }
 }

@@ -4,13 +4,15 @@ use crate::base::files::file_name;
 use crate::base::text::Span;
 use crate::engine::analysis::ModuleNodeRef;
 use crate::engine::plan::InspectedExpression;
-use crate::inputs::config::{ConfigFile, MergedBlock, is_variables_file};
-use crate::inputs::project::{NodeId, is_module_file, may_set_variables};
+use crate::inputs::config::{Argument, ConfigFile, MergedBlock, is_variables_file};
+use crate::inputs::project::{NodeId, is_loaded_automatically, is_module_file, may_set_variables};
 use crate::language::eval::{Location, Marks};
 use crate::language::syntax::{Expression, ExpressionKind, SyntaxPath};
 use crate::views::ide::file_syntax::ArgumentKind;
+use crate::views::report::markdown::code;
 use crate::views::report::{Markup, ValueReport};
 
+use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter};
 
 /// The expression that the cursor asks about.
@@ -34,12 +36,19 @@ impl HoverPrinter<'_> {
             {
                 self.input(file, &path.attribute.name.text)
             }
+            _ if path
+                .parents
+                .iter()
+                .any(|it| it.call_of("sensitive").is_some()) =>
+            {
+                Some(format!("{}  \n`sensitive`", code(&hovered.subject)))
+            }
             _ if self.snapshot.is_terragrunt_file(&file.path) => self.unit_value(file, &hovered),
             _ if !is_module_file(&file.path) => None,
             ["variable"] if path.attribute.name.text == "default" => {
                 self.variable(file, &path.blocks[0].labels.first()?.text)
             }
-            ["variable"] | ["terraform", ..] => None,
+            ["variable"] => None,
             _ => self.module_value(file, &hovered.subject, &hovered.path),
         }?;
         Some(Hover {
@@ -64,15 +73,21 @@ impl HoverPrinter<'_> {
                     || may_set_variables(stack, &file.path)
                     || stack.unit.as_ref().is_some_and(|unit| unit.uses(file)))
         });
+        let lacks_setting = !is_loaded_automatically(&file.path)
+            && stacks
+                .clone()
+                .any(|it| it.var_files.is_none() && it.unit.is_none());
         let nodes = Vec::from_iter(stacks.map(|it| ModuleNodeRef {
             stack: it.id,
             node: NodeId::ROOT,
         }));
-        self.print_values(&ValueReport::for_reference(
+        let values = self.print_values(&ValueReport::for_reference(
             self.snapshot,
             &format!("var.{name}"),
             &nodes,
-        ))
+        ))?;
+        let advice = "This file counts once the setting `var_files` names it. `gantrycd-ls init` proposes that.";
+        join_paragraphs([Some(values), lacks_setting.then(|| advice.to_owned())])
     }
 
     fn unit_value(&self, file: &ConfigFile, hovered: &HoveredValue) -> Option<String> {
@@ -102,6 +117,12 @@ impl HoverPrinter<'_> {
         {
             return self.print_values(&ValueReport::for_reference(self.snapshot, subject, &nodes));
         }
+        if let Some(replacement) = self.find_override(file, path) {
+            let link = self.markdown_link(code(file_name(&replacement.path)), Some(replacement));
+            return Some(format!(
+                "This argument has no effect, because {link} replaces it."
+            ));
+        }
         let variables = list_outer_variables(path)?;
         let uses_iterator = variables
             .iter()
@@ -125,6 +146,32 @@ impl HoverPrinter<'_> {
             &inspected,
             marks,
         ))
+    }
+
+    /// The argument or the nested block of another file that replaces this one in all stacks.
+    fn find_override(&self, file: &ConfigFile, path: &SyntaxPath) -> Option<Location> {
+        let name = &path.attribute.name.text;
+        let locate = |argument: Argument| Location::new(&argument.file.path, argument.value.span);
+        let replacements = self.snapshot.nodes_of_file(file).iter().map(|at| {
+            let module = &self.snapshot.module_node(*at).module;
+            let effective = match path.blocks[..] {
+                [block] if block.keyword.text == "locals" => locate(module.local(name)?),
+                [block] => locate(module.merged_block(block)?.attribute(name)?),
+                [block, nested] if nested.keyword.text == "lifecycle" => {
+                    locate(module.merged_block(block)?.lifecycle(name)?)
+                }
+                [block, nested, ..] => {
+                    let (file, nested) = module
+                        .merged_block(block)?
+                        .blocks(nested.effective_keyword())
+                        .pop()?;
+                    Location::new(&file.path, nested.header)
+                }
+                [] => return None,
+            };
+            (effective.path != file.path).then_some(effective)
+        });
+        replacements.collect::<Option<Vec<_>>>()?.pop()
     }
 
     /// The mark of the output or of the called module's variable that gets the value of an argument.
@@ -191,11 +238,14 @@ impl<'a> HoveredValue<'a> {
     /// The reference at the cursor, up to the name that the cursor is on.
     fn at_reference(file: &ConfigFile, path: &SyntaxPath<'a>) -> Option<Self> {
         let mut path = path.clone();
-        if path.expression.variable().is_some() {
+        if path.expression.children().is_empty() {
             path.leave();
         }
         let span = path.expression.span;
-        let is_reference = matches!(path.expression.kind, ExpressionKind::Attribute(..));
+        let is_reference = matches!(
+            path.expression.kind,
+            ExpressionKind::Attribute(..) | ExpressionKind::Index(..)
+        );
         is_reference.then(|| Self {
             subject: file.source().slice(span).to_owned(),
             span,

@@ -69,12 +69,15 @@ impl<'a> CodeIndex<'a> {
             let directory = index.directories.entry(parent(&file.path)).or_default();
             directory.files.push(file);
         }
-        for file in index.files.clone() {
-            if is_test_file(file_name(&file.path)) {
-                index.add_test_file(file);
-            }
+        for file in Vec::from_iter(index.test_files()) {
+            index.add_test_file(file);
         }
         index
+    }
+
+    pub fn test_files(&self) -> impl Iterator<Item = &'a ConfigFile> {
+        let files = self.files.iter().map(|&file| &**file);
+        files.filter(|file| is_test_file(file_name(&file.path)))
     }
 
     /// Gives each tested module its `run` blocks, and the blocks that all runs share.

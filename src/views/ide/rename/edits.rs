@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::base::files::file_name;
 use crate::engine::checks::Edit;
-use crate::inputs::config::is_test_file;
+use crate::inputs::config::{ConfigFile, is_test_file};
 use crate::inputs::project::{is_editable, is_module_file};
 use crate::language::eval::Location;
 use crate::views::ide::namespace::{Namespace, list_declarations};
@@ -77,8 +77,13 @@ impl Renamer<'_> {
         let Some(shared) = block.filter(|it| it.block().keyword != "run") else {
             return Ok(());
         };
-        for run in self.index.read(&shared.file).body.blocks("run") {
-            let module = self.index.module_of_block(&shared.file, run);
+        self.check_other_runs(&shared.file, location)
+    }
+
+    /// Refuses an edit that all runs of a test file see, if one of another module needs the name.
+    pub(super) fn check_other_runs(&self, test: &ConfigFile, location: &Location) -> Outcome {
+        for run in self.index.read(test).body.blocks("run") {
+            let module = self.index.module_of_block(test, run);
             if !self.directories.contains(&*module)
                 && self
                     .index

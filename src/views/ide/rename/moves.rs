@@ -1,19 +1,15 @@
 //! Writes the `moved` block that keeps the objects of a renamed resource or module call.
 //!
-//! Any state can be old, so each earlier name must still lead to the current one.
+//! A state can still have any earlier name, so each of them must lead to the current one.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::base::files::file_name;
 use crate::base::text::Span;
-use crate::engine::analysis::ModuleNodeRef;
 use crate::engine::checks::Edit;
-use crate::identity::{Address, InstanceKey, Mode};
 use crate::inputs::config::{BlockRef, ConfigFile, is_override};
-use crate::inputs::project::is_editable;
 use crate::language::eval::Location;
-use crate::language::syntax::ExpressionKind;
 use crate::views::ide::namespace::Namespace;
 
 use super::Renamer;
@@ -46,8 +42,8 @@ impl Renamer<'_> {
         let reversed = self.find_reversed_moves(&moves);
         self.update_earlier_names(&moves, &reversed)?;
         self.update_partial_moves(&moves)?;
-        let has_moves = moves
-            .iter()
+        let own_moves = moves.iter().filter(|block| block.is_in_module);
+        let has_moves = own_moves
             .flat_map(|it| it.steps_named(self.old))
             .any(|it| it.is_some());
         for at in self.nodes() {
@@ -140,101 +136,6 @@ impl Renamer<'_> {
             }
         }
         Obstacle::CrossingMoves.refuse_at(outgoing.filter(|_| has_incoming))
-    }
-
-    fn check_state(&self, at: ModuleNodeRef, is_reversed: bool, has_moves: bool) -> Outcome {
-        let stack = self.snapshot.stacks.lazy(at.stack);
-        if stack.needs_tool_older_than((1, 1)) {
-            return Err(Obstacle::OldTerraform(at.stack).into());
-        }
-        let module = stack.node_module(at.node);
-        let block = match self.namespace {
-            Namespace::Resource(kind) => module.resource(Mode::Managed, kind, self.old),
-            _ => module.calls.get(self.old),
-        };
-        let has_argument = |name| block.is_some_and(|it| it.attribute(name).is_some());
-        // Terraform adds or removes `[0]` by itself, but only if no `moved` block names the resource.
-        let implied_key = (!has_argument("count")).then_some(InstanceKey::Index(0));
-        let may_imply_move = !has_moves && !has_argument("for_each");
-        let calls = stack
-            .tree
-            .as_ref()
-            .map(|it| it.call_path(at.node))
-            .unwrap_or_default();
-        for (name, key) in stack
-            .records()
-            .filter_map(|it| self.recorded_step(&calls, &it.row.address))
-        {
-            if name == self.new && !is_reversed {
-                return Err(Obstacle::NameInState(at.stack).into());
-            }
-            if name == self.old && may_imply_move && *key == implied_key {
-                return Err(Obstacle::PendingCount(at.stack).into());
-            }
-        }
-        Ok(())
-    }
-
-    /// The name and the key that an address has in the renamed namespace of the module behind `calls`.
-    fn recorded_step<'r>(
-        &self,
-        calls: &[Box<str>],
-        address: &'r Address,
-    ) -> Option<(&'r str, &'r Option<InstanceKey>)> {
-        let (above, below) = address.module.steps().split_at_checked(calls.len())?;
-        let is_in_module = above
-            .iter()
-            .zip(calls)
-            .all(|((name, _), call)| **name == **call);
-        match (self.namespace, below) {
-            _ if !is_in_module || address.mode != Mode::Managed => None,
-            (Namespace::Call, [(name, key), ..]) => Some((name, key)),
-            (Namespace::Resource(kind), []) if **kind == *address.resource_type => {
-                Some((&address.name, &address.key))
-            }
-            _ => None,
-        }
-    }
-
-    /// Terraform downloads a module into a directory that is named after the calls above it.
-    fn check_downloads(&mut self) -> Outcome {
-        let (mut downloads, mut has_unread_module) = (BTreeMap::new(), false);
-        for at in self.nodes() {
-            let Some(tree) = &self.snapshot.stacks.lazy(at.stack).tree else {
-                continue;
-            };
-            let mut pending = vec![tree.child(at.node, self.old)];
-            while let Some(node) = pending.pop() {
-                has_unread_module |= node.is_none();
-                let Some(node) = node else { continue };
-                let module = &tree.nodes()[node].module;
-                pending.extend(module.calls.names().map(|name| tree.child(node, name)));
-                downloads.extend(
-                    (!is_editable(&module.directory)).then_some((&module.directory, module)),
-                );
-            }
-        }
-        let mut files = downloads.values().flat_map(|module| &module.files);
-        Obstacle::ModulePath.refuse_at(files.find_map(|file| self.find_kept_module_path(file)))?;
-        self.notes
-            .push("Run `init` before the next plan.".to_owned());
-        if has_unread_module {
-            let note = "A called module was not read. If its resources store `path.module`, the plan changes them.";
-            self.notes.push(note.to_owned());
-        }
-        Ok(())
-    }
-
-    /// A use of `path.module` that does more than to read a file.
-    fn find_kept_module_path(&self, file: &ConfigFile) -> Option<Location> {
-        let code = self.index.read(file);
-        let kept = code.body.find_variables("path").into_iter().find(|path| {
-            let reads_file = path.parents.iter().any(|parent| {
-                matches!(&parent.kind, ExpressionKind::Call(call) if call.name.text.contains("file"))
-            });
-            !reads_file && matches!(path.reference_names().as_deref(), Some([_, ("module", _)]))
-        });
-        Some(code.location(kept?.expression.span))
     }
 }
 

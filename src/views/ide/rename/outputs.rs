@@ -1,9 +1,7 @@
 //! Renames an output where calling modules and tests read it.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use crate::base::files::file_name;
-use crate::inputs::config::is_test_file;
 use crate::language::syntax::Expression;
 
 use super::Renamer;
@@ -55,8 +53,7 @@ impl Renamer<'_> {
             let code = self.index.joined_code(call.caller)?;
             self.visit_selections(find_selections(&code, call.route_to_outputs()))?;
         }
-        let is_test = |path: &Path| is_test_file(file_name(path));
-        for file in self.index.files.iter().filter(|file| is_test(&file.path)) {
+        for file in self.index.test_files() {
             self.rename_in_test(&self.index.read(file))?;
         }
         self.note_unknown_callers();

@@ -41,7 +41,7 @@ pub(super) enum Obstacle {
     OutsideFile,
     #[error("generated code has the name")]
     GeneratedCode,
-    #[error("a text in a Terragrunt file has the reference, and may become code")]
+    #[error("a string in a Terragrunt file mentions it, and the rename cannot edit that string")]
     TerragruntText,
     #[error("{0} may have unknown references, because {1}")]
     IncompleteUnit(StackId, UnitGap),
@@ -49,35 +49,45 @@ pub(super) enum Obstacle {
     UnknownSource(StackId),
     #[error("a call with a computed or indirect `source` may use this module")]
     UnknownCall,
-    #[error("{0} uses the same text, and may need the old name")]
+    #[error("the rename would edit a file that {0} also uses. {0} may need the old name")]
     SharedText(Box<str>),
     #[error("other Terragrunt files can read the locals of this file")]
     SharedLocals,
     #[error("a computed key may select it")]
     ComputedKey,
-    #[error("it is part of an object that is used as a whole, whose value would change")]
+    #[error("it is part of an object that is used as a whole, whose value could change")]
     WholeUse,
-    #[error("a reference may read it, or another output with this name")]
+    #[error("it is unknown whether a reference reads it, or another output with the same name")]
     AmbiguousRead,
-    #[error("a reader would use its fallback until the owner is applied")]
+    #[error(
+        "another stack would use a fallback such as `try` until you apply this one. Remove the fallback first"
+    )]
     Fallback,
     #[error("{0} reads it from another repository")]
     ReaderElsewhere(String),
     #[error("the keys of a mock are computed")]
     ComputedMock,
-    #[error("no known file sets it for {0}, so a pipeline may pass the old name")]
+    #[error(
+        "no known file sets it for {0}, so a pipeline may pass the old name. Name its variable files in `var_files`"
+    )]
     UnsetVariable(StackId),
     #[error("HCP Terraform may set it for {0}")]
     CloudVariable(StackId),
     #[error("its name is passed in a way that the rename cannot follow")]
     IndirectInput,
-    #[error("a variable file sets it, and no `var_files` setting says for which stack")]
+    #[error(
+        "a variable file sets it, and no `var_files` setting says for which stack. Add the file to `var_files`"
+    )]
     UnassignedFile,
     #[error("{0} uses a Terraform older than 1.1, which has no `moved` block")]
     OldTerraform(StackId),
-    #[error("a `moved` block would destroy it, because {0} has not applied its change of `count`")]
+    #[error(
+        "a `moved` block would destroy an object, because of a change of `count`. Apply {0} first"
+    )]
     PendingCount(StackId),
-    #[error("`moved` blocks lead both into it and out of it, so their order could change")]
+    #[error(
+        "one `moved` block moves objects into it, and another out of it. A third could change their order"
+    )]
     CrossingMoves,
     #[error("a downloaded module uses `path.module`, which contains the name of the call")]
     ModulePath,

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::base::files::file_name;
 use crate::inputs::config::{ConfigFile, is_variables_file};
-use crate::inputs::project::{StackInput, is_module_file};
+use crate::inputs::project::{StackInput, is_loaded_automatically, is_module_file};
 use crate::inputs::terragrunt::{Unit, VariableArgument};
 use crate::language::eval::{KeyLookup, Location, Value};
 
@@ -130,6 +130,8 @@ impl<'a> Renamer<'a> {
             Obstacle::NameInUse.refuse_at(new.files_below(home).find_map(|it| new.in_file(it)))?;
         }
         self.check_other_stacks(&old, &keys)?;
+        keys.iter()
+            .try_for_each(|key| self.check_tests_below(key))?;
         if !stacks.is_empty() {
             self.check_commands()?;
             let note =
@@ -187,9 +189,15 @@ impl<'a> Renamer<'a> {
             Location::new(&self.snapshot.resolve_symlink(&key.path).into(), key.span)
         };
         let edited = BTreeSet::from_iter(keys.iter().map(real));
-        let unassigned = old.files_below(None).filter_map(|it| old.in_file(it));
-        let mut unassigned = &BTreeSet::from_iter(unassigned) - &edited;
         let own = self.root_stacks();
+        // A module above a stack can have the files of that stack among its own.
+        let above = own.values().flat_map(|it| it.directory.ancestors().skip(1));
+        let homes = BTreeSet::from_iter(above.map(Some).chain([None]));
+        let unassigned = homes
+            .into_iter()
+            .flat_map(|it| old.files_below(it))
+            .filter_map(|it| old.in_file(it));
+        let mut unassigned = &BTreeSet::from_iter(unassigned) - &edited;
         let others = self
             .snapshot
             .stacks
@@ -202,8 +210,8 @@ impl<'a> Renamer<'a> {
                         .iter()
                         .any(|it| module.variables.contains(it))
             });
-            for key in old.of_stack(stack).iter().map(real) {
-                if may_declare && edited.contains(&key) {
+            for key in old.of_stack(stack).iter().filter(|_| may_declare).map(real) {
+                if edited.contains(&key) {
                     return Err(Obstacle::SharedText(stack.name.clone()).at(key));
                 }
                 unassigned.remove(&key);
@@ -213,6 +221,19 @@ impl<'a> Renamer<'a> {
             .values()
             .any(|it| it.var_files.is_none() && it.unit.is_none());
         Obstacle::UnassignedFile.refuse_at(unassigned.pop_first().filter(|_| may_get_any_file))
+    }
+
+    /// A variable file that Terraform loads by itself also reaches the runs of other modules.
+    fn check_tests_below(&self, key: &Location) -> Outcome {
+        if !is_loaded_automatically(&key.path) {
+            return Ok(());
+        }
+        let directory = parent(&key.path);
+        let mut tests = self
+            .index
+            .test_files()
+            .filter(|test| [directory, &directory.join("tests")].contains(&parent(&test.path)));
+        tests.try_for_each(|test| self.check_other_runs(test, key))
     }
 
     /// Workflows and Terragrunt can also pass a value by `TF_VAR_` or `-var`, or read it from `inputs`.

@@ -203,15 +203,12 @@ impl<'a> RouteFollower<'a> {
             ExpressionKind::Call(call) if !call.expands_last => {
                 self.follow_call(path, call, inner, route)
             }
-            _ => pass_through(parent, inner, route).map_or(
-                match &parent.kind {
-                    ExpressionKind::Binary(_, left, right) if is_empty(left) || is_empty(right) => {
-                        RouteEffect::Ends
-                    }
-                    _ => RouteEffect::Unknown,
-                },
-                RouteEffect::Passes,
-            ),
+            ExpressionKind::Binary(_, left, right) if is_empty(left) || is_empty(right) => {
+                RouteEffect::Ends
+            }
+            _ => {
+                pass_through(parent, inner, route).map_or(RouteEffect::Unknown, RouteEffect::Passes)
+            }
         }
     }
 

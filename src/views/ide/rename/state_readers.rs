@@ -52,6 +52,7 @@ impl<'a> Renamer<'a> {
             for (_, block) in index.modules(directory).flat_map(|it| it.data_sources()) {
                 self.rename_in_reader(&owners, directory, block)?;
             }
+            self.check_scoped_readers(directory)?;
         }
         self.rename_in_dependent_units()?;
         if self.edits.len() > edit_count {
@@ -102,6 +103,31 @@ impl<'a> Renamer<'a> {
                 {
                     return Err(Obstacle::Fallback
                         .at(Location::new(&defaults.file.path, defaults.value.span)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The state of a data source inside a `check` block is not evaluated, so it may be any.
+    fn check_scoped_readers(&mut self, directory: &Path) -> Outcome {
+        let files = self.index.files_of(directory);
+        for file in files.filter(|file| file.blocks().any(|it| it.keyword == "check")) {
+            let code = self.index.read(file);
+            for data in code
+                .body
+                .blocks("check")
+                .flat_map(|it| it.body.blocks("data"))
+            {
+                let [kind, name] = &data.labels[..] else {
+                    continue;
+                };
+                for attribute in
+                    OutputSource::from_type(&kind.text).map_or(&[][..], OutputSource::attributes)
+                {
+                    let route =
+                        Route::new(["data", &kind.text, &name.text, attribute]).certain_if(false);
+                    self.visit_reads(find_selections(std::slice::from_ref(&code), route))?;
                 }
             }
         }

@@ -11,7 +11,7 @@ use crate::language::syntax::ExpressionKind;
 use crate::views::ide::namespace::{Namespace, list_declarations};
 
 use super::Renamer;
-use super::code_index::{Code, CodeIndex, check_syntax, find_word, parent};
+use super::code_index::{Code, CodeIndex, check_syntax, find_word, has_word, parent};
 use super::refusal::{Obstacle, Outcome};
 use super::selections::{Route, find_selections};
 
@@ -36,12 +36,8 @@ impl<'a> CodeIndex<'a> {
 impl Renamer<'_> {
     pub(super) fn rename_terragrunt_local(&mut self, file: &Arc<ConfigFile>) -> Outcome {
         check_syntax(file)?;
-        // Other files can use all locals at once, so that their names become those of inputs.
-        let is_own_file = |unit: &Unit| {
-            is_entry_file(file_name(&file.path)) && *unit.directory == *parent(&file.path)
-        };
         let mut users = self.snapshot.units_reading(&file.path).peekable();
-        if users.peek().is_none() || !users.all(|(_, unit)| is_own_file(unit)) {
+        if users.peek().is_none() || !users.all(|(_, unit)| self.are_locals_private(unit, file)) {
             return Err(Obstacle::SharedLocals.into());
         }
         let code = self.index.read(file);
@@ -52,6 +48,22 @@ impl Renamer<'_> {
             return Err(Obstacle::Undeclared.into());
         }
         self.visit_selections(find_selections(&[code], Route::new(["local"])))
+    }
+
+    /// Whether no other file of a unit sees the locals of a file. It could pass all of them as inputs.
+    fn are_locals_private(&self, unit: &Unit, file: &ConfigFile) -> bool {
+        let reference = format!("locals.{}", self.old);
+        let may_see_locals = |other: &Code| {
+            other
+                .body
+                .blocks("include")
+                .any(|it| it.body.attribute("expose").is_some())
+                || other.file.path != file.path && has_word(other.file, &reference)
+        };
+        if unit.includes.contains(&file.path) {
+            return !self.index.unit_code(unit).iter().any(may_see_locals);
+        }
+        is_entry_file(file_name(&file.path)) && *unit.directory == *parent(&file.path)
     }
 
     /// Refuses if a unit that uses the module, or may use it, can have further references.

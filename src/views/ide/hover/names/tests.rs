@@ -75,6 +75,8 @@ resource "x_y" "a" {
     content { port = rule.value * 10 }
   }
   depends_on = []
+  replaced   = 1
+  first      = each.value[0]
 }
 resource "x_y" "none" {
   count = 0
@@ -86,6 +88,7 @@ resource "x_y" "many" {
 }
 #- a/override.tf
 locals { size = 2 }
+resource "x_y" "a" { replaced = 2 }
 "#;
     check(
         text,
@@ -108,6 +111,11 @@ locals { size = 2 }
                 "number",
                 "and 10 more values\nFurther stacks or instances were not evaluated.",
             ),
+            (
+                "replaced",
+                "because [override.tf](a/override.tf:2) replaces it",
+            ),
+            ("0]", "each.value[0]\n1 in a"),
             ("item.a", ""),
             ("depends_on", ""),
         ],
@@ -125,13 +133,14 @@ variable "marked" {
 variable "brief" { ephemeral = true }
 variable "db_password" {}
 variable "users" {}
-variable "unset" {}
+variable "environment" {}
 locals {
   secret_name = "visible"
   api_token   = "hunter2"
-  a = ["x-${var.marked.a}-${var.unset}", "${var.brief}!", lower("pg://${var.db_password}")]
+  a = ["x-${var.marked.a}-${x_y.a.id}", "${var.brief}!", lower("pg://${var.db_password}")]
   b = [jsonencode(var.users), var.users.bob.password, sensitive("hunter2"), local.api_token]
   key = "-----BEGIN PRIVATE KEY-----hunter2"
+  e = [sensitive({ k = "hunter2" }), { db_pass = "hunter2" }]
   c = [for k, v in var.marked : v]
   d = [x_y.a.password, module.m.out, { (var.db_password) = 1 }, toset([var.db_password])]
 }
@@ -144,6 +153,7 @@ module "m" {
 brief       = "hunter2"
 db_password = "hunter2"
 users       = { bob = { password = "hunter2", role = "admin" } }
+environment = [{ name = "DB_PASSWORD", value = "hunter2" }]
 #- m/main.tf
 variable "hidden" { sensitive = true }
 output "out" {
@@ -151,6 +161,9 @@ output "out" {
   value     = "hunter2"
 }
 #- a/.terraform.lock.hcl
+#- partial/terragrunt.hcl
+terraform { source = "../m" }
+inputs = { hidden = "hunter2@${get_env("HOST")}" }
 #- unit/terragrunt.hcl
 terraform { source = "../m" }
 locals { plain = "hunter2" }

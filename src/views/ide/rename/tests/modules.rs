@@ -131,7 +131,7 @@ fn an_unknown_call_or_a_shared_test_value_is_refused() {
             "#- main.tf\nmodule \"a {\n  source = \"./modules/m\"\n  old = 1\n}",
         ),
         (
-            "modules/m/setup uses the same text",
+            "modules/m/setup also uses",
             "#- modules/m/setup/main.tf\nvariable \"old\" {}\n#- modules/m/a.tftest.hcl\n\
              variables { old = 1 }\nrun \"a\" {\n  module { source = \"./setup\" }\n}",
         ),
@@ -247,5 +247,5 @@ fn a_linked_file_is_edited_once_and_for_all_its_modules() {
          #- a/m/main.tf\nvariable \"$0old\" {}\n#- b/m/main.tf\nvariable \"old\" {}\n",
     );
     let refusal = run(&fixture, "new").unwrap_err().to_string();
-    assert!(refusal.contains("b/x.tf uses the same text"), "{refusal}");
+    assert!(refusal.contains("b/x.tf also uses"), "{refusal}");
 }

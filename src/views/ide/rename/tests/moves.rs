@@ -108,7 +108,7 @@ fn a_move_that_could_lose_an_object_is_refused() {
             "older than 1.1",
             "terraform { required_version = \"~> 0.14\" }",
         ),
-        ("both into it and out of it", &crossing),
+        ("another out of it", &crossing),
     ] {
         check_refusal(
             reason,
@@ -138,4 +138,21 @@ resource "x_y" "NAME" { a = file("${path.module}/a") }
         "an installed module",
         &text.replace("CALL", "old").replace("NAME", "$0a"),
     );
+}
+
+#[test]
+fn a_call_is_refused_while_a_resource_in_it_waits_for_its_index() {
+    let text = r#"
+#- a/main.tf
+module "CALL" { source = "../m" }MOVED
+#- m/main.tf
+resource "aws_vpc" "main" { count = 1 }
+#- a/terraform.tfstate
+module.old.aws_vpc.main"#;
+    check_refusal(
+        "Apply a first",
+        &(text.replace("CALL", "$0old").replace("MOVED", "") + "\n"),
+    );
+    let added = format!("‹→{}›", moved("module.old", "module.new"));
+    check(&(text.replace("CALL", "«old»").replace("MOVED", &added) + "[0]\n"));
 }

@@ -59,6 +59,16 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
         (
             "no `var_files` setting",
             set,
+            "#- main.tf\nBACKEND(b)\n#- values/prod.tfvars\nold = 2",
+        ),
+        (
+            "a/setup also uses",
+            set,
+            "#- a/setup/main.tf\n#- a/a.tftest.hcl\nrun \"a\" {\n  module { source = \"./setup\" }\n  variables { a = var.old }\n}",
+        ),
+        (
+            "no `var_files` setting",
+            set,
             "#- values/prod.tfvars\nold = 2",
         ),
         (
@@ -72,7 +82,7 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
             "#- .github/workflows/a.yml\nenv:\n  OPTIONS: -var='old=x'",
         ),
         (
-            "b uses the same text",
+            "b also uses",
             set,
             "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" {}",
         ),
@@ -147,13 +157,23 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
             )),
         );
     }
+    let scoped = r#"check "a" {
+  data "terraform_remote_state" "scoped" {}
+  assert { condition = data.terraform_remote_state.scoped.outputs.old }
+}
+"#;
+    check_refusal(
+        "another output",
+        &with_backends(&[READER, scoped, owner].concat()),
+    );
     let defaults = READER.replacen("STATE", "defaults = { old = 1 }\n  STATE", 1);
     check_refusal("fallback", &with_backends(&(defaults + owner)));
 }
 
 const UNITS: &str = r#"
 #- root.hcl
-inputs = { region = "eu" }
+locals { INCLUDED = "eu" }
+inputs = { region = local.INCLUDED }
 #- modules/net/main.tf
 variable "region" {}
 output "OUTPUT" { value = 1 }
@@ -179,7 +199,7 @@ inputs = merge(local.LOCAL, { INPUT = dependency.net.outputs.OUTPUT })
 
 #[test]
 fn terragrunt_follows_inputs_outputs_and_locals() {
-    let names = ["OUTPUT", "INPUT", "LOCAL"];
+    let names = ["OUTPUT", "INPUT", "LOCAL", "INCLUDED"];
     for renamed in names {
         let text = UNITS.replace(renamed, "«old»");
         check(
@@ -193,10 +213,10 @@ fn terragrunt_follows_inputs_outputs_and_locals() {
 #[test]
 fn terragrunt_refuses_shared_computed_and_generated_names() {
     let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
-    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \"locals { a = var.INPUT }\"\n}\nlocals";
+    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \"locals { a = var.INPUT }\"\n}\ndependency";
     let disabled = generate.replace("path", "disable = true\n  path");
     for (reason, name, [from, to]) in [
-        ("uses the same text", "region", ["", ""]),
+        ("also uses", "region", ["", ""]),
         ("fallback", "OUTPUT", ["mock_outputs", merged]),
         (
             "as a whole",
@@ -223,12 +243,27 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             "INPUT",
             ["OUTPUT })", "OUTPUT }, tomap({ INPUT = 1 }))"],
         ),
-        ("generated code", "INPUT", ["locals", generate]),
-        ("may become code", "INPUT", ["locals", &disabled]),
+        (
+            "can read the locals",
+            "INCLUDED",
+            [
+                "{ path = \"../root.hcl\" }",
+                "{\n  path = \"../root.hcl\"\n  expose = true\n}",
+            ],
+        ),
+        ("generated code", "INPUT", ["dependency", generate]),
+        (
+            "cannot edit that string",
+            "INPUT",
+            ["dependency", &disabled],
+        ),
         (
             "can read the locals",
             "shared",
-            ["#- app.hcl", "#- app.hcl\nlocals { shared = 1 }"],
+            [
+                "locals { LOCAL",
+                "locals { a = read_terragrunt_config(\"../b.hcl\") }\n#- b.hcl\nlocals { shared = 1 }\nlocals { LOCAL",
+            ],
         ),
     ] {
         check_refusal(
