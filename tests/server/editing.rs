@@ -693,11 +693,11 @@ fn hover_on_an_ignore_comment_shows_what_it_does() {
 fn other_places_have_no_hover() {
     let (_example, mut client) = start(modern_capabilities());
     for (file, line, character) in [
-        ("live/account/dns.tf", 7, 5),     // an ordinary argument
-        ("live/account/dns.tf", 5, 5),     // an ordinary comment
-        ("live/account/dns.tf", 4, 0),     // an empty line
-        ("live/account/dns.tf", 9999, 0),  // after the end
-        ("live/account/outputs.tf", 0, 3), // another kind of block
+        ("live/account/dns.tf", 8, 24),     // an ordinary text
+        ("live/account/dns.tf", 5, 5),      // an ordinary comment
+        ("live/account/dns.tf", 4, 0),      // an empty line
+        ("live/account/dns.tf", 9999, 0),   // after the end
+        ("live/account/versions.tf", 0, 3), // another kind of block
         ("live/account/terraform.tfstate", 5, 5),
         ("live/account/no-such-file.tf", 0, 0),
     ] {

@@ -36,7 +36,7 @@ use code_index::CodeIndex;
 use cursor::{RenamedSymbol, SymbolHome};
 pub use refusal::RenameRefusal;
 use refusal::{Obstacle, Outcome};
-use selections::{Selection, SelectionKind};
+use selections::{AttributeSelection, SelectionKind};
 
 /// A `module` block reserves these names for its own arguments.
 const RESERVED_VARIABLES: [&str; 10] = [
@@ -190,7 +190,7 @@ impl<'a> Renamer<'a> {
     }
 
     /// Handles the uses of an object that has the renamed attribute.
-    fn visit_selections(&mut self, selections: Vec<Selection>) -> Outcome {
+    fn visit_selections(&mut self, selections: Vec<AttributeSelection>) -> Outcome {
         selections
             .into_iter()
             .try_for_each(|selection| match &selection.kind {

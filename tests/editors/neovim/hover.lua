@@ -18,8 +18,8 @@ editor.run(function()
     'Read by [`data.aws_acm_certificate.wildcard` of `live/web`]',
     'stack `live/account`',
   })
-  editor.go(7, 12)
-  editor.equal(editor.hover(client), nil, 'the hover on another argument')
+  editor.go(8, 24)
+  editor.equal(editor.hover(client), nil, 'the hover on an ordinary text')
 
   client = editor.open('emulators/alice/main.tf')
   editor.go(5, 12)

@@ -21,7 +21,7 @@ const MAX_STEPS: usize = 8;
 
 /// One use of the object.
 #[derive(Debug)]
-pub(super) struct Selection {
+pub(super) struct AttributeSelection {
     pub kind: SelectionKind,
     /// A name has no quotes.
     pub location: Location,
@@ -104,14 +104,14 @@ impl Route {
     }
 }
 
-impl Selection {
+impl AttributeSelection {
     pub fn has_name(&self, name: &str) -> bool {
         matches!(&self.kind, SelectionKind::Name(own) if own == name)
     }
 }
 
 /// All uses of the object at the end of a route. All of `module` shares its locals.
-pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<Selection> {
+pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<AttributeSelection> {
     let (mut found, mut pending, mut seen) = (Vec::new(), vec![route], FxHashSet::default());
     while let Some(mut route) = pending.pop() {
         if seen.insert(route.clone())
@@ -133,7 +133,7 @@ pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<Selection> {
 /// Walks from a reference outwards, until the value does not contain the object any more.
 struct RouteFollower<'a> {
     code: &'a Code<'a>,
-    found: &'a mut Vec<Selection>,
+    found: &'a mut Vec<AttributeSelection>,
     /// The routes through the locals that contain the object.
     locals: &'a mut Vec<Route>,
 }
@@ -322,7 +322,7 @@ impl<'a> RouteFollower<'a> {
     fn add(&mut self, kind: SelectionKind, span: Span, path: &SyntaxPath, route: &Route) {
         let catches_errors = |it: &&Expression| it.call_of("try").or(it.call_of("can")).is_some();
         let lookup = path.expression.call_of("lookup");
-        self.found.push(Selection {
+        self.found.push(AttributeSelection {
             kind,
             location: self.code.location(span),
             is_certain: route.is_certain,

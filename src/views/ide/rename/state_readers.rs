@@ -15,7 +15,7 @@ use crate::views::report::block_relations_elsewhere;
 use super::Renamer;
 use super::code_index::has_word;
 use super::refusal::{Obstacle, Outcome};
-use super::selections::{Route, RouteStep, Selection, find_selections, written_keys};
+use super::selections::{AttributeSelection, Route, RouteStep, find_selections, written_keys};
 
 /// Whether a data source reads a state that has the renamed output.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -135,7 +135,7 @@ impl<'a> Renamer<'a> {
     }
 
     /// Until the owner's apply, its state lacks the new name. A reader must then fail, and not go on.
-    pub(super) fn visit_reads(&mut self, reads: Vec<Selection>) -> Outcome {
+    pub(super) fn visit_reads(&mut self, reads: Vec<AttributeSelection>) -> Outcome {
         let guarded = reads
             .iter()
             .find(|it| it.has_name(self.old) && it.has_fallback);
