@@ -390,6 +390,8 @@ fn a_missing_path_is_an_error() {
 fn a_directory_without_configuration_is_an_error() {
     let example = Example::empty();
     example.write("docs/README.md", "# Nothing to see here\n");
+    example.write("docs/a.tftest.hcl", "run \"a\" {}\n");
+    example.write("docs/b.tftest.hcl", b"\xff\0");
     let format_finding = "error: docs: no configuration and no state found\n";
     expect_error(&example, "docs", format_finding);
     let format_finding = "error: docs/README.md: no configuration and no state found\n";

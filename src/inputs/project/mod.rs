@@ -389,8 +389,13 @@ impl Workspace {
     pub(crate) fn file_count(&self) -> usize {
         self.config_files
             .keys()
-            .filter(|it| !is_workflow(it))
+            .filter(|it| !is_workflow(it) && !self.is_only_for_rename(it))
             .count()
+    }
+
+    /// Whether a file is a test that no unit can read. Commands neither count nor report it.
+    fn is_only_for_rename(&self, path: &Path) -> bool {
+        crate::inputs::config::is_test_file(file_name(path)) && !self.may_be_terragrunt_file(path)
     }
 }
 

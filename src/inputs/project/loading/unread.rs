@@ -23,6 +23,7 @@ impl Workspace {
         self.config_files
             .iter()
             .filter_map(|(path, file)| Some((&**path, file.problem.as_deref()?)))
+            .filter(|(path, _)| !self.is_only_for_rename(path))
     }
 
     /// Directories that could not be listed, each with the reason.
