@@ -55,7 +55,7 @@ pub(super) struct IndexChannel {
 #[derive(Default)]
 struct StackRequests {
     stacks: BTreeSet<StackId>,
-    /// Each learns whether the index has answered.
+    /// The waiting requests. Each gets `true` if the index has answered.
     waiting: Vec<oneshot::Sender<bool>>,
 }
 

@@ -43,7 +43,7 @@ impl MergedBlock {
         }
     }
 
-    /// The same, but also for an ephemeral value, and if a syntax error may hide the argument.
+    /// Like [`Self::sensitive_mark`]. It also marks an ephemeral value, and a block with a syntax error.
     pub(crate) fn secret_mark(&self) -> Marks {
         if self.literal_bool("ephemeral") == Some(true) || !self.is_complete() {
             Marks::SENSITIVE

@@ -24,8 +24,11 @@ impl FileScope<'_> {
         if let Some(inspection) = inspection.filter(|it| *it.file == *self.file.path) {
             // Otherwise the next unit would reuse the file, and get no value.
             self.context.mark_unit_specific();
-            let value = self.evaluate(inspection.expression);
-            (inspection.values.entry(self.context.directory.to_owned())).or_insert(value);
+            let directory = self.context.directory;
+            if !inspection.values.contains_key(directory) {
+                let value = self.evaluate(inspection.expression);
+                inspection.values.insert(directory.to_owned(), value);
+            }
         }
     }
 }

@@ -193,7 +193,7 @@ impl Evaluation<'_> {
         {
             return None;
         }
-        // A hover must not show the files of the user that a repository reaches with `..`.
+        // A path with `..` can leave the workspace, and a hover must not show such a file.
         if self.is_inspection && !normalize(&path).starts_with(&self.stack.root) {
             return None;
         }
