@@ -66,7 +66,7 @@ pub(super) async fn run(session: Arc<Session>) {
         }
         publisher.publish(&session, &result).await;
         if !result.view.is_partial && result.deferred_since.is_none() {
-            // not for each key, because it visits all stacks
+            // This visits all stacks, so it does not run after each key press.
             watcher.watch_read_paths(&result.view);
         }
         session.loading.set_active(result.view.is_partial);

@@ -43,7 +43,7 @@ impl WorkspaceView {
         }
     }
 
-    /// The findings of a file, with one for each edit.
+    /// The findings of a file. Findings that the same edit causes are joined.
     pub(super) fn shown_findings<'a>(
         &'a self,
         path: &'a Path,

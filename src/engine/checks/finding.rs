@@ -112,7 +112,7 @@ pub(super) struct FindingNote {
     pub(super) audience: Audience,
 }
 
-/// The outputs that show a note.
+/// Selects where a note appears: in reports, in editors, or in both.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) enum Audience {
     /// For a cause, and for each reason to doubt the finding.

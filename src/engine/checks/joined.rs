@@ -119,7 +119,8 @@ pub(crate) fn join_findings<'a>(
         })
 }
 
-/// The first finding of each key with the later ones, in their order. One without a key stays alone.
+/// Groups findings by key as `(first, others)`, in their original order. A finding without a key
+/// forms its own group.
 pub(crate) fn group_by_key<'a, Key: Eq + Hash>(
     findings: impl IntoIterator<Item = &'a Finding>,
     key: impl Fn(&'a Finding) -> Option<Key>,

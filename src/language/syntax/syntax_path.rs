@@ -91,7 +91,7 @@ impl<'a> SyntaxPath<'a> {
         self.parents.iter().copied().zip(children.copied())
     }
 
-    /// The wanted expressions within this one, which counts too.
+    /// Searches this expression and all nested ones. Returns those that match `is_wanted`.
     pub fn find(mut self, is_wanted: &dyn Fn(&Expression) -> bool) -> Vec<Self> {
         let mut found = Vec::new();
         self.collect(is_wanted, &mut found);

@@ -103,7 +103,7 @@ fn is_block(keywords: &[&str], name: &str) -> bool {
 /// Parses the references that JSON and Terraform 0.11 write as strings.
 fn unquote(source: &Source, expression: &mut Expression) {
     if let Some((_, span)) = expression.literal() {
-        // The space keeps all offsets. It only changes the keys of instances.
+        // A space replaces the backslash, so offsets stay valid. This changes only instance keys.
         let text = Source::new(&source.slice(span).replace("\\\"", " \""));
         *expression = parse_expression(&text, Span::new(0, text.text().len()));
         return expression.remap_spans(&|inner| inner.shifted(span.start));

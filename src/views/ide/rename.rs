@@ -66,7 +66,7 @@ pub struct Rename {
 /// The name at byte `offset` of a file. `None` if it is no name that a module declares.
 ///
 /// # Errors
-/// If it cannot get any other name.
+/// If the rename would be refused even for a valid, unused name.
 pub fn prepare_rename(
     snapshot: &Snapshot,
     path: &Path,

@@ -28,7 +28,7 @@ const MAX_INSTANCES: usize = 20;
 const MAX_VALUE_LENGTH: usize = 200;
 /// The most variables that a line names.
 const MAX_INPUTS: usize = 3;
-/// A shorter text occurs in other values by chance.
+/// Shorter secrets are not searched for in other values, because they would match by chance.
 const MIN_SECRET_LENGTH: usize = 4;
 
 /// Makes a link from its label and its target.
@@ -51,7 +51,7 @@ struct ValueLine {
     value: String,
     /// A stack with several values also has the address of the instance.
     users: Vec<String>,
-    /// Explains the value of the first user.
+    /// The value and its origin in the first stack or instance of `users`.
     first: InspectedValue,
     /// The variables that may get another value in any of the users.
     overridable: BTreeSet<String>,

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 /// Labels have at most this many directories below the common one.
 const MAX_DEPTH: usize = 4;
 
-/// The texts before the last part of a name: a workspace or backend file, a directory, a repository.
+/// Separators in a stack name. They precede a workspace or backend file, a directory, and a
+/// repository.
 const SEPARATORS: [Option<&str>; 4] = [None, Some("@"), Some("/"), Some(" in ")];
 
 /// A stack, with the part of its name that its label lacks.

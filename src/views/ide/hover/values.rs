@@ -65,7 +65,7 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// The value that counts in the stacks which may get a variable file.
+    /// The effective value of the variable `name` in each stack that may take values from `file`.
     fn input(&self, file: &ConfigFile, name: &str) -> Option<String> {
         let stacks = self.snapshot.stacks.iter_lazy().filter(|stack| {
             stack.module().is_some_and(|it| it.variables.contains(name))

@@ -80,7 +80,8 @@ impl Renamer<'_> {
         self.check_other_runs(&shared.file, location)
     }
 
-    /// Refuses an edit that all runs of a test file see, if one of another module needs the name.
+    /// Refuses an edit that reaches all runs of a test file, if a run tests another module that
+    /// needs the name.
     pub(super) fn check_other_runs(&self, test: &ConfigFile, location: &Location) -> Outcome {
         for run in self.index.read(test).body.blocks("run") {
             let module = self.index.module_of_block(test, run);

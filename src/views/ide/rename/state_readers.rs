@@ -26,7 +26,7 @@ enum StateMatch {
 }
 
 impl StateMatch {
-    /// The result for a text that stands for both.
+    /// Combines two matches. The result is `Perhaps` if they differ.
     fn join(self, other: Self) -> Self {
         if self == other { self } else { Self::Perhaps }
     }
@@ -182,7 +182,8 @@ impl<'a> Renamer<'a> {
         found
     }
 
-    /// Without a stack, the state is unknown. A file with links is judged where the links are.
+    /// Without a stack, the state is unknown. The target of a symbolic link is checked in the
+    /// modules that link to it.
     fn match_unused_module(&self, directory: &Path, block: &MergedBlock) -> StateMatch {
         let is_link_target = self.index.names_of_file(&block.base().file.path).count() > 1;
         if !is_link_target

@@ -269,7 +269,8 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
     is_in_uninstalled.then(|| note.to_owned())
 }
 
-/// The cause if the tags of an emulator would keep all rows apart, but do not reach their type.
+/// Describes a tag that does not reach the resource type, in a stack that uses an emulator. `None`
+/// unless such tags would distinguish all rows.
 fn describe_unreached_realm(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
     let declaration = |row: &RowRef| Some(find_unreached_tag(snapshot, *row)?.declaration);
     let mut emulated = rows
