@@ -22,6 +22,9 @@ use super::progress;
 use super::since::RevisionLookup;
 use super::stack_argument::possible_names;
 
+/// Without a terminal, a line shows the progress after this number of lists of workspaces.
+const LISTS_PER_LINE: usize = 25;
+
 /// Arguments of `refresh`.
 #[derive(clap::Args)]
 #[command(group(ArgGroup::new("which").args(["stacks", "all", "changed"])))]
@@ -189,7 +192,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         always_init: arguments.init,
         cancel: CancelToken::default(),
     };
-    let bar = progress::new_bar("Refreshing [{bar:40}] {pos} of {len} stacks");
+    let bar = progress::new_bar("{msg} [{bar:40}] {pos} of {len} stacks");
     let summary = run_until_interrupted(
         refresh.cancel.clone(),
         refresh.run(|event| show_progress(&bar, &event)),
@@ -279,6 +282,17 @@ async fn interrupted() {
 fn show_progress(bar: &ProgressBar, event: &FetchProgress) {
     bar.set_length(event.total as u64);
     bar.set_position(event.done as u64);
+    if event.is_listing {
+        bar.set_message("Listing workspaces");
+        if bar.is_hidden() && event.done.is_multiple_of(LISTS_PER_LINE) {
+            super::print_message(format!(
+                "listed the workspaces of {} of {} stacks",
+                event.done, event.total
+            ));
+        }
+        return;
+    }
+    bar.set_message("Refreshing");
     let line = event.last.and_then(|it| result_line(&it.name, &it.outcome));
     if let Some(line) = line {
         bar.suspend(|| super::print_message(format!("[{}/{}] {line}", event.done, event.total)));

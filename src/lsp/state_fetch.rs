@@ -174,7 +174,9 @@ async fn fetch(
             cancel: cancel.clone(),
         };
         let report = |progress: FetchProgress| {
-            counts.send_replace((done + progress.done, total + progress.total));
+            if !progress.is_listing {
+                counts.send_replace((done + progress.done, total + progress.total));
+            }
         };
         results.extend(run.run(report).await.results);
         let run = PackageRun {

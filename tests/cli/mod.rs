@@ -62,6 +62,10 @@ fn binary(directory: &Path, arguments: &[&str]) -> Command {
     command.current_dir(directory).args(arguments);
     command.stdin(Stdio::null());
     command.env("GANTRYCD_LS_NO_CACHE", "1");
+    // With a missing profile, `refresh` sends no request to S3, whatever login the user has.
+    command
+        .env("AWS_PROFILE", "gantrycd-ls-has-no-login")
+        .env("AWS_EC2_METADATA_DISABLED", "true");
     command
 }
 

@@ -114,9 +114,15 @@ fn answer(
         Some(body) => (200, body),
         None => (404, String::new()),
     };
+    let etag = format!("\"{}\"", crc32fast::hash(body.as_bytes()));
+    let (status, body) = if head.contains(&etag) && head.contains("if-none-match") {
+        (304, "")
+    } else {
+        (status, &*body)
+    };
     let response = format!(
         "HTTP/1.1 {status} X\r\nContent-Type: application/json\r\nTFP-API-Version: 2.6\r\n\
-         Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
+         ETag: {etag}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
         body.len()
     );
     stream.write_all(response.as_bytes()).ok()
@@ -134,7 +140,7 @@ pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command
         .env("HOME", env!("CARGO_TARGET_TMPDIR"))
         .env("PATH", tool.search_path())
         .env("TF_CLI_CONFIG_FILE", world.path("tool.tfrc"))
-        .envs([GOOGLE_TOKEN])
+        .envs([GOOGLE_TOKEN, ("AWS_EC2_METADATA_DISABLED", "true")])
         .env("GANTRYCD_LS_NO_CACHE", "1");
     command
 }

@@ -155,6 +155,10 @@ impl World {
             .args(arguments)
             .stdin(Stdio::null())
             .envs(PATIENCE)
+            // Without a region, an `s3` backend is left to the fake tool, whatever login the user has.
+            .env_remove("AWS_REGION")
+            .env_remove("AWS_DEFAULT_REGION")
+            .env("AWS_EC2_METADATA_DISABLED", "true")
             .env("PATH", self.path())
             .env("XDG_CACHE_HOME", self.outside.path("cache"))
             .env("CHECKPOINT_DISABLE", "1");

@@ -2,12 +2,14 @@
 //! that decide it. They have only the values of a [`State`], so no secrets.
 
 use std::io::{self, Write};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use arcstr::ArcStr;
 use serde_json::{Value, json};
 
-use super::{InventoryFact, RowVerdict, State, StoredAddress, inventory};
+use super::{
+    InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
+};
 use crate::identity::{Identity, Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
 
 /// Joins JSON objects. Other values are left out.
@@ -71,6 +73,8 @@ pub(crate) struct InventoryWriter<'a> {
     pub address: Option<StoredAddress>,
     /// When the state was fetched.
     pub cached_at: SystemTime,
+    /// The version of the state in its backend, if it was read directly.
+    pub source_version: Option<SourceVersion>,
     /// The state.
     pub state: &'a State,
     /// The identity of each row of the state, in the same order.
@@ -87,7 +91,6 @@ impl InventoryWriter<'_> {
         let mut rows: Vec<_> = rows.zip(self.verdicts).collect();
         rows.sort_by_cached_key(|(row, _)| resource_order(row));
         let resources = rows.iter().map(|(row, verdict)| cached_row(row, verdict));
-        let since_epoch = self.cached_at.duration_since(UNIX_EPOCH);
         let outputs = self.state.outputs.as_deref();
         let address = self.address.as_ref();
         let mut inventory = json!({
@@ -98,7 +101,8 @@ impl InventoryWriter<'_> {
             "directory": self.directory,
             "workspace": self.workspace,
             "backend": address.map(|it| json!({ "address": it.text, "digest": it.digest })),
-            "cached_at": since_epoch.unwrap_or_default().as_secs(),
+            "source_version": self.source_version,
+            "resource_count": rows.len(),
             "state": {
                 "path": null, // the state was not read from a file
                 "format": self.state.format.as_str(),
@@ -106,6 +110,8 @@ impl InventoryWriter<'_> {
                 "lineage": self.state.lineage,
             },
             "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
+        });
+        let rest = json!({
             "output_shapes": self.state.output_shapes.to_json(&self.state.rows),
             "resources": resources.collect::<Vec<_>>(),
         });
@@ -114,7 +120,7 @@ impl InventoryWriter<'_> {
             inventory["no_state"] = true.into();
             inventory["state"] = Value::Null;
         }
-        Ok(serde_json::to_writer(to, &inventory)?)
+        inventory_header::write_lines(to, self.cached_at, &inventory, &rest)
     }
 }
 
@@ -194,7 +200,7 @@ fn known_members<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::time::{Duration, UNIX_EPOCH};
 
     use super::super::{Problem, ReadError, StateFormat, read, read_stream};
     use super::*;
@@ -238,6 +244,7 @@ mod tests {
         });
         let inventory = InventoryWriter {
             address: None,
+            source_version: None,
             name: "live/net@blue",
             directory: "live/net",
             workspace: "blue",

@@ -11,6 +11,7 @@ mod error;
 mod interner;
 mod inventory;
 mod inventory_facts;
+mod inventory_header;
 mod inventory_writer;
 mod json;
 mod json_stream;
@@ -38,6 +39,7 @@ use serde_json::Deserializer;
 pub use error::{Problem, ReadError};
 pub(crate) use inventory::RowVerdict;
 pub(crate) use inventory_facts::InventoryFact;
+pub(crate) use inventory_header::{InventoryHeader, SourceVersion};
 pub(crate) use inventory_writer::{
     InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
 use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackInput;
 use crate::language::syntax::{Body, Expression, ExpressionKind, NestedBlock, string_literal};
 
 /// A backend argument holds a file path if its name has one of these endings.
@@ -30,7 +30,7 @@ pub(super) struct CopiedFile {
 
 /// The backend block, OpenTofu's `encryption` block and the options for `init` of a stack. `None` if
 /// they work only in the stack's directory.
-pub(super) fn copy_backend(snapshot: &Snapshot, stack: &Stack) -> Option<Vec<CopiedFile>> {
+pub(super) fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<CopiedFile>> {
     let copier = |file| BlockCopier {
         file,
         directory: &stack.directory,
@@ -75,7 +75,7 @@ pub(super) fn copy_backend(snapshot: &Snapshot, stack: &Stack) -> Option<Vec<Cop
 }
 
 /// The arguments of `backend_config` as a backend file. `None` if one is unknown.
-fn copy_arguments(stack: &Stack) -> Option<String> {
+fn copy_arguments(stack: &StackInput) -> Option<String> {
     let lines = stack.backend_arguments.iter().map(|(name, value)| {
         let value = value.as_deref()?;
         let path = absolute_path(&stack.directory, name, value);
@@ -87,12 +87,17 @@ fn copy_arguments(stack: &Stack) -> Option<String> {
     lines.collect()
 }
 
+pub(super) fn takes_path(argument: &str) -> bool {
+    FILE_ARGUMENTS
+        .iter()
+        .any(|ending| argument.ends_with(ending))
+}
+
 /// A literal of the absolute path, if the value of an argument names a file.
 fn absolute_path(directory: &Path, name: &str, value: &str) -> Option<String> {
-    let takes_path = FILE_ARGUMENTS.iter().any(|ending| name.ends_with(ending));
     let path = directory.join(value);
     // Some of these arguments also accept the content of the file.
-    (takes_path && !value.is_empty() && path.exists())
+    (takes_path(name) && !value.is_empty() && path.exists())
         .then(|| string_literal(&path.to_string_lossy()))
 }
 

@@ -35,6 +35,8 @@ pub(super) enum ToolCommand {
     Schemas,
     /// Makes the Azure CLI print a token, with these options.
     AzureToken(Vec<String>),
+    /// Makes the shell run the `credential_process` of the user's AWS profile.
+    AwsProcess(String),
     /// Makes Terragrunt print its version, a state or the Terraform workspaces.
     Terragrunt {
         arguments: &'static [&'static str],
@@ -52,6 +54,7 @@ impl ToolCommand {
             ToolCommand::Workspaces => &["workspace", "list", "-no-color"],
             ToolCommand::Schemas => &["providers", "schema", "-json", "-no-color"],
             ToolCommand::AzureToken(_) => &["account", "get-access-token", "--output=json"],
+            ToolCommand::AwsProcess(line) => &[if cfg!(windows) { "/C" } else { "-c" }, line],
             ToolCommand::Terragrunt { arguments, .. } => arguments,
         };
         command.args(arguments);

@@ -9,18 +9,22 @@ use ureq::tls::{RootCerts, TlsConfig};
 use ureq::typestate::AgentScope;
 use ureq::{Agent, Proxy};
 
-/// Configures a client that trusts the certificates of the system and follows no redirect. A
-/// client for loopback uses no proxy, because the proxy could read a request without encryption.
-pub(crate) fn client_config(timeout: Duration, is_loopback: bool) -> ConfigBuilder<AgentScope> {
+/// Configures a client that follows no redirect. A client for loopback must get no proxy, because
+/// the proxy could read a request without encryption.
+pub(crate) fn client_config(
+    timeout: Duration,
+    proxy: Option<Proxy>,
+    roots: RootCerts,
+) -> ConfigBuilder<AgentScope> {
     // ring lacks post-quantum algorithms, but its alternative aws-lc takes minutes to compile
     #[allow(deprecated)]
     let crypto = rustls::crypto::ring::default_provider();
     let tls = TlsConfig::builder()
-        .root_certs(RootCerts::PlatformVerifier)
+        .root_certs(roots)
         .unversioned_rustls_crypto_provider(crypto.into());
     Agent::config_builder()
         .tls_config(tls.build())
-        .proxy(Proxy::try_from_env().filter(|_| !is_loopback))
+        .proxy(proxy)
         .http_status_as_error(false)
         .max_redirects(0)
         .timeout_global(Some(timeout))

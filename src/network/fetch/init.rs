@@ -8,9 +8,8 @@ use serde_json::Value as Json;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
-use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
+use crate::inputs::project::{BACKEND_RECORD, StackInput, WorkspaceScheme, recorded_backend};
 use crate::inputs::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
@@ -20,6 +19,7 @@ use super::pull::{
 };
 use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt;
+use super::unit_backend::copy_unit_backend;
 
 /// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
 /// a workspace, `pg` its tables.
@@ -35,7 +35,7 @@ pub(super) async fn initialise(
     deadline: Instant,
 ) -> Result<FetchTarget, FetchOutcome> {
     let stack = &target.stack;
-    if stack.unit.is_some() {
+    if target.runs_terragrunt() {
         // Terragrunt runs `init` itself.
         terragrunt::check_unit(context, target, deadline).await?;
         return Ok(target.clone());
@@ -70,6 +70,32 @@ pub(super) async fn initialise(
         }
         return Ok(target.clone());
     };
+    initialise_copy(context, target, files, deadline).await
+}
+
+/// Initialises a copy of a unit's backend, so that the tool can run without Terragrunt.
+pub(super) async fn initialise_unit_copy(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Option<FetchTarget> {
+    // The copy lacks the key of an encrypted state.
+    if !target.runs_terragrunt()
+        || target.has_state
+        || lacks_location(target.stack.backend.as_ref()?)
+    {
+        return None;
+    }
+    let files = copy_unit_backend(&context.snapshot, &target.stack)?;
+    initialise_copy(context, target, files, deadline).await.ok()
+}
+
+async fn initialise_copy(
+    context: &FetchContext,
+    target: &FetchTarget,
+    files: Vec<CopiedFile>,
+    deadline: Instant,
+) -> Result<FetchTarget, FetchOutcome> {
     let directory = write_files(&files, target).map_err(|error| {
         let message = format!("a temporary directory could not be written: {error}");
         FetchFailure::new(FailureKind::NotWritten, message)
@@ -99,7 +125,7 @@ pub(super) async fn initialise(
 
 /// Whether the tool may run in a stack's directory, which can be initialised with the backend file
 /// of another stack, or with other arguments than those of the settings.
-pub(super) fn owns_directory(stack: &Stack) -> bool {
+pub(super) fn owns_directory(stack: &StackInput) -> bool {
     let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
     if stack.origin.is_backend_file() {
         return stack.backend.as_deref().is_some_and(is_own);

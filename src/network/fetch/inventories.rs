@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
-use crate::inputs::state::{self, RowVerdict, State};
+use crate::inputs::state::{self, RowVerdict, SourceVersion, State};
 
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
 use super::store::{self, InventoryWrite};
@@ -15,6 +15,7 @@ pub(super) fn write_inventory(
     snapshot: &Snapshot,
     target: &FetchTarget,
     state: &State,
+    source_version: Option<SourceVersion>,
     force: bool,
 ) -> Result<FetchOutcome, FetchFailure> {
     let inventory = state::InventoryWriter {
@@ -23,6 +24,7 @@ pub(super) fn write_inventory(
         workspace: &target.workspace,
         address: target.stored_address(),
         cached_at: SystemTime::now(),
+        source_version,
         state,
         verdicts: &row_verdicts(snapshot, target, state),
     };
@@ -32,6 +34,7 @@ pub(super) fn write_inventory(
             serial: state.serial,
             lineage: state.lineage.as_deref().map(str::to_owned),
             rows: state.rows.len(),
+            is_unchanged: false,
         }),
         Ok(InventoryWrite::CacheIsNewer {
             cached_serial,
@@ -51,25 +54,26 @@ pub(super) fn write_inventory(
             );
             Err(FetchFailure::new(FailureKind::OtherLineage, message))
         }
-        Err(error) => {
-            let path = snapshot.relative(&store::inventory_path(&snapshot.root, &target.name));
-            let message = format!("{path} could not be written: {error}");
-            Err(FetchFailure::new(FailureKind::NotWritten, message))
-        }
+        Err(error) => Err(not_written(snapshot, target, &error)),
     }
+}
+
+pub(super) fn not_written(
+    snapshot: &Snapshot,
+    target: &FetchTarget,
+    error: &std::io::Error,
+) -> FetchFailure {
+    let path = snapshot.relative(&store::inventory_path(&snapshot.root, &target.name));
+    let message = format!("{path} could not be written: {error}");
+    FetchFailure::new(FailureKind::NotWritten, message)
 }
 
 /// The identity of each row, which the inventory stores in place of the row's attributes.
 fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
     let registry = &snapshot.registry;
-    let mut stacks = snapshot
-        .stacks
-        .plan_all()
-        .filter(|stack| stack.tree.is_some());
-    let stack = stacks.find(|stack| stack.directory == target.directory);
     let rows = state.rows.iter().map(|entry| &entry.row);
     rows.map(|row| {
-        let is_ignored = stack.is_some_and(|stack| stack.has_ignore_comment(&row.address));
+        let is_ignored = target.stack.has_ignore_comment(&row.address);
         let is_data_source = row.address.mode == Mode::Data;
         RowVerdict {
             identity: registry.claim(row, is_ignored),
@@ -92,7 +96,7 @@ pub(super) fn record_absent_state(
     if !context.force && store::may_have_state(root, &target.name) {
         return result.add_note(Some(describe_kept_state(context, &target.name)));
     }
-    match write_inventory(&context.snapshot, target, &State::absent(), true) {
+    match write_inventory(&context.snapshot, target, &State::absent(), None, true) {
         Ok(_) => (result.changed_files).push(store::inventory_path(root, &target.name)),
         Err(failure) => result.outcome = failure.into(),
     }

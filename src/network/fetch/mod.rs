@@ -1,5 +1,5 @@
-//! Downloads states and modules, and caches them below `.gantrycd`. [`direct`] reads the backends in which the
-//! tool could write. The user's own `tofu` or `terraform` reads all others.
+//! Downloads states and modules, and caches them below `.gantrycd`. [`direct`] reads the backends of
+//! the large clouds. The user's own `tofu` or `terraform` reads all others.
 //!
 //! [`command`] has all commands that are ever run; none of them changes an existing state. Only
 //! the attributes that identity needs are written to disk.
@@ -17,10 +17,12 @@ mod run;
 mod schemas;
 mod status;
 mod store;
+mod stored_copy;
 mod targets;
 mod terragrunt;
 mod tool;
 mod tool_errors;
+mod unit_backend;
 mod workspaces;
 
 pub(crate) use import::import_state;

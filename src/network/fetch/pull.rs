@@ -5,25 +5,28 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use crate::base::text::{MAX_NAMES, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::WorkspaceScheme;
 use crate::inputs::settings::Tool;
-use crate::inputs::state::{self, ReadError, State};
+use crate::inputs::state::{self, ReadError, SourceVersion, State};
 
 use super::CancelToken;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
-use super::direct::{self, DirectError, ServiceClient};
-use super::init::{initialise, not_initialised_message, owns_directory};
+use super::direct::{self, DirectError, DirectRead, ServiceClient, SharedBuckets};
+use super::init::{initialise, initialise_unit_copy, not_initialised_message, owns_directory};
 use super::inventories::{discard_inventory, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
 use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::{search_other_workspaces, workspace_variable};
+use super::workspaces::{
+    search_other_workspaces, search_other_workspaces_directly, workspace_variable,
+};
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
@@ -35,6 +38,9 @@ pub(super) struct FetchContext {
     pub(super) client: ServiceClient,
     pub(super) schemas: RequestedSchemas,
     pub(super) unit_turns: UnitTurns,
+    pub(super) shared_buckets: SharedBuckets,
+    /// Limits the stacks that run a program at the same time.
+    pub(super) tool_turns: Semaphore,
     /// The time limit for one stack.
     pub(super) timeout: Duration,
     pub(super) force: bool,
@@ -70,10 +76,13 @@ pub(crate) enum FetchOutcome {
         lineage: Option<String>,
         /// How many rows the state has.
         rows: usize,
+        /// Whether the cached state was still current, so that only its date is new.
+        is_unchanged: bool,
     },
     /// The stack has no state yet.
     NoState,
-    /// The state was not read, because reading could have created it. The note says what to do.
+    /// The state was not read, because reading could have created it, or Terragrunt excludes the unit.
+    /// The note says what to do.
     Skipped,
     /// The user cancelled the run.
     Cancelled,
@@ -178,8 +187,7 @@ impl From<FetchFailure> for FetchOutcome {
 
 /// Fetches and caches the state of a stack, and the schemas of its providers.
 pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
-    let deadline = Instant::now() + context.timeout;
-    let mut result = fetch_state(&context, &target, deadline).await;
+    let mut result = fetch_state(&context, &target).await;
     match result.outcome {
         FetchOutcome::NoState => record_absent_state(&context, &target, &mut result),
         FetchOutcome::Failed(ref failure)
@@ -214,13 +222,9 @@ fn may_read_schemas(target: &FetchTarget) -> bool {
 }
 
 /// Reads a state directly if that is possible, and else with the tool.
-async fn fetch_state(
-    context: &Arc<FetchContext>,
-    target: &FetchTarget,
-    deadline: Instant,
-) -> StackResult {
-    let obstacle = match direct::read_state(context, target, deadline).await {
-        Ok(state) => return StackResult::new(target, cache_state(context, target, state).await),
+async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
+    let obstacle = match fetch_directly(context, target).await {
+        Ok(result) => return result,
         Err(obstacle) => obstacle,
     };
     if let Some(outcome) = obstacle.final_outcome() {
@@ -235,12 +239,44 @@ async fn fetch_state(
         has_state: matches!(obstacle, DirectError::Encrypted),
         ..target.clone()
     };
-    let mut result = match initialise(context, target, deadline).await {
-        Ok(ready) => fetch_with_tool(context, &ready, deadline).await,
-        Err(outcome) => StackResult::new(target, outcome),
-    };
+    let mut result = initialise_and_fetch(context, target).await;
     result.explain(&obstacle);
     result
+}
+
+async fn fetch_directly(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+) -> Result<StackResult, DirectError> {
+    let outcome = match direct::read_state(context, target).await? {
+        DirectRead::Missing => FetchOutcome::NoState,
+        DirectRead::Unchanged(copy) => copy.renew(&context.snapshot, target),
+        DirectRead::New(state, version) => cache_state(context, target, *state, version).await,
+    };
+    match outcome {
+        FetchOutcome::NoState => search_other_workspaces_directly(context, target).await,
+        outcome => Ok(StackResult::new(target, outcome)),
+    }
+}
+
+/// For a unit, a copy of its backend gets the first try, and Terragrunt the second.
+async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
+    let _turn = context.tool_turns.acquire().await;
+    if context.cancel.is_cancelled() {
+        return StackResult::new(target, FetchOutcome::Cancelled);
+    }
+    let deadline = Instant::now() + context.timeout;
+    if let Some(copy) = initialise_unit_copy(context, target, deadline).await {
+        let result = fetch_with_tool(context, &copy, deadline).await;
+        if !matches!(result.outcome, FetchOutcome::Failed(_)) {
+            return result;
+        }
+    }
+    let deadline = Instant::now() + context.timeout;
+    match initialise(context, target, deadline).await {
+        Ok(ready) => fetch_with_tool(context, &ready, deadline).await,
+        Err(outcome) => StackResult::new(target, outcome),
+    }
 }
 
 /// `target` must be initialised.
@@ -250,11 +286,16 @@ async fn fetch_with_tool(
     deadline: Instant,
 ) -> StackResult {
     let outcome = match pull_state(context, target, deadline).await {
-        Ok(state) => cache_state(context, target, state).await,
+        Ok(Some(state)) => cache_state(context, target, state, None).await,
+        Ok(None) => FetchOutcome::NoState,
         Err(outcome) => outcome,
     };
     match outcome {
         FetchOutcome::NoState => search_other_workspaces(context, target, deadline).await,
+        FetchOutcome::Skipped => StackResult {
+            note: Some(terragrunt::SKIPPED_NOTE.to_owned()),
+            ..StackResult::new(target, outcome)
+        },
         outcome => StackResult::new(target, outcome),
     }
 }
@@ -272,7 +313,7 @@ async fn pull_state(
             return Err(failure.into());
         }
     }
-    if target.stack.unit.is_some() {
+    if target.runs_terragrunt() {
         return terragrunt::pull_state(context, target, deadline).await;
     }
     let read = |stdout: &mut StdoutReader| state::read_stream(skip_warnings(stdout)?);
@@ -308,13 +349,14 @@ pub(super) fn missing_workspace(
 async fn cache_state(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
-    state: Option<State>,
+    state: State,
+    version: Option<SourceVersion>,
 ) -> FetchOutcome {
-    let Some(state) = state.filter(|state| !is_empty_state(state)) else {
+    if is_empty_state(&state) {
         return FetchOutcome::NoState;
-    };
+    }
     let (context, target) = (context.clone(), target.clone());
-    let write = move || write_inventory(&context.snapshot, &target, &state, context.force);
+    let write = move || write_inventory(&context.snapshot, &target, &state, version, context.force);
     match tokio::task::spawn_blocking(write).await {
         Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
         Err(error) => FetchFailure::new(FailureKind::NotWritten, error.to_string()).into(),
@@ -332,7 +374,7 @@ pub(super) async fn list_workspaces(
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Vec<String>, FetchOutcome> {
-    if target.stack.unit.is_some() {
+    if target.runs_terragrunt() {
         return terragrunt::list_workspaces(context, target, deadline).await;
     }
     let command = ToolCommand::Workspaces;

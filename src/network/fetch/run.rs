@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
+use tokio::sync::Semaphore;
 
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::StateSettings;
 
 use super::CancelToken;
-use super::direct::ServiceClient;
+use super::direct::{MAX_DOWNLOADS, ServiceClient, SharedBuckets};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
 };
@@ -22,6 +23,9 @@ use super::tool_errors;
 use super::workspaces::{
     ResolvedTargets, discard_missing_default, discard_unlisted_workspaces, resolve_workspaces,
 };
+
+/// A download needs far less memory than the tool, so this many run for each unit of `parallelism`.
+const DOWNLOADS_PER_TOOL: usize = 4;
 
 /// The parameters of one run.
 pub(crate) struct FetchRun {
@@ -47,6 +51,8 @@ pub(crate) struct FetchProgress<'a> {
     pub total: usize,
     /// The stack that is done since the last report.
     pub last: Option<&'a StackResult>,
+    /// Whether the numbers count lists of Terraform workspaces, which come before all states.
+    pub is_listing: bool,
 }
 
 /// The result of a run.
@@ -59,10 +65,14 @@ pub(crate) struct FetchSummary {
 impl FetchRun {
     /// Fetches all states. Must be called within tokio. If the future is dropped, all programs end.
     pub async fn run(self, on_progress: impl Fn(FetchProgress)) -> FetchSummary {
+        let tools = self.settings.parallelism.min(Semaphore::MAX_PERMITS);
+        let parallelism = (tools * DOWNLOADS_PER_TOOL).min(MAX_DOWNLOADS).max(tools);
         let context = Arc::new(FetchContext {
             snapshot: self.snapshot,
             tools: InstalledTools::from_environment(),
             client: ServiceClient::new(self.settings.timeout()),
+            shared_buckets: SharedBuckets::new(&self.targets),
+            tool_turns: Semaphore::new(tools),
             schemas: RequestedSchemas::default(),
             unit_turns: UnitTurns::default(),
             timeout: self.settings.timeout(),
@@ -71,18 +81,30 @@ impl FetchRun {
             cancel: self.cancel,
             secrets: tool_errors::environment_secrets(),
         });
-        let parallelism = self.settings.parallelism;
         let mut missing_defaults = self.targets.clone();
         missing_defaults.retain(|it| it.is_default_workspace() && it.stack.is_missing_default());
         let mut with_all_workspaces = self.targets.clone();
         with_all_workspaces.retain(|it| it.has_all_workspaces && it.scheme.has_list());
+        let on_listed = |done, total| {
+            on_progress(FetchProgress {
+                done,
+                total,
+                last: None,
+                is_listing: true,
+            })
+        };
         let ResolvedTargets {
             targets,
             mut results,
-        } = resolve_workspaces(&context, self.targets, parallelism).await;
+        } = resolve_workspaces(&context, self.targets, parallelism, on_listed).await;
         let total = targets.len() + results.len();
         let report = |done: usize, last: Option<&StackResult>| {
-            on_progress(FetchProgress { done, total, last })
+            on_progress(FetchProgress {
+                done,
+                total,
+                last,
+                is_listing: false,
+            })
         };
         for (at, result) in results.iter().enumerate() {
             report(at + 1, Some(result));
@@ -149,6 +171,18 @@ impl std::fmt::Display for FetchSummary {
         }
         let stacks = count_noun(total, "stack");
         write!(f, "{} of {stacks} refreshed", self.fetched_count())?;
+        let unchanged = self.count(|outcome| {
+            matches!(
+                outcome,
+                FetchOutcome::Fetched {
+                    is_unchanged: true,
+                    ..
+                }
+            )
+        });
+        if unchanged > 0 {
+            write!(f, " ({unchanged} unchanged)")?;
+        }
         let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
         if stateless > 0 {
             write!(f, ", {stateless} without a state yet")?;

@@ -113,6 +113,7 @@ impl RequestedSchemas {
         if missing.is_empty() {
             return Ok(Vec::new());
         }
+        let _turn = context.tool_turns.acquire().await;
         let deadline = Instant::now() + context.timeout;
         let read = |stdout: &mut StdoutReader| parse_schemas(stdout);
         let output = run_stack_tool(context, target, ToolCommand::Schemas, deadline, read).await;

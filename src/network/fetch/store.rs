@@ -81,8 +81,13 @@ pub(super) fn may_have_state(root: &Path, stack: &str) -> bool {
     path.exists() && read_inventory(&path).is_none_or(|cached| !cached.is_absent)
 }
 
+/// The result may lack its rows.
 fn read_inventory(path: &Path) -> Option<state::State> {
-    state::read(&files::read(path).ok()?).ok()
+    let bytes = files::read(path).ok()?;
+    let header = state::InventoryHeader::read(&bytes);
+    header
+        .map(|header| header.state)
+        .or_else(|| state::read(&bytes).ok())
 }
 
 /// The reason why a state must not replace the cached one. The output of `show -json` has no

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::base::text::secrets::is_secret_name;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
+use crate::engine::plan::LazyStack;
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
@@ -55,7 +55,7 @@ pub(crate) struct TargetSelection {
 }
 
 /// A stack whose state is fetched.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct FetchTarget {
     /// The stack's name.
     pub name: Box<str>,
@@ -75,7 +75,7 @@ pub(crate) struct FetchTarget {
     /// Whether the backend has sent the state, which only the tool can decrypt.
     pub(super) has_state: bool,
     /// The stack, or that of another Terraform workspace with the same backend.
-    pub(super) stack: Arc<Stack>,
+    pub(super) stack: Arc<LazyStack>,
     /// An initialised copy of the backend. Without it, the tool works in the stack's directory.
     pub(super) temporary: Option<Arc<TempDir>>,
     pub(super) tool: Option<Tool>,
@@ -88,6 +88,18 @@ pub(crate) struct FetchTarget {
 impl FetchTarget {
     pub(super) fn is_default_workspace(&self) -> bool {
         &*self.workspace == DEFAULT_WORKSPACE
+    }
+
+    pub(super) fn has_backend(&self, kind: &str) -> bool {
+        self.stack
+            .backend
+            .as_ref()
+            .is_some_and(|backend| *backend.kind == *kind)
+    }
+
+    /// Whether it is a unit without a copy of its backend.
+    pub(super) fn runs_terragrunt(&self) -> bool {
+        self.stack.unit.is_some() && self.temporary.is_none()
     }
 
     /// The stack of the same directory in another workspace.
@@ -140,7 +152,7 @@ pub(crate) fn select_targets(
     settings: &StateSettings,
     selection: &TargetSelection,
 ) -> Result<Vec<FetchTarget>, TargetError> {
-    let remote = snapshot.stacks.plan_all().filter(|stack| is_remote(stack));
+    let remote = snapshot.stacks.iter_lazy().filter(|stack| is_remote(stack));
     let selected: Vec<FetchTarget> = match &selection.stacks {
         StackFilter::All => remote.map(target).collect(),
         StackFilter::Changed => {
@@ -199,7 +211,7 @@ pub(crate) fn select_targets(
 pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
     let stack = snapshot
         .stacks
-        .plan_all()
+        .iter_lazy()
         .find(|stack| *stack.name == *name);
     let target = stack.map(target);
     target
@@ -211,7 +223,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     let name = name.trim_end_matches('/');
     if let Some(stack) = snapshot
         .stacks
-        .plan_all()
+        .iter_lazy()
         .find(|stack| *stack.name == *name)
     {
         return match &stack.tree {
@@ -225,7 +237,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     let path = normalize(&snapshot.root.join(name));
     let below = snapshot
         .stacks
-        .plan_all()
+        .iter_lazy()
         .filter(|it| it.directory.starts_with(&path));
     if below.clone().next().is_some() {
         return Ok(below.filter(|it| is_remote(it)).map(target).collect());
@@ -233,7 +245,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     let glob = compile_glob(name)?;
     let stacks = snapshot
         .stacks
-        .plan_all()
+        .iter_lazy()
         .filter(|stack| stack.tree.is_some());
     let matching = stacks.filter(|stack| glob.is_match(&*stack.name));
     let targets: Vec<_> = matching.map(target).collect();
@@ -260,16 +272,16 @@ fn parse_name(snapshot: &Snapshot, name: &str) -> StackOrigin {
 }
 
 /// The first stack with configuration in a directory, which is relative to the workspace root.
-fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<Stack>> {
+fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<LazyStack>> {
     let mut stacks = snapshot
         .stacks
-        .plan_all()
+        .iter_lazy()
         .filter(|stack| stack.tree.is_some());
     stacks.find(|stack| stack.origin.directory() == Some(directory))
 }
 
 pub(super) fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
-    let names = snapshot.stacks.plan_all().map(|stack| &*stack.name);
+    let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
     let nearest = names
         .map(|other| (strsim::damerau_levenshtein(other, name), other))
         .min();
@@ -281,7 +293,7 @@ pub(super) fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
     TargetError::UnknownStack { name, hint }
 }
 
-fn target(stack: &Arc<Stack>) -> FetchTarget {
+fn target(stack: &Arc<LazyStack>) -> FetchTarget {
     let backend = stack.backend.as_deref();
     FetchTarget {
         name: stack.name.clone(),
@@ -303,7 +315,7 @@ fn target(stack: &Arc<Stack>) -> FetchTarget {
 
 /// Whether the state is not among the files of the workspace. A unit can keep a local state in
 /// Terragrunt's cache.
-fn is_remote(stack: &Stack) -> bool {
+fn is_remote(stack: &LazyStack) -> bool {
     let backend = stack.backend.as_deref();
     let has_file = stack
         .state
@@ -317,7 +329,7 @@ fn is_remote(stack: &Stack) -> bool {
 
 /// Whether the configuration changed after the state was cached. Also true if no state is cached,
 /// or if an older release cached it.
-fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
+fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();

@@ -13,7 +13,7 @@ use super::command::{StdoutReader, ToolCommand};
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, run_program};
 use super::targets::FetchTarget;
 use super::tool::find_program;
-use super::workspaces::may_read_default;
+use super::workspaces::{list_if_supported, may_read_default};
 
 /// Older versions create missing state buckets without asking.
 const OLDEST_VERSION: [u32; 2] = [0, 87];
@@ -31,6 +31,9 @@ const FIXED_VARIABLES: [(&str, &str); 9] = [
     ("TG_BACKEND_REQUIRE_BOOTSTRAP", "true"),
     ("TG_DISABLE_BUCKET_UPDATE", "true"),
 ];
+
+pub(super) const SKIPPED_NOTE: &str = "Terragrunt excludes the unit, so its state was not read: \
+                                       store it with `gantrycd-ls import-state`";
 
 const PULL: &[&str] = &["state", "pull"];
 
@@ -73,15 +76,9 @@ pub(super) async fn pull_state(
     let deadline = deadline + waiting.elapsed();
     let first = pull_once(context, target, deadline).await;
     drop(shared);
-    let is_connected = !context.snapshot.dependencies_of(target.stack.id).is_empty()
-        || context
-            .snapshot
-            .dependencies_on_stack(target.stack.id)
-            .next()
-            .is_some();
     match first {
         Err(FetchOutcome::Failed(failure))
-            if failure.kind == FailureKind::Failed && is_connected =>
+            if failure.kind == FailureKind::Failed && is_connected(context, target) =>
         {
             let _alone = context.unit_turns.0.write().await;
             pull_once(context, target, Instant::now() + context.timeout).await
@@ -90,13 +87,64 @@ pub(super) async fn pull_state(
     }
 }
 
+/// Whether a unit has a dependency, or is one.
+fn is_connected(context: &FetchContext, target: &FetchTarget) -> bool {
+    let mut units = context
+        .snapshot
+        .stacks
+        .iter_lazy()
+        .flat_map(|stack| &stack.unit);
+    units.any(|unit| {
+        let mut owners = unit
+            .dependencies
+            .iter()
+            .map(|dependency| &dependency.directory);
+        owners.any(|owner| *owner == target.directory || unit.directory == target.directory)
+    })
+}
+
 async fn pull_once(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Option<State>, FetchOutcome> {
-    let output = run(context, target, PULL, deadline).await?;
-    Ok(find_state(&output)?)
+    let output = run(context, target, PULL, deadline)
+        .await
+        .map_err(explain_mocks)?;
+    let state = find_state(&output)?;
+    if state.is_none() && may_be_skipped(context, target, deadline).await {
+        return Err(FetchOutcome::Skipped);
+    }
+    Ok(state)
+}
+
+/// For an excluded unit, Terragrunt can succeed without running the tool. The tool would list at
+/// least `default`, or refuse to list.
+async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: Instant) -> bool {
+    target
+        .stack
+        .unit
+        .as_ref()
+        .is_some_and(|unit| unit.is_excluded)
+        && list_if_supported(context, target, deadline)
+            .await
+            .unwrap_or_default()
+            .is_empty()
+}
+
+/// Terragrunt's message omits this cause.
+fn explain_mocks(mut outcome: FetchOutcome) -> FetchOutcome {
+    if let FetchOutcome::Failed(failure) = &mut outcome
+        && failure
+            .tool_message
+            .contains("no variable named \"dependency\"")
+    {
+        failure.message =
+            "a dependency may have no outputs: apply it, or allow its `mock_outputs` \
+                           for `state` and `workspace`"
+                .to_owned();
+    }
+    outcome
 }
 
 /// The Terraform workspaces of a unit. Hooks can print other lines.

@@ -13,7 +13,7 @@ use crate::inputs::state::StateFormat;
 
 use super::command::ToolCommand;
 use super::direct::{self, DirectError};
-use super::init::initialise;
+use super::init::{initialise, initialise_unit_copy};
 use super::inventories::discard_inventory;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
@@ -46,11 +46,13 @@ pub(super) struct ResolvedTargets {
     pub(super) results: Vec<StackResult>,
 }
 
-/// Replaces each target in the default workspace by the workspaces that it stands for.
+/// Replaces each target in the default workspace by the workspaces that it stands for. `on_listed`
+/// gets the number of directories that are done, and of all that need a list.
 pub(super) async fn resolve_workspaces(
     context: &FetchContext,
     targets: Vec<FetchTarget>,
     parallelism: usize,
+    on_listed: impl Fn(usize, usize),
 ) -> ResolvedTargets {
     let (mut defaults, named): (Vec<_>, Vec<_>) = targets
         .into_iter()
@@ -72,9 +74,22 @@ pub(super) async fn resolve_workspaces(
         targets: named,
         results: Vec::new(),
     };
-    let resolutions: Vec<_> = defaults.iter().map(|it| resolver.resolve(it)).collect();
+    let is_listed =
+        |target: &FetchTarget| target.has_all_workspaces || target.scheme != WorkspaceScheme::Plain;
+    let (mut done, total) = (
+        0,
+        defaults.iter().filter(|target| is_listed(target)).count(),
+    );
+    let resolutions = defaults
+        .iter()
+        .map(|target| async move { (target, resolver.resolve(target).await) });
+    let resolutions = Vec::from_iter(resolutions);
     let mut resolutions = stream::iter(resolutions).buffer_unordered(parallelism);
-    while let Some(resolved) = resolutions.next().await {
+    while let Some((target, resolved)) = resolutions.next().await {
+        if is_listed(target) {
+            done += 1;
+            on_listed(done, total);
+        }
         all.targets.extend(resolved.targets);
         all.results.extend(resolved.results);
     }
@@ -141,13 +156,40 @@ pub(super) async fn search_other_workspaces(
     target: &FetchTarget,
     deadline: Instant,
 ) -> StackResult {
-    let mut result = StackResult::new(target, FetchOutcome::NoState);
-    let is_http = (target.stack.backend.as_ref()).is_some_and(|it| *it.kind == *"http");
-    let is_listed = target.workspace_exists || target.scheme != WorkspaceScheme::Plain;
-    if is_http || is_listed || !target.is_default_workspace() {
-        return result;
+    if !may_hide_workspaces(target) {
+        return StackResult::new(target, FetchOutcome::NoState);
     }
-    match list_if_supported(context, target, deadline).await {
+    describe_empty_default(target, list_if_supported(context, target, deadline).await)
+}
+
+/// Like [`search_other_workspaces`], for a backend that was read directly.
+pub(super) async fn search_other_workspaces_directly(
+    context: &FetchContext,
+    target: &FetchTarget,
+) -> Result<StackResult, DirectError> {
+    if !may_hide_workspaces(target) {
+        return Ok(StackResult::new(target, FetchOutcome::NoState));
+    }
+    let listed = match direct::list_workspaces(context, target).await {
+        Err(DirectError::Refused(failure)) if failure.kind == FailureKind::NoCredentials => {
+            Err(failure.into())
+        }
+        listed => Ok(listed?),
+    };
+    Ok(describe_empty_default(target, listed))
+}
+
+fn may_hide_workspaces(target: &FetchTarget) -> bool {
+    let is_listed = target.workspace_exists || target.scheme != WorkspaceScheme::Plain;
+    target.is_default_workspace() && !is_listed && !target.has_backend("http")
+}
+
+fn describe_empty_default(
+    target: &FetchTarget,
+    listed: Result<Vec<String>, FetchOutcome>,
+) -> StackResult {
+    let mut result = StackResult::new(target, FetchOutcome::NoState);
+    match listed {
         Ok(names) => match describe_others(target, names, target.is_requested) {
             Ok(note) => result.add_note(note),
             Err(outcome) => result.outcome = outcome,
@@ -161,7 +203,7 @@ pub(super) async fn search_other_workspaces(
     result
 }
 
-async fn list_if_supported(
+pub(super) async fn list_if_supported(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
@@ -250,9 +292,11 @@ impl WorkspaceResolver<'_> {
     }
 
     async fn resolve_directly(&self, target: &FetchTarget) -> Result<ResolvedTargets, DirectError> {
-        let deadline = Instant::now() + self.context.timeout;
-        let list = direct::list_workspaces(self.context, target, deadline);
+        let list = direct::list_workspaces(self.context, target);
         match target.scheme {
+            WorkspaceScheme::Plain if target.has_all_workspaces => {
+                Ok(listed_targets(target, &list.await?).into())
+            }
             WorkspaceScheme::Matched => Ok(match &*list.await? {
                 [] => StackResult::new(target, no_workspace(NONE_LISTED)).into(),
                 names => listed_targets(target, names).into(),
@@ -288,6 +332,14 @@ impl WorkspaceResolver<'_> {
 
     /// The initialised target, and the names of its workspaces.
     async fn list(&self, target: &FetchTarget) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
+        let _turn = self.context.tool_turns.acquire().await;
+        let deadline = Instant::now() + self.context.timeout;
+        if let Some(copy) = initialise_unit_copy(self.context, target, deadline).await
+            && let Ok(names) = list_workspaces(self.context, &copy, deadline).await
+        {
+            // Terragrunt may still be needed for a state.
+            return Ok((target.clone(), names));
+        }
         let deadline = Instant::now() + self.context.timeout;
         let ready = initialise(self.context, target, deadline).await?;
         let names = list_if_supported(self.context, &ready, deadline).await?;
@@ -377,7 +429,7 @@ fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
 /// Whether the workspaces of [`WorkspaceScheme::CreatesDefault`] must be listed first. An empty state
 /// in `default` can hide that the resources are in other workspaces.
 fn needs_list(target: &FetchTarget) -> bool {
-    let is_empty = target.stack.records().len() == 0;
+    let is_empty = target.stack.record_count() == 0;
     target.has_all_workspaces || !target.is_requested && (is_empty || !may_read_default(target))
 }
 

@@ -131,6 +131,20 @@ fn write_and_read(tool: Tool, azurite: &Server) {
             ]
         );
     }
+    // The list has the version. Without a list, the request has a condition.
+    for arguments in ["both", "both --workspace default"] {
+        gateway.take_requests();
+        let run = clone.refresh(arguments, WITH_KEY);
+        assert!(run.out.contains("(1 unchanged)"), "{run:?}");
+        let requests = gateway.take_requests();
+        assert_eq!(
+            requests
+                .iter()
+                .filter(|it| it.place().starts_with("account."))
+                .count(),
+            1
+        );
+    }
     let wrong = clone.refresh("both", &[CLOUD, ("ARM_ACCESS_KEY", "d3Jvbmc=")]);
     assert!(wrong.err.contains("answered 403 Forbidden"), "{wrong:?}");
     clone.add_stack("lost", &backend("lost", "a"));

@@ -460,3 +460,61 @@ fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
 }
+
+#[test]
+fn an_unchanged_generation_is_not_downloaded() {
+    let gateway = Gateway::start(|request| {
+        let generation = request.bearer();
+        if request.field("alt").is_empty() {
+            let object = json!({ "name": "a/default.tfstate", "generation": generation });
+            respond("200", json!({ "items": [object] }))
+        } else if request.field("ifGenerationNotMatch") == generation {
+            respond("304", "")
+        } else {
+            respond(
+                &format!("200\nx-goog-generation: {generation}"),
+                state("a", 1),
+            )
+        }
+    });
+    let Some(gateway) = gateway else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    for (arguments, generation, expected) in [
+        ("a", "1", (false, 2)),
+        ("a", "1", (true, 1)),
+        ("a --workspace default", "1", (true, 1)),
+        ("a", "2", (false, 2)),
+    ] {
+        let run = clone.refresh(
+            arguments,
+            &[ENDPOINT, ("GOOGLE_OAUTH_ACCESS_TOKEN", generation)],
+        );
+        assert_eq!(run.stack_messages(), [FETCHED]);
+        assert_eq!(
+            (run.out.contains("unchanged"), gateway.take_requests().len()),
+            expected
+        );
+    }
+}
+
+#[test]
+fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
+    let (Some(gateway), Some(other)) = (Gateway::start(answer), Gateway::start(answer)) else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    let refresh = |more: &[(&str, &str)]| clone.refresh("a", &[LOGGED_IN, more].concat()).err;
+    let [(_, proxy), ..] = other.variables();
+    assert!(refresh(&[("ALL_PROXY", &proxy), ("HTTP_PROXY", &proxy)]).contains(FETCHED));
+    assert!(other.take_requests().is_empty());
+    gateway.take_requests();
+    let universe = "GOOGLE_BACKEND_UNIVERSE_DOMAIN";
+    assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
+    let unit = "terraform {\nextra_arguments \"login\" {\ncommands = [\"apply\"]\n\
+                env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = \"unit\" }\n}\n}\n";
+    clone.files.write("a/terragrunt.hcl", unit);
+    assert!(refresh(&[]).contains("Terragrunt sets `GOOGLE_OAUTH_ACCESS_TOKEN`"));
+    assert!(gateway.take_requests().is_empty());
+}

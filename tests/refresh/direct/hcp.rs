@@ -273,3 +273,20 @@ fn the_token_comes_from_the_settings_of_the_tools() {
         refused
     );
 }
+
+#[test]
+fn an_unchanged_state_version_is_not_downloaded() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
+        add_stack(&clone, "a", "cloud", &format!("name = \"{name}\""));
+        assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));
+        let requests = gateway.take_requests();
+        assert_eq!(
+            requests.iter().any(|it| it.place().starts_with("archive.")),
+            is_downloaded
+        );
+    }
+}

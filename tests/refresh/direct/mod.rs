@@ -1,11 +1,15 @@
 //! States that `refresh` reads without the tool.
 
+mod aws;
+mod aws_logins;
 mod azure;
 mod azurite;
 mod gateway;
 mod google;
 mod google_emulator;
 mod hcp;
+mod s3;
+mod s3_servers;
 
 use std::process::{Command, Stdio};
 

@@ -9,9 +9,8 @@ use std::sync::Arc;
 
 use serde_json::Value as Json;
 
-use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
-use crate::inputs::project::recorded_backend;
+use crate::inputs::project::{StackInput, recorded_backend};
 use crate::network::fetch::init::is_same_value;
 
 use super::{DirectError, DirectResult};
@@ -28,7 +27,7 @@ impl BackendArguments {
     /// could change the location or the login, so it is an error.
     pub(super) fn for_stack(
         backend: &BackendConfig,
-        stack: &Stack,
+        stack: &StackInput,
         known: &[&str],
     ) -> DirectResult<Self> {
         if !backend.is_complete {
@@ -71,6 +70,22 @@ impl BackendArguments {
             Some(other) => Some(other.to_string()),
         };
         Ok(written.or_else(|| variable(variables)))
+    }
+
+    /// The texts of an argument that takes a list or one text.
+    pub(super) fn texts(&self, name: &str) -> DirectResult<Vec<String>> {
+        let Some(Json::Array(elements)) = self.value(name)? else {
+            return match self.text(name, &[])? {
+                // `-backend-config` can pass a list as text.
+                Some(text) if text.trim_start().starts_with('[') => Err(unsupported_argument(name)),
+                text => Ok(Vec::from_iter(text)),
+            };
+        };
+        let texts: Option<_> = elements
+            .iter()
+            .map(|element| Some(element.as_str()?.to_owned()))
+            .collect();
+        texts.ok_or_else(|| unsupported_argument(name))
     }
 
     pub(super) fn required(&self, name: &str, variables: &[&str]) -> DirectResult<String> {

@@ -9,11 +9,13 @@ use chrono::{DateTime, Utc};
 use ring::hmac;
 use serde::Deserialize;
 
+use crate::base::cache::Digest;
 use crate::inputs::project::DEFAULT_WORKSPACE;
 
 use super::arguments::{BackendArguments, unsupported_argument};
 use super::azure_login::{AzureCloud, AzureLogin};
-use super::client::{ServiceClient, ServiceRequest, ServiceResponse, escape, query};
+use super::client::{ServiceClient, ServiceRequest, escape, query};
+use super::download::{ListedVersions, StateDownload};
 use super::{DirectError, DirectResult, MAX_PAGES};
 
 pub(super) const ARGUMENTS: &[&str] = &[
@@ -94,6 +96,14 @@ struct ListedBlobs {
 #[serde(rename_all = "PascalCase")]
 struct ListedBlob {
     name: String,
+    #[serde(default)]
+    properties: BlobProperties,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct BlobProperties {
+    etag: String,
 }
 
 impl<'a> BlobContainer<'a> {
@@ -127,8 +137,20 @@ impl<'a> BlobContainer<'a> {
         })
     }
 
+    pub(super) fn location(&self) -> Digest {
+        Digest::new((&self.host, &self.container, &self.key))
+    }
+
     pub(super) async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
-        let (mut names, mut marker) = (Vec::new(), String::new());
+        let list = self.read_list().await?;
+        let names = list.names().map(str::to_owned).collect();
+        list.remember(self.client, self.location()).await;
+        Ok(names)
+    }
+
+    /// The workspaces with the versions of their states.
+    async fn read_list(&self) -> DirectResult<ListedVersions> {
+        let (mut names, mut marker) = (ListedVersions::default(), String::new());
         for _ in 0..MAX_PAGES {
             let fields = [
                 ("comp", "list"),
@@ -136,12 +158,13 @@ impl<'a> BlobContainer<'a> {
                 ("prefix", &self.key),
                 ("restype", "container"),
             ];
-            let response = self.client.send(self.request(None, &fields)).await?;
-            let malformed = response.malformed();
-            let page: BlobPage =
-                quick_xml::de::from_str(&response.text().await?).map_err(|_| malformed)?;
-            let blobs = page.blobs.items.iter();
-            names.extend(blobs.filter_map(|blob| self.workspace_name(&blob.name)));
+            let response = self.client.send(self.request(None, &fields, None)).await?;
+            let page: BlobPage = response.xml().await?;
+            for blob in page.blobs.items {
+                if let Some(name) = self.workspace_name(&blob.name) {
+                    names.insert(name, &blob.properties.etag);
+                }
+            }
             marker = page.next_marker;
             if marker.is_empty() {
                 return Ok(names);
@@ -150,16 +173,27 @@ impl<'a> BlobContainer<'a> {
         Err(DirectError::endless_list())
     }
 
-    pub(super) async fn download(&self, workspace: &str) -> DirectResult<Option<ServiceResponse>> {
+    pub(super) async fn download(
+        &self,
+        workspace: &str,
+        known: Option<&str>,
+    ) -> DirectResult<StateDownload> {
+        let list = ListedVersions::recall(self.client, self.location()).await;
+        if list.is_some_and(|list| list.confirms(workspace, known)) {
+            return Ok(StateDownload::Unchanged);
+        }
         let blob = match workspace {
             DEFAULT_WORKSPACE => self.key.clone(),
             _ => format!("{}{WORKSPACE_SEPARATOR}{workspace}", self.key),
         };
-        let response = self.client.send(self.request(Some(&blob), &[])).await?;
+        let response = self
+            .client
+            .send(self.request(Some(&blob), &[], known))
+            .await?;
         if response.header("x-ms-error-code") == Some("BlobNotFound") {
-            return Ok(None);
+            return Ok(StateDownload::Missing);
         }
-        response.require_success().await.map(Some)
+        StateDownload::from_response(response, "etag").await
     }
 
     fn workspace_name(&self, blob: &str) -> Option<String> {
@@ -171,7 +205,12 @@ impl<'a> BlobContainer<'a> {
     }
 
     /// A `GET` of the container or of a blob. The signature needs `fields` sorted by name.
-    fn request(&self, blob: Option<&str>, fields: &[(&str, &str)]) -> ServiceRequest {
+    fn request(
+        &self,
+        blob: Option<&str>,
+        fields: &[(&str, &str)],
+        etag: Option<&str>,
+    ) -> ServiceRequest {
         let segments = blob.into_iter().flat_map(|name| name.split('/'));
         let segments = [&*self.container].into_iter().chain(segments);
         let path: String = segments.map(|it| format!("/{}", escape(it))).collect();
@@ -183,24 +222,35 @@ impl<'a> BlobContainer<'a> {
         let now = DateTime::<Utc>::from(SystemTime::now());
         let date = now.format("%a, %d %b %Y %H:%M:%S GMT").to_string();
         let request = ServiceRequest::get(url.trim_end_matches(['?', '&']))
+            .unless_etag(etag)
             .header("x-ms-date", &date)
             .header("x-ms-version", API_VERSION);
         match &self.access {
             BlobAccess::Signature(_) => request,
             BlobAccess::Token(token) => request.bearer(token),
             BlobAccess::SharedKey(key) => {
-                request.header("Authorization", self.sign(key, &date, &path, fields))
+                request.header("Authorization", self.sign(key, &date, &path, fields, etag))
             }
         }
     }
 
     /// See <https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key>.
-    fn sign(&self, key: &hmac::Key, date: &str, path: &str, fields: &[(&str, &str)]) -> String {
+    fn sign(
+        &self,
+        key: &hmac::Key,
+        date: &str,
+        path: &str,
+        fields: &[(&str, &str)],
+        etag: Option<&str>,
+    ) -> String {
         let account = &self.account;
         // Eleven standard headers, from `Content-Encoding` to `Range`, have a line each.
-        let unset = "\n".repeat(11);
-        let mut text =
-            format!("GET\n{unset}x-ms-date:{date}\nx-ms-version:{API_VERSION}\n/{account}{path}");
+        // The ninth is `If-None-Match`.
+        let condition = etag.map(|etag| format!("\"{etag}\"")).unwrap_or_default();
+        let standard = format!("{}{condition}\n\n\n", "\n".repeat(8));
+        let mut text = format!(
+            "GET\n{standard}x-ms-date:{date}\nx-ms-version:{API_VERSION}\n/{account}{path}"
+        );
         for (name, value) in fields.iter().filter(|(_, value)| !value.is_empty()) {
             text += &format!("\n{name}:{value}");
         }

@@ -3,11 +3,10 @@
 //! The metadata service of a virtual machine is never asked.
 
 use serde_json::{Value as Json, json};
-use tokio::time::Instant;
 
-use crate::network::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use crate::network::fetch::command::ToolCommand;
 use crate::network::fetch::pull::{FailureKind, FetchFailure};
-use crate::network::fetch::{CancelToken, find_program, tool_errors};
+use crate::network::fetch::{find_program, tool_errors};
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument};
 use super::client::{ServiceClient, ServiceRequest, escape};
@@ -249,29 +248,17 @@ impl<'a> AzureLogin<'a> {
 
     async fn run_cli(&self, options: Vec<String>) -> DirectResult<String> {
         let program = find_program("az").ok_or_else(no_login)?;
-        let call = ToolCall {
-            program: &program,
-            // Python can load modules from the current directory, so it must not be the stack's.
-            directory: program.parent().unwrap_or(&program),
-            temporary: None,
-            workspace: None,
-            deadline: Instant::now() + self.client.timeout,
-            // A cancelled run drops this future, which ends the program.
-            cancel: &CancelToken::new(),
-        };
-        let read = |stdout: &mut StdoutReader| std::io::read_to_string(stdout);
-        let output = run_tool(ToolCommand::AzureToken(options), call, read).await;
-        match (output.exit, output.parsed) {
-            (ToolExit::Exited(status), Some(Ok(answer))) if status.success() => Ok(answer),
-            _ => {
-                let secrets = tool_errors::environment_secrets();
-                Err(DirectError::Failed(FetchFailure {
-                    kind: FailureKind::NoCredentials,
-                    message: "`az` gave no token".to_owned(),
-                    tool_message: tool_errors::summarize(&output.stderr, &secrets),
-                }))
-            }
-        }
+        let output = self
+            .client
+            .run_login_program(&program, ToolCommand::AzureToken(options))
+            .await;
+        output.map_err(|stderr| {
+            DirectError::Failed(FetchFailure {
+                kind: FailureKind::NoCredentials,
+                message: "`az` gave no token".to_owned(),
+                tool_message: tool_errors::summarize(&stderr, &tool_errors::environment_secrets()),
+            })
+        })
     }
 }
 

@@ -3,31 +3,37 @@
 //! The client follows no redirect. Its errors never quote a response, a path or a query, because
 //! each of them can contain a secret.
 
+use std::any::Any;
 use std::collections::HashMap;
-use std::io::Read;
-use std::sync::Arc;
+use std::path::Path;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
-use tokio::sync::{Mutex, oneshot};
+use tokio::runtime::{self, Runtime};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
-use ureq::http::{Method, Request, Response, StatusCode, Uri};
+use ureq::http::{Method, Request, Response, StatusCode, Uri, request};
+use ureq::tls::{PemItem, RootCerts, parse_pem};
 use ureq::{Agent, Body};
 
-use crate::network::fetch::https::{client_config, is_confidential, is_loopback};
+use crate::network::fetch::CancelToken;
+use crate::network::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use crate::network::fetch::https::{client_config, is_confidential};
 use crate::network::fetch::pull::FailureKind;
 
-use super::{DirectError, DirectResult};
+use super::proxy::{bypasses_proxy, find_proxy};
+use super::response::{ServiceResponse, no_response};
+use super::{DirectError, DirectResult, MAX_DOWNLOADS};
 
 /// The pauses before a request is repeated, if the server is busy.
 const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1000, 2000];
 
-/// How long a token is reused. The Azure CLI returns tokens that are valid for five minutes or more.
+/// How long a token or a list is reused. The Azure CLI returns tokens that are valid for five
+/// minutes or more.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(180);
-
-const MAX_ERROR_CODE_LENGTH: usize = 64;
 
 /// All characters that have a meaning in a URL.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -36,53 +42,130 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-type CachedAnswer = Option<(Instant, DirectResult<String>)>;
+/// The time of an answer, and its `DirectResult`.
+type CachedAnswer = Option<(Instant, Box<dyn Any + Send + Sync>)>;
 
+type AnswerSlots = HashMap<String, Arc<Mutex<CachedAnswer>>>;
+
+#[derive(Clone)]
+struct ConnectionPools {
+    with_proxy: DirectResult<Agent>,
+    without_proxy: Agent,
+}
+
+impl ConnectionPools {
+    fn new(timeout: Duration, roots: &RootCerts) -> Self {
+        // The caller's deadline comes first. This limit ends the thread of a dropped request.
+        let agent = |proxy| {
+            client_config(timeout.saturating_mul(2), proxy, roots.clone())
+                .max_idle_connections(MAX_DOWNLOADS)
+                .max_idle_connections_per_host(MAX_DOWNLOADS)
+                .build()
+                .new_agent()
+        };
+        Self {
+            with_proxy: find_proxy().map(agent),
+            without_proxy: agent(None),
+        }
+    }
+}
+
+/// Clones share their connections and answers.
+#[derive(Clone)]
 pub(in crate::network::fetch) struct ServiceClient {
-    remote: Agent,
-    loopback: Agent,
-    pub(super) timeout: Duration,
-    answers: parking_lot::Mutex<HashMap<String, Arc<Mutex<CachedAnswer>>>>,
+    pools: ConnectionPools,
+    timeout: Duration,
+    answers: Arc<parking_lot::Mutex<AnswerSlots>>,
 }
 
 impl ServiceClient {
+    /// It trusts the certificates of the system.
     pub(in crate::network::fetch) fn new(timeout: Duration) -> Self {
-        // The caller's deadline comes first. This limit ends the thread of a dropped request.
-        let agent = |is_loopback| client_config(timeout.saturating_mul(2), is_loopback).build();
         Self {
-            remote: agent(false).into(),
-            loopback: agent(true).into(),
+            pools: ConnectionPools::new(timeout, &RootCerts::PlatformVerifier),
             timeout,
-            answers: Default::default(),
+            answers: Arc::default(),
         }
     }
 
-    /// Gets a token once for all stacks that need it. A refusal is reused too, so that a wrong
-    /// secret is not tried for each stack. `key` must have all inputs of `request`.
-    pub(super) async fn cached(
+    /// A clone that trusts only the certificates in a file.
+    pub(super) async fn with_certificates(&self, path: &str) -> DirectResult<Self> {
+        let read = async {
+            // A relative path would start in the repository.
+            let absolute = Some(Path::new(path)).filter(|path| path.is_absolute());
+            let pem = absolute.and_then(|path| crate::base::files::read(path).ok());
+            let pem =
+                pem.ok_or_else(|| DirectError::unsupported(format!("{path} cannot be read")))?;
+            let certificates =
+                parse_pem(&pem)
+                    .map_while(Result::ok)
+                    .filter_map(|item| match item {
+                        PemItem::Certificate(certificate) => Some(certificate),
+                        _ => None,
+                    });
+            Ok(ConnectionPools::new(self.timeout, &certificates.into()))
+        };
+        let pools = self.cached(format!("certificates {path}"), read).await?;
+        Ok(Self {
+            pools,
+            ..self.clone()
+        })
+    }
+
+    /// Gets a token or a list once for all stacks that need it. A refusal is reused too, so that a
+    /// wrong secret is not tried for each stack. `key` must have all inputs of `request`.
+    pub(super) async fn cached<T: Clone + Send + Sync + 'static>(
         &self,
         key: String,
-        request: impl Future<Output = DirectResult<String>>,
-    ) -> DirectResult<String> {
+        request: impl Future<Output = DirectResult<T>>,
+    ) -> DirectResult<T> {
         let slot = self.answers.lock().entry(key).or_default().clone();
         let mut slot = slot.lock().await;
-        match &*slot {
-            Some((at, answer)) if at.elapsed() < TOKEN_LIFETIME => answer.clone(),
-            _ => {
-                let answer = request.await;
-                *slot = Some((Instant::now(), answer.clone()));
-                answer
-            }
+        if let Some(answer) = reuse_answer(&slot) {
+            return answer;
+        }
+        let answer = request.await;
+        *slot = Some((Instant::now(), Box::new(answer.clone())));
+        answer
+    }
+
+    /// The answer that [`Self::cached`] already has.
+    pub(super) async fn find_cached<T: Clone + 'static>(&self, key: &str) -> Option<T> {
+        let slot = self.answers.lock().get(key)?.clone();
+        reuse_answer(&*slot.lock().await)?.ok()
+    }
+
+    /// Returns the standard output of a program, or its standard error if it fails.
+    pub(super) async fn run_login_program(
+        &self,
+        program: &Path,
+        command: ToolCommand,
+    ) -> Result<String, String> {
+        let call = ToolCall {
+            program,
+            // A program can load code from the current directory, so it must not be the stack's.
+            directory: program.parent().unwrap_or(program),
+            temporary: None,
+            workspace: None,
+            deadline: Instant::now() + self.timeout,
+            // A cancelled run drops this future, which ends the program.
+            cancel: &CancelToken::new(),
+        };
+        let read = |stdout: &mut StdoutReader| std::io::read_to_string(stdout);
+        let output = run_tool(command, call, read).await;
+        match (output.exit, output.parsed) {
+            (ToolExit::Exited(status), Some(Ok(answer))) if status.success() => Ok(answer),
+            _ => Err(output.stderr),
         }
     }
 
     /// Returns a response with any status.
     pub(super) async fn send(&self, request: ServiceRequest) -> DirectResult<ServiceResponse> {
         let url = parse_url(&request.url)?;
-        let agent = if is_loopback(&url) {
-            &self.loopback
+        let agent = if bypasses_proxy(&url) {
+            &self.pools.without_proxy
         } else {
-            &self.remote
+            self.pools.with_proxy.as_ref().map_err(Clone::clone)?
         };
         let mut pauses = RETRY_PAUSES_MS.into_iter();
         let mut is_first = true;
@@ -90,7 +173,7 @@ impl ServiceClient {
             let (agent, request) = (agent.clone(), request.clone());
             let response = run_detached(move || request.run(&agent)).await?;
             let is_temporary = match &response {
-                Ok(response) => matches!(response.status().as_u16(), 429 | 500 | 502..=504),
+                Ok(response) => matches!(response.status().as_u16(), 408 | 429 | 500 | 502..=504),
                 // The server may have closed a connection that was kept open.
                 Err(_) => is_first,
             };
@@ -127,6 +210,13 @@ impl ServiceClient {
         let token = answer.pointer(pointer).and_then(Json::as_str);
         token.map(str::to_owned).ok_or(malformed)
     }
+}
+
+fn reuse_answer<T: Clone + 'static>(cached: &CachedAnswer) -> Option<DirectResult<T>> {
+    let (_, answer) = cached
+        .as_ref()
+        .filter(|(at, _)| at.elapsed() < TOKEN_LIFETIME)?;
+    answer.downcast_ref().cloned()
 }
 
 /// It has no `Debug`, because it contains credentials.
@@ -171,115 +261,42 @@ impl ServiceRequest {
         self.header("Authorization", format!("Bearer {}", token.trim()))
     }
 
-    fn run(self, agent: &Agent) -> Result<Response<Body>, ureq::Error> {
-        let mut request = Request::builder().uri(self.url);
-        for (name, value) in self.headers {
-            request = request.header(name, value);
+    /// Asks for the status 304 if the object still has this ETag.
+    pub(super) fn unless_etag(self, etag: Option<&str>) -> Self {
+        match etag {
+            Some(etag) => self.header("If-None-Match", format!("\"{etag}\"")),
+            None => self,
         }
+    }
+
+    /// Takes over a request that a library has built.
+    pub(super) fn from_parts(head: &request::Parts, body: &[u8]) -> Self {
+        let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
+        let headers = head.headers.iter();
+        Self {
+            url: head.uri.to_string(),
+            headers: headers
+                .map(|(name, value)| (name.to_string(), text(value.as_bytes())))
+                .collect(),
+            body: (head.method == Method::POST).then(|| text(body)),
+        }
+    }
+
+    /// The address and the headers.
+    pub(super) fn head(&self) -> request::Builder {
+        let request = Request::builder().uri(&self.url);
+        self.headers.iter().fold(request, |request, (name, value)| {
+            request.header(name, value)
+        })
+    }
+
+    fn run(self, agent: &Agent) -> Result<Response<Body>, ureq::Error> {
+        let request = self.head();
         match self.body {
             Some(body) => agent.run(request.method(Method::POST).body(body)?),
             None => agent.run(request.body(())?),
         }
     }
-}
-
-pub(super) struct ServiceResponse {
-    url: Uri,
-    inner: Response<Body>,
-}
-
-impl ServiceResponse {
-    pub(super) fn host(&self) -> &str {
-        self.url.host().unwrap_or_default()
-    }
-
-    pub(super) fn status(&self) -> StatusCode {
-        self.inner.status()
-    }
-
-    pub(super) fn is_not_found(&self) -> bool {
-        self.status() == StatusCode::NOT_FOUND
-    }
-
-    pub(super) fn header(&self, name: &str) -> Option<&str> {
-        self.inner.headers().get(name)?.to_str().ok()
-    }
-
-    pub(super) async fn require_success(self) -> DirectResult<Self> {
-        let kind = match self.status() {
-            status if status.is_success() => return Ok(self),
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => FailureKind::NoCredentials,
-            _ => FailureKind::Failed,
-        };
-        Err(self.into_error(kind).await)
-    }
-
-    /// The body of a successful response.
-    pub(super) async fn text(self) -> DirectResult<String> {
-        self.require_success().await?.read_body().await
-    }
-
-    pub(super) async fn json<T: DeserializeOwned>(self) -> DirectResult<T> {
-        let malformed = self.malformed();
-        serde_json::from_str(&self.text().await?).map_err(|_| malformed)
-    }
-
-    pub(super) fn into_reader(self) -> impl Read {
-        self.inner.into_body().into_reader()
-    }
-
-    /// The error for a body that lacks what the API promises.
-    pub(super) fn malformed(&self) -> DirectError {
-        let message = format!("{} sent a malformed answer", self.host());
-        DirectError::failed(FailureKind::Unreadable, message)
-    }
-
-    async fn read_body(self) -> DirectResult<String> {
-        let Self { url, inner } = self;
-        let text = run_detached(move || inner.into_body().read_to_string()).await?;
-        text.map_err(|error| no_response(&url, &error))
-    }
-
-    async fn into_error(self, kind: FailureKind) -> DirectError {
-        let mut message = format!("{} answered {}", self.host(), self.status());
-        let advice = match self.status() {
-            StatusCode::FORBIDDEN => ": your login lacks a permission, or a firewall refuses you",
-            _ if kind == FailureKind::NoCredentials => ": log in again",
-            StatusCode::NOT_FOUND => ": check the names in the backend",
-            status if status.is_redirection() => ": the redirect is not followed",
-            _ => "",
-        };
-        if let Some(code) = self.error_code().await {
-            message += &format!(" ({code})");
-        }
-        DirectError::failed(kind, message + advice)
-    }
-
-    /// A word such as `invalid_grant` or `ContainerNotFound`.
-    async fn error_code(self) -> Option<String> {
-        let code = match self.header("x-ms-error-code") {
-            Some(code) => code.to_owned(),
-            None => {
-                let body: Json = serde_json::from_str(&self.read_body().await.ok()?).ok()?;
-                let pointers = ["/error", "/error/code", "/error/errors/0/reason"];
-                let code = pointers.iter().find_map(|it| body.pointer(it)?.as_str());
-                code?.to_owned()
-            }
-        };
-        let is_word = code.chars().all(|c| c.is_ascii_alphabetic() || c == '_');
-        (is_word && code.len() <= MAX_ERROR_CODE_LENGTH).then_some(code)
-    }
-}
-
-fn no_response(url: &Uri, error: &ureq::Error) -> DirectError {
-    let reason = match error {
-        // These can quote the request or the response.
-        ureq::Error::BadUri(_) | ureq::Error::Protocol(_) => "it is not valid HTTP".to_owned(),
-        error => error.to_string(),
-    };
-    let host = url.host().unwrap_or_default();
-    let message = format!("the request to {host} failed: {reason}");
-    DirectError::failed(FailureKind::Failed, message)
 }
 
 /// Parses an address that may get a secret.
@@ -309,16 +326,16 @@ pub(super) fn query(fields: &[(&str, &str)]) -> String {
     fields.collect::<Vec<_>>().join("&")
 }
 
-/// Runs blocking work on a thread of its own. Unlike `spawn_blocking`, it does not delay the end of
-/// a cancelled run.
+/// Runs blocking work in a pool that is never shut down. So it does not delay the end of a cancelled
+/// run.
 pub(super) async fn run_detached<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> DirectResult<T> {
-    let (sender, receiver) = oneshot::channel();
-    // If the thread does not start, the sender is dropped.
-    _ = std::thread::Builder::new().spawn(move || _ = sender.send(work()));
-    let stopped = |_| DirectError::failed(FailureKind::Failed, "the request could not be run");
-    receiver.await.map_err(stopped)
+    static POOL: LazyLock<Option<Runtime>> =
+        LazyLock::new(|| runtime::Builder::new_current_thread().build().ok());
+    let stopped = || DirectError::failed(FailureKind::Failed, "the request could not be run");
+    let task = POOL.as_ref().ok_or_else(stopped)?.spawn_blocking(work);
+    task.await.map_err(|_| stopped())
 }
 
 #[cfg(test)]

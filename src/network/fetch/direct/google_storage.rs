@@ -5,10 +5,12 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
+use crate::base::cache::Digest;
 use crate::base::files::clean_path;
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument, variable};
-use super::client::{ServiceClient, ServiceRequest, ServiceResponse, escape, parse_url, query};
+use super::client::{ServiceClient, ServiceRequest, escape, parse_url, query};
+use super::download::{ListedVersions, StateDownload};
 use super::google_login::{find_token, is_google};
 use super::{DirectError, DirectResult, MAX_PAGES};
 
@@ -63,6 +65,8 @@ struct ObjectPage {
 #[derive(Deserialize)]
 struct ListedObject {
     name: String,
+    #[serde(default)]
+    generation: String,
 }
 
 impl<'a> StorageBucket<'a> {
@@ -87,8 +91,20 @@ impl<'a> StorageBucket<'a> {
         })
     }
 
+    pub(super) fn location(&self) -> Digest {
+        Digest::new((&self.url, &self.prefix))
+    }
+
     pub(super) async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
-        let (mut names, mut page_token) = (Vec::new(), String::new());
+        let list = self.read_list().await?;
+        let names = list.names().map(str::to_owned).collect();
+        list.remember(self.client, self.location()).await;
+        Ok(names)
+    }
+
+    /// The workspaces with the versions of their states.
+    async fn read_list(&self) -> DirectResult<ListedVersions> {
+        let (mut names, mut page_token) = (ListedVersions::default(), String::new());
         for _ in 0..MAX_PAGES {
             let query = query(&[
                 ("delimiter", "/"),
@@ -97,10 +113,12 @@ impl<'a> StorageBucket<'a> {
             ]);
             let request = ServiceRequest::get(format!("{}?{query}", self.url));
             let page: ObjectPage = self.client.json(request.bearer(&self.token)).await?;
-            names.extend(page.items.iter().filter_map(|object| {
-                let file = object.name.strip_prefix(&self.prefix)?;
-                Some(file.strip_suffix(STATE_SUFFIX)?.to_owned())
-            }));
+            for object in page.items {
+                let file = object.name.strip_prefix(&self.prefix);
+                if let Some(name) = file.and_then(|file| file.strip_suffix(STATE_SUFFIX)) {
+                    names.insert(name.to_owned(), &object.generation);
+                }
+            }
             page_token = page.next_page_token;
             if page_token.is_empty() {
                 return Ok(names);
@@ -109,9 +127,21 @@ impl<'a> StorageBucket<'a> {
         Err(DirectError::endless_list())
     }
 
-    pub(super) async fn download(&self, workspace: &str) -> DirectResult<Option<ServiceResponse>> {
+    pub(super) async fn download(
+        &self,
+        workspace: &str,
+        known: Option<&str>,
+    ) -> DirectResult<StateDownload> {
+        let list = ListedVersions::recall(self.client, self.location()).await;
+        if list.is_some_and(|list| list.confirms(workspace, known)) {
+            return Ok(StateDownload::Unchanged);
+        }
         let object = escape(&format!("{}{workspace}{STATE_SUFFIX}", self.prefix));
-        let mut request = ServiceRequest::get(format!("{}/{object}?alt=media", self.url));
+        let query = query(&[
+            ("alt", "media"),
+            ("ifGenerationNotMatch", known.unwrap_or_default()),
+        ]);
+        let mut request = ServiceRequest::get(format!("{}/{object}?{query}", self.url));
         if let Some(key) = &self.key {
             let hash = BASE64_STANDARD.encode(Sha256::digest(key));
             request = request
@@ -122,9 +152,9 @@ impl<'a> StorageBucket<'a> {
         let response = self.client.send(request.bearer(&self.token)).await?;
         if response.is_not_found() {
             // A missing bucket has the same status, but no list.
-            return self.list_workspaces().await.map(|_| None);
+            return self.read_list().await.map(|_| StateDownload::Missing);
         }
-        response.require_success().await.map(Some)
+        StateDownload::from_response(response, "x-goog-generation").await
     }
 }
 
@@ -134,6 +164,14 @@ fn find_endpoint(arguments: &BackendArguments, has_key: bool) -> DirectResult<St
     const NAME: &str = "storage_custom_endpoint";
     if variable(&["STORAGE_EMULATOR_HOST"]).is_some() {
         return Err(unsupported_argument("STORAGE_EMULATOR_HOST"));
+    }
+    for name in [
+        "GOOGLE_BACKEND_UNIVERSE_DOMAIN",
+        "GOOGLE_CLOUD_UNIVERSE_DOMAIN",
+    ] {
+        if variable(&[name]).is_some_and(|domain| domain != "googleapis.com") {
+            return Err(unsupported_argument(name));
+        }
     }
     let Some(endpoint) = arguments.text(NAME, ENDPOINT_VARIABLES)? else {
         return Ok(DEFAULT_ENDPOINT.to_owned());

@@ -4,12 +4,15 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 use ureq::http::Uri;
 
+use crate::base::cache::Digest;
 use crate::inputs::project::DEFAULT_WORKSPACE;
 use crate::network::fetch::pull::FailureKind;
 
 use super::arguments::{BackendArguments, missing_argument, variable};
 use super::cli_config::CliConfig;
-use super::client::{ServiceClient, ServiceRequest, ServiceResponse, escape, parse_url, query};
+use super::client::{ServiceClient, ServiceRequest, escape, parse_url, query};
+use super::download::StateDownload;
+use super::response::ServiceResponse;
 use super::{DirectError, DirectResult, MAX_PAGES};
 
 pub(super) const ARGUMENTS: &[&str] = &["hostname", "organization", "token", "workspaces"];
@@ -99,7 +102,15 @@ impl<'a> HcpOrganization<'a> {
         Ok(names.collect())
     }
 
-    pub(super) async fn download(&self, workspace: &str) -> DirectResult<Option<ServiceResponse>> {
+    pub(super) fn location(&self) -> Digest {
+        Digest::new((&self.api.url, &self.name))
+    }
+
+    pub(super) async fn download(
+        &self,
+        workspace: &str,
+        known: Option<&str>,
+    ) -> DirectResult<StateDownload> {
         let name = match &self.selection {
             WorkspaceSelection::Name(name) => name.clone(),
             _ if workspace == DEFAULT_WORKSPACE => {
@@ -119,13 +130,20 @@ impl<'a> HcpOrganization<'a> {
                 let message = format!("your token may not read the state of the workspace {name}");
                 return Err(DirectError::failed(FailureKind::NoCredentials, message));
             }
-            return Ok(None);
+            return Ok(StateDownload::Missing);
         }
         let malformed = response.malformed();
         let version: HcpDocument<HcpObject> = response.json().await?;
+        let id = format!("{}/{}", workspace.id, version.data.id);
+        if known == Some(&id) {
+            return Ok(StateDownload::Unchanged);
+        }
         let url = version.data.attributes["hosted-state-download-url"].as_str();
         let response = self.api.get(url.ok_or(malformed)?).await?;
-        response.require_success().await.map(Some)
+        Ok(StateDownload::Started(
+            response.require_success().await?.into(),
+            Some(id),
+        ))
     }
 
     async fn find_workspace(&self, name: &str) -> DirectResult<HcpObject> {

@@ -1,33 +1,48 @@
-//! Reads states from Cloud Storage, Azure Blob Storage and HCP Terraform without the tool.
+//! Reads states from S3, Cloud Storage, Azure Blob Storage and HCP Terraform without the tool.
 //!
-//! With these backends, `init` and `state pull` create a missing state or workspace. This module
-//! only sends `GET` to them. It finds the login in the same places and in the same order as the
-//! tool. If it cannot do what the tool would do, it returns [`DirectError::NeedsTool`].
+//! The tool is slow, and with most of these backends it creates a missing state or workspace. This
+//! module only sends `GET` to them. It finds the login in the same places and in the same order as
+//! the tool. If it cannot do what the tool would do, it returns [`DirectError::NeedsTool`].
 
 mod arguments;
+mod aws;
 mod azure_blobs;
 mod azure_login;
 mod cli_config;
 mod client;
+mod download;
 mod google_login;
 mod google_storage;
 mod hcp;
+mod proxy;
+mod response;
 
-use tokio::time::{Instant, timeout_at};
+use tokio::time::timeout;
 
-use crate::inputs::state::{Problem, ReadError, State};
+use crate::base::cache::Digest;
+use crate::inputs::state::{SourceVersion, State};
 
 use self::arguments::BackendArguments;
+use self::aws::S3Bucket;
 use self::azure_blobs::BlobContainer;
-use self::client::{ServiceResponse, run_detached};
+use self::download::{StateBody, StateDownload, read_body};
 use self::google_storage::StorageBucket;
 use self::hcp::HcpOrganization;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, is_workspace_name, missing_workspace,
 };
+use super::stored_copy::{ReusableCopy, digest_inputs};
 use super::targets::FetchTarget;
+use super::unit_backend::{BOOTSTRAP_ARGUMENTS, find_own_setting};
 
+pub(super) use self::aws::SharedBuckets;
 pub(super) use self::client::ServiceClient;
+
+/// Each download has a thread, a connection and an open file.
+pub(super) const MAX_DOWNLOADS: usize = 64;
+
+/// How often a download is repeated after it was cut off.
+const DOWNLOAD_RETRIES: usize = 2;
 
 /// The longest list that is read, in pages.
 const MAX_PAGES: usize = 1000;
@@ -41,6 +56,8 @@ pub(super) enum DirectError {
     NeedsTool(FetchFailure),
     /// The state exists, but only the tool can decrypt it.
     Encrypted,
+    /// S3 failed. The tool gets a try, because it only reads, and a wrapper or a hook may log in.
+    Refused(FetchFailure),
     /// The tool would fail too.
     Failed(FetchFailure),
     Cancelled,
@@ -69,7 +86,7 @@ impl DirectError {
     /// The outcome for the stack, unless the tool gets a try.
     pub(super) fn final_outcome(&self) -> Option<FetchOutcome> {
         match self {
-            Self::OtherBackend | Self::NeedsTool(_) | Self::Encrypted => None,
+            Self::OtherBackend | Self::NeedsTool(_) | Self::Refused(_) | Self::Encrypted => None,
             Self::Failed(failure) => Some(failure.clone().into()),
             Self::Cancelled => Some(FetchOutcome::Cancelled),
         }
@@ -88,7 +105,13 @@ impl DirectError {
                 *failure = FetchFailure::new(NoCredentials, message);
                 return None;
             }
-            (Self::NeedsTool(reason), _) => &*reason.message,
+            (Self::Refused(reason), FetchOutcome::Failed(failure))
+                if matches!(failure.kind, NotInitialised | ToolMissing) =>
+            {
+                *failure = reason.clone();
+                return None;
+            }
+            (Self::NeedsTool(reason) | Self::Refused(reason), _) => &*reason.message,
             (Self::Encrypted, _) => "the state is encrypted",
             _ => return None,
         };
@@ -98,6 +121,7 @@ impl DirectError {
 
 /// The states of one stack in a service.
 enum StateService<'a> {
+    Aws(S3Bucket<'a>),
     Google(StorageBucket<'a>),
     Azure(BlobContainer<'a>),
     Hcp(HcpOrganization<'a>),
@@ -105,11 +129,21 @@ enum StateService<'a> {
 
 impl<'a> StateService<'a> {
     /// Finds the location and logs in. The client reuses tokens, so only the first call is slow.
-    async fn connect(client: &'a ServiceClient, target: &FetchTarget) -> DirectResult<Self> {
+    async fn connect(context: &'a FetchContext, target: &FetchTarget) -> DirectResult<Self> {
+        let client = &context.client;
         let backend = target.stack.backend.as_deref();
         let backend = backend.ok_or(DirectError::OtherBackend)?;
-        let arguments = |known: &[&str]| BackendArguments::for_stack(backend, &target.stack, known);
+        let arguments = |known: &[&str]| match find_own_setting(&context.snapshot, &target.stack) {
+            Some(name) => Err(DirectError::unsupported(format!(
+                "Terragrunt sets `{name}` for it"
+            ))),
+            None => BackendArguments::for_stack(backend, &target.stack, known),
+        };
         Ok(match &*backend.kind {
+            "s3" => {
+                let arguments = arguments(&[aws::ARGUMENTS, BOOTSTRAP_ARGUMENTS].concat())?;
+                Self::Aws(S3Bucket::connect(context, &arguments).await?)
+            }
             "gcs" => {
                 let arguments = arguments(google_storage::ARGUMENTS)?;
                 Self::Google(StorageBucket::connect(client, &arguments).await?)
@@ -128,6 +162,7 @@ impl<'a> StateService<'a> {
 
     async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
         let mut names = match self {
+            Self::Aws(bucket) => bucket.list_workspaces().await?,
             Self::Google(bucket) => bucket.list_workspaces().await?,
             Self::Azure(container) => container.list_workspaces().await?,
             Self::Hcp(organization) => organization.list_workspaces().await?,
@@ -138,80 +173,127 @@ impl<'a> StateService<'a> {
         Ok(names)
     }
 
-    /// `None` if the workspace has no state.
-    async fn download(&self, workspace: &str) -> DirectResult<Option<ServiceResponse>> {
+    /// Stands for the server and the names in it. A version counts only at the same location.
+    fn location(&self) -> Digest {
         match self {
-            Self::Google(bucket) => bucket.download(workspace).await,
-            Self::Azure(container) => container.download(workspace).await,
-            Self::Hcp(organization) => organization.download(workspace).await,
+            Self::Aws(bucket) => bucket.location(),
+            Self::Google(bucket) => bucket.location(),
+            Self::Azure(container) => container.location(),
+            Self::Hcp(organization) => organization.location(),
+        }
+    }
+
+    /// `known` is the version of the stored copy.
+    async fn download(&self, workspace: &str, known: Option<&str>) -> DirectResult<StateDownload> {
+        match self {
+            Self::Aws(bucket) => bucket.download(workspace, known).await,
+            Self::Google(bucket) => bucket.download(workspace, known).await,
+            Self::Azure(container) => container.download(workspace, known).await,
+            Self::Hcp(organization) => organization.download(workspace, known).await,
+        }
+    }
+
+    async fn read_if_changed(
+        &self,
+        context: &FetchContext,
+        target: &FetchTarget,
+    ) -> DirectResult<DirectRead> {
+        let inputs = digest_inputs(&context.snapshot, target, self.location());
+        let copy = ReusableCopy::open(&context.snapshot, target, &inputs).map(Box::new);
+        let known = copy.as_ref().map(|copy| &*copy.version);
+        let mut retries = 0..DOWNLOAD_RETRIES;
+        loop {
+            let (response, version) = match self.download(&target.workspace, known).await? {
+                StateDownload::Missing => return Ok(DirectRead::Missing),
+                StateDownload::Unchanged => {
+                    let unasked = || {
+                        DirectError::failed(
+                            FailureKind::Unreadable,
+                            "its backend answered 304 without a reason",
+                        )
+                    };
+                    return copy.map(DirectRead::Unchanged).ok_or_else(unasked);
+                }
+                StateDownload::Started(response, version) => (response, version),
+            };
+            match read_body(*response).await? {
+                StateBody::Whole(state) => {
+                    return Ok(DirectRead::New(
+                        state,
+                        version.map(|id| SourceVersion { id, inputs }),
+                    ));
+                }
+                StateBody::Empty => return Ok(DirectRead::Missing),
+                StateBody::CutOff(error) => _ = retries.next().ok_or(error)?,
+            }
         }
     }
 }
 
-/// The sorted workspaces of a stack. Unlike the tool, it lists `default` only if that exists.
+/// The state of a stack in its backend.
+pub(super) enum DirectRead {
+    Missing,
+    Unchanged(Box<ReusableCopy>),
+    New(Box<State>, Option<SourceVersion>),
+}
+
+/// The sorted workspaces of a stack. Except for S3, it lists `default` only if that exists.
 pub(super) async fn list_workspaces(
     context: &FetchContext,
     target: &FetchTarget,
-    deadline: Instant,
 ) -> DirectResult<Vec<String>> {
     let list = async {
-        let service = StateService::connect(&context.client, target).await?;
+        let service = StateService::connect(context, target).await?;
         service.list_workspaces().await
     };
-    run_until(context, deadline, list).await
+    run_limited(context, target, list).await
 }
 
-/// The state of a stack. `None` if it has none yet.
 pub(super) async fn read_state(
     context: &FetchContext,
     target: &FetchTarget,
-    deadline: Instant,
-) -> DirectResult<Option<State>> {
+) -> DirectResult<DirectRead> {
     let read = async {
-        let service = StateService::connect(&context.client, target).await?;
+        let service = StateService::connect(context, target).await?;
         if !target.is_default_workspace() && !target.workspace_exists {
             let names = service.list_workspaces().await?;
             if let Some(failure) = missing_workspace(context, target, &names) {
                 return Err(DirectError::Failed(failure));
             }
         }
-        match service.download(&target.workspace).await? {
-            Some(response) => parse_state(response).await,
-            None => Ok(None),
-        }
+        service.read_if_changed(context, target).await
     };
-    run_until(context, deadline, read).await
+    run_limited(context, target, read).await
 }
 
-async fn parse_state(response: ServiceResponse) -> DirectResult<Option<State>> {
-    let host = response.host().to_owned();
-    match run_detached(move || crate::inputs::state::read_stream(response.into_reader())).await? {
-        Ok(state) => Ok(Some(state)),
-        Err(ReadError::Empty) => Ok(None),
-        Err(ReadError::Problem(Problem::Encrypted)) => Err(DirectError::Encrypted),
-        // The tool upgrades such a state while it reads it.
-        Err(ReadError::Problem(Problem::OldFormat(version))) => Err(DirectError::unsupported(
-            format!("the state has the old format {version}"),
-        )),
-        Err(ReadError::Problem(problem)) => {
-            let message = format!("{host} sent no state: {problem}");
-            Err(DirectError::failed(FailureKind::Unreadable, message))
-        }
-    }
-}
-
-/// Drops the work at the deadline, or if the user cancels the run.
-async fn run_until<T>(
+/// Drops the work after the time limit, or if the user cancels the run.
+async fn run_limited<T>(
     context: &FetchContext,
-    deadline: Instant,
+    target: &FetchTarget,
     work: impl Future<Output = DirectResult<T>>,
 ) -> DirectResult<T> {
+    // HCP Terraform allows few requests in a second.
+    let _turn = match &target.stack.backend {
+        Some(backend) if backend.is_cloud() => context.tool_turns.acquire().await.ok(),
+        _ => None,
+    };
     let finished = context
         .cancel
-        .run_until_cancelled(timeout_at(deadline, Box::pin(work)));
-    finished.await.ok_or(DirectError::Cancelled)?.map_err(|_| {
-        let seconds = context.timeout.as_secs_f64();
-        let message = format!("its backend or login did not answer within {seconds} s");
-        DirectError::failed(FailureKind::TimedOut, message)
-    })?
+        .run_until_cancelled(timeout(context.timeout, Box::pin(work)));
+    let result = finished
+        .await
+        .ok_or(DirectError::Cancelled)?
+        .unwrap_or_else(|_| {
+            let seconds = context.timeout.as_secs_f64();
+            let message = format!("its backend or login did not answer within {seconds} s");
+            Err(DirectError::failed(FailureKind::TimedOut, message))
+        });
+    match result {
+        Err(DirectError::Failed(failure))
+            if target.has_backend("s3") && failure.kind != FailureKind::NoWorkspace =>
+        {
+            Err(DirectError::Refused(failure))
+        }
+        result => result,
+    }
 }

@@ -57,7 +57,8 @@ enum SendError {
 
 impl HttpClient {
     pub(super) fn new(connection: GithubConnection, on_rate_limit: fn(Duration)) -> Self {
-        let config = client_config(TIMEOUT, is_loopback(&connection.api))
+        let proxy = ureq::Proxy::try_from_env().filter(|_| !is_loopback(&connection.api));
+        let config = client_config(TIMEOUT, proxy, ureq::tls::RootCerts::PlatformVerifier)
             .accept("application/vnd.github+json");
         Self {
             connection,

@@ -1,0 +1,160 @@
+//! Connects reqsign to our client, our files and ring.
+//!
+//! The errors of reqsign can quote a response, so they are never shown.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use reqsign_aws_v4::{Credential, EMPTY_STRING_SHA256, RequestSigner, StaticCredentialProvider};
+use reqsign_core::crypto::CryptoProvider;
+use reqsign_core::{Context, Error, FileRead, HttpSend, ProvideCredential, Signer, StaticEnv};
+use ring::hmac;
+use sha1::Sha1;
+use sha2::{Digest as _, Sha256};
+use ureq::http::{Request, Response};
+
+use crate::network::fetch::direct::client::ServiceRequest;
+use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
+use crate::network::fetch::pull::FailureKind;
+
+use super::login::AwsKeys;
+use super::profiles::CONFIG_VARIABLE;
+
+pub(super) fn signer(keys: &AwsKeys, service: &str, region: &str) -> Signer<Credential> {
+    let mut provider = StaticCredentialProvider::new(&keys.access_key_id, &keys.secret_access_key);
+    if let Some(token) = keys
+        .session_token
+        .as_ref()
+        .filter(|token| !token.is_empty())
+    {
+        provider = provider.with_session_token(token);
+    }
+    Signer::new(
+        Context::new().with_crypto(LocalServices),
+        provider,
+        RequestSigner::new(service, region),
+    )
+}
+
+/// Signs a request without a body.
+pub(super) async fn sign(
+    request: ServiceRequest,
+    keys: &AwsKeys,
+    service: &str,
+    region: &str,
+) -> DirectResult<ServiceRequest> {
+    let invalid = || DirectError::unsupported("its request to AWS cannot be signed");
+    let request = request.header("x-amz-content-sha256", EMPTY_STRING_SHA256);
+    let (mut head, ()) = request.head().body(()).map_err(|_| invalid())?.into_parts();
+    let signed = signer(keys, service, region).sign(&mut head, None).await;
+    signed.map_err(|_| invalid())?;
+    Ok(ServiceRequest::from_parts(&head, b""))
+}
+
+/// Sends the requests of one login to one service.
+#[derive(Clone)]
+pub(super) struct LoginTransport {
+    client: ServiceClient,
+    /// The start of all addresses that may get a request.
+    allowed: String,
+    error: Arc<OnceLock<DirectError>>,
+}
+
+impl LoginTransport {
+    pub(super) fn new(client: &ServiceClient, allowed: &str) -> Self {
+        Self {
+            client: client.clone(),
+            allowed: allowed.to_owned(),
+            error: Arc::default(),
+        }
+    }
+
+    /// The provider sees no environment variable of the user. `problem` starts the error message.
+    pub(super) async fn run(
+        self,
+        provider: impl ProvideCredential<Credential = Credential>,
+        config_path: Option<&Path>,
+        problem: &str,
+    ) -> DirectResult<AwsKeys> {
+        let config =
+            config_path.map(|path| (CONFIG_VARIABLE.to_owned(), path.display().to_string()));
+        let context = Context::new()
+            .with_crypto(LocalServices)
+            .with_file_read(LocalServices)
+            .with_http_send(self.clone())
+            .with_env(StaticEnv {
+                home_dir: std::env::home_dir(),
+                envs: config.into_iter().collect(),
+            });
+        if let Ok(Some(keys)) = provider.provide_credential(&context).await {
+            return Ok(AwsKeys {
+                access_key_id: keys.access_key_id,
+                secret_access_key: keys.secret_access_key,
+                session_token: keys.session_token,
+            });
+        }
+        let message = match self.error.get() {
+            Some(DirectError::Failed(cause)) => format!("{problem}: {cause}"),
+            Some(error) => return Err(error.clone()),
+            None => problem.to_owned(),
+        };
+        Err(DirectError::failed(FailureKind::NoCredentials, message))
+    }
+}
+
+impl fmt::Debug for LoginTransport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("LoginTransport").finish_non_exhaustive()
+    }
+}
+
+impl HttpSend for LoginTransport {
+    async fn http_send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, Error> {
+        let (head, body) = request.into_parts();
+        if !head.uri.to_string().starts_with(&self.allowed) {
+            return Err(Error::unexpected("the address belongs to another service"));
+        }
+        let request = ServiceRequest::from_parts(&head, &body);
+        let answer = async { self.client.send(request).await?.text().await };
+        answer
+            .await
+            .map(|text| Response::new(text.into()))
+            .map_err(|error| {
+                _ = self.error.set(error);
+                Error::unexpected("the request failed")
+            })
+    }
+}
+
+#[derive(Debug)]
+struct LocalServices;
+
+impl FileRead for LocalServices {
+    async fn file_read(&self, path: &str) -> Result<Vec<u8>, Error> {
+        crate::base::files::read(Path::new(path))
+            .map_err(|error| Error::unexpected(error.to_string()))
+    }
+}
+
+impl CryptoProvider for LocalServices {
+    fn sha1(&self, input: &[u8]) -> Result<[u8; 20], Error> {
+        Ok(Sha1::digest(input).into())
+    }
+
+    fn sha256(&self, input: &[u8]) -> Result<[u8; 32], Error> {
+        Ok(Sha256::digest(input).into())
+    }
+
+    fn hmac_sha1(&self, _: &[u8], _: &[u8]) -> Result<[u8; 20], Error> {
+        Err(Error::unexpected("AWS does not sign with SHA-1"))
+    }
+
+    fn hmac_sha256(&self, key: &[u8], input: &[u8]) -> Result<[u8; 32], Error> {
+        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), input);
+        tag.as_ref()
+            .try_into()
+            .map_err(|_| Error::unexpected("the signature has another length"))
+    }
+}

@@ -1,0 +1,62 @@
+//! The `s3` backend, and the logins of AWS.
+//!
+//! The library reqsign signs requests, and gets keys from STS and SSO. Its own choice of a login
+//! differs from that of the tools, so [`login`] makes that choice.
+
+mod bucket;
+mod endpoints;
+mod library;
+mod listing;
+mod login;
+mod profiles;
+mod session;
+
+pub(super) use bucket::S3Bucket;
+pub(in crate::network::fetch) use listing::SharedBuckets;
+
+pub(super) const ARGUMENTS: &[&str] = &[
+    "access_key",
+    "allowed_account_ids",
+    "assume_role",
+    "assume_role_with_web_identity",
+    "bucket",
+    "encrypt",
+    "endpoint",
+    "endpoints",
+    "external_id",
+    "forbidden_account_ids",
+    "force_path_style",
+    "key",
+    "profile",
+    "region",
+    "role_arn",
+    "secret_key",
+    "session_name",
+    "shared_config_files",
+    "shared_credentials_file",
+    "shared_credentials_files",
+    "sse_customer_key",
+    "sts_endpoint",
+    "sts_region",
+    "token",
+    "use_dualstack_endpoint",
+    "use_fips_endpoint",
+    "use_path_style",
+    "workspace_key_prefix",
+    // These change neither the location nor the login.
+    "acl",
+    "dynamodb_endpoint",
+    "dynamodb_table",
+    "iam_endpoint",
+    "kms_key_id",
+    "lock_tags",
+    "max_retries",
+    "retry_mode",
+    "skip_credentials_validation",
+    "skip_metadata_api_check",
+    "skip_region_validation",
+    "skip_requesting_account_id",
+    "skip_s3_checksum",
+    "state_tags",
+    "use_lockfile",
+];

@@ -1,0 +1,142 @@
+//! The profiles in the user's `~/.aws/config` and `~/.aws/credentials`.
+
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use ini::{Ini, ParseOption};
+
+use crate::base::files;
+use crate::network::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
+use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
+
+pub(super) const CONFIG_VARIABLE: &str = "AWS_CONFIG_FILE";
+
+const CREDENTIALS_VARIABLE: &str = "AWS_SHARED_CREDENTIALS_FILE";
+
+const DEFAULT_PROFILE: &str = "default";
+
+/// It has no `Debug`, because it contains credentials.
+#[derive(Default)]
+pub(super) struct AwsProfile(BTreeMap<String, String>);
+
+impl AwsProfile {
+    pub(super) fn get(&self, name: &str) -> Option<String> {
+        self.0.get(name).filter(|value| !value.is_empty()).cloned()
+    }
+
+    /// Fails if the profile has one of these settings.
+    pub(super) fn refuse(&self, names: &[&str]) -> DirectResult<()> {
+        let is_set = |name: &&&str| self.get(name).is_some_and(|value| value != "false");
+        let name = names.iter().find(is_set);
+        name.map_or(Ok(()), |name| Err(unsupported_argument(name)))
+    }
+}
+
+pub(super) struct AwsProfiles {
+    pub(super) config_path: PathBuf,
+    config: Ini,
+    credentials: Ini,
+}
+
+impl AwsProfiles {
+    /// Reads the files once for all stacks. A profile can name a program and a server, so a file
+    /// that only the repository has chosen is refused.
+    pub(super) async fn read(
+        client: &ServiceClient,
+        arguments: &BackendArguments,
+    ) -> DirectResult<Arc<Self>> {
+        let config_path = find_file(CONFIG_VARIABLE, "config")?;
+        let credentials_path = find_file(CREDENTIALS_VARIABLE, "credentials")?;
+        for (name, own) in [
+            ("shared_config_files", &config_path),
+            ("shared_credentials_files", &credentials_path),
+            ("shared_credentials_file", &credentials_path),
+        ] {
+            if arguments
+                .texts(name)?
+                .iter()
+                .any(|path| arguments.path(path) != *own)
+            {
+                let reason = format!("`{name}` names another file than your environment");
+                return Err(DirectError::unsupported(reason));
+            }
+        }
+        let read = async {
+            Ok(Arc::new(Self {
+                config: read_file(&config_path)?,
+                credentials: read_file(&credentials_path)?,
+                config_path,
+            }))
+        };
+        client.cached("AWS profiles".to_owned(), read).await
+    }
+
+    /// The name of the profile that the tool selects.
+    pub(super) fn select(arguments: &BackendArguments) -> DirectResult<String> {
+        let name = arguments.text("profile", &["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])?;
+        Ok(name.unwrap_or_else(|| DEFAULT_PROFILE.to_owned()))
+    }
+
+    /// Only `default` may be missing.
+    pub(super) fn find(&self, name: &str) -> DirectResult<AwsProfile> {
+        let refuse = |problem| {
+            Err(DirectError::unsupported(format!(
+                "the AWS profile {name} {problem}"
+            )))
+        };
+        let plain = self.config.section_all(Some(name));
+        let mut sections = Vec::from_iter(plain.filter(|_| name == DEFAULT_PROFILE));
+        sections.extend(self.config.section_all(Some(format!("profile {name}"))));
+        if sections.len() > 1 || self.credentials.section_all(Some(name)).count() > 1 {
+            return refuse("is defined twice");
+        }
+        sections.extend(self.credentials.section(Some(name)));
+        if sections.is_empty() && name != DEFAULT_PROFILE {
+            return refuse("was not found");
+        }
+        let mut profile = AwsProfile::default();
+        for (key, value) in sections.iter().flat_map(|section| section.iter()) {
+            // `s3` has nested settings, which only the AWS CLI reads.
+            if key != "s3" && !is_plain(value) {
+                return refuse("has quotes, indented lines or a comment after a value");
+            }
+            profile.0.insert(key.to_lowercase(), value.to_owned());
+        }
+        Ok(profile)
+    }
+}
+
+/// Whether all parsers of these files read a value in the same way.
+fn is_plain(value: &str) -> bool {
+    let is_quoted = value.starts_with(['"', '\'']) && value.ends_with(['"', '\'']);
+    !is_quoted
+        && !["\n", "\t", " #", " ;"]
+            .iter()
+            .any(|part| value.contains(part))
+}
+
+fn find_file(name: &str, default: &str) -> DirectResult<PathBuf> {
+    let path = variable(&[name]).map(PathBuf::from);
+    let path = path.or_else(|| Some(std::env::home_dir()?.join(".aws").join(default)));
+    // A relative path would start in the repository.
+    path.filter(|path| path.is_absolute())
+        .ok_or_else(|| DirectError::unsupported(format!("{name} is no absolute path")))
+}
+
+fn read_file(path: &Path) -> DirectResult<Ini> {
+    let options = ParseOption {
+        enabled_quote: false,
+        enabled_escape: false,
+        enabled_indented_mutiline_value: true,
+        ..ParseOption::default()
+    };
+    let parsed = match files::read_text(path) {
+        Ok(text) => Ini::load_from_str_opt(&text, options).ok(),
+        Err(error) => {
+            (error.kind() == ErrorKind::NotFound || path == Path::new("/dev/null")).then(Ini::new)
+        }
+    };
+    parsed.ok_or_else(|| DirectError::unsupported(format!("{} cannot be read", path.display())))
+}

@@ -1,0 +1,188 @@
+//! Gets the keys of a login, once for all stacks that have it.
+
+use std::path::Path;
+
+use futures::future::BoxFuture;
+use reqsign_aws_v4::{
+    AssumeRoleCredentialProvider, AssumeRoleWithWebIdentityCredentialProvider,
+    SSOCredentialProvider,
+};
+use serde::Deserialize;
+
+use crate::base::cache::Digest;
+use crate::network::fetch::command::ToolCommand;
+use crate::network::fetch::direct::arguments::BackendArguments;
+use crate::network::fetch::direct::client::ServiceRequest;
+use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
+use crate::network::fetch::pull::FailureKind;
+use crate::network::fetch::tool::find_program;
+
+use super::endpoints::{AwsEndpoints, StsServer};
+use super::library::{LoginTransport, sign, signer};
+use super::login::{AwsKeys, AwsLogin, AwsRole};
+
+/// The tools choose a name with the current time.
+const SESSION_NAME: &str = "gantrycd-ls";
+
+/// The minimum of STS.
+const SESSION_SECONDS: u32 = 900;
+
+pub(super) fn log_in<'a>(
+    client: &'a ServiceClient,
+    login: &'a AwsLogin,
+) -> BoxFuture<'a, DirectResult<AwsKeys>> {
+    Box::pin(client.cached(Digest::new(login).to_hex(), async move {
+        match login {
+            AwsLogin::Keys(keys) => Ok(keys.clone()),
+            AwsLogin::Process(command) => run_process(client, command).await,
+            AwsLogin::Sso {
+                profile,
+                config_path,
+                url,
+            } => ask_sso(client, profile, config_path, url.as_deref()).await,
+            AwsLogin::WebIdentity {
+                token,
+                role,
+                server,
+            } => exchange_token(client, token, role, server).await,
+            AwsLogin::Role {
+                source,
+                role,
+                server,
+            } => assume_role(client, &log_in(client, source).await?, role, server).await,
+        }
+    }))
+}
+
+async fn assume_role(
+    client: &ServiceClient,
+    source: &AwsKeys,
+    role: &AwsRole,
+    server: &StsServer,
+) -> DirectResult<AwsKeys> {
+    let signer = signer(source, "sts", &server.region);
+    let mut provider = AssumeRoleCredentialProvider::new(role.role_arn.clone(), signer)
+        .with_sts_endpoint(&server.url)
+        .with_region(server.region.clone())
+        .with_role_session_name(session_name(role))
+        .with_duration_seconds(SESSION_SECONDS)
+        .with_policy_arns(role.policy_arns.clone())
+        .with_tags(Vec::from_iter(role.tags.clone()));
+    if let Some(id) = &role.external_id {
+        provider = provider.with_external_id(id.clone());
+    }
+    if let Some(policy) = &role.policy {
+        provider = provider.with_policy(policy.clone());
+    }
+    let problem = format!("the role {} could not be assumed", role.role_arn);
+    LoginTransport::new(client, &server.url)
+        .run(provider, None, &problem)
+        .await
+}
+
+async fn exchange_token(
+    client: &ServiceClient,
+    token: &str,
+    role: &AwsRole,
+    server: &StsServer,
+) -> DirectResult<AwsKeys> {
+    let mut provider = AssumeRoleWithWebIdentityCredentialProvider::new()
+        .with_sts_endpoint(&server.url)
+        .with_role_arn(&role.role_arn)
+        .with_subject_token(token)
+        .with_role_session_name(session_name(role))
+        .with_duration_seconds(SESSION_SECONDS)
+        .with_policy_arns(role.policy_arns.clone());
+    if let Some(policy) = &role.policy {
+        provider = provider.with_policy(policy.clone());
+    }
+    let problem = format!("the web identity did not get the role {}", role.role_arn);
+    LoginTransport::new(client, &server.url)
+        .run(provider, None, &problem)
+        .await
+}
+
+fn session_name(role: &AwsRole) -> String {
+    role.session_name
+        .as_deref()
+        .unwrap_or(SESSION_NAME)
+        .to_owned()
+}
+
+/// Only the portal is asked. The tool renews an expired token, because it also stores the new one.
+async fn ask_sso(
+    client: &ServiceClient,
+    profile: &str,
+    config_path: &Path,
+    url: Option<&str>,
+) -> DirectResult<AwsKeys> {
+    let mut provider = SSOCredentialProvider::new().with_profile(profile);
+    if let Some(url) = url {
+        provider = provider.with_endpoint(format!("{url}/federation/credentials"));
+    }
+    let problem = format!("the AWS profile {profile} needs `aws sso login`");
+    let transport = LoginTransport::new(client, url.unwrap_or("https://portal.sso."));
+    transport.run(provider, Some(config_path), &problem).await
+}
+
+/// The error does not quote the program, because its output can have keys.
+async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<AwsKeys> {
+    let failed = || {
+        DirectError::failed(
+            FailureKind::NoCredentials,
+            "`credential_process` gave no keys",
+        )
+    };
+    let shell = find_program(if cfg!(windows) { "cmd" } else { "sh" }).ok_or_else(failed)?;
+    let output = client
+        .run_login_program(&shell, ToolCommand::AwsProcess(command.to_owned()))
+        .await;
+    output
+        .ok()
+        .and_then(|text| serde_json::from_str(&text).ok())
+        .ok_or_else(failed)
+}
+
+#[derive(Deserialize)]
+struct CallerAnswer {
+    #[serde(rename = "GetCallerIdentityResult")]
+    caller: AwsCaller,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct AwsCaller {
+    account: String,
+}
+
+/// Applies `allowed_account_ids` and `forbidden_account_ids`.
+pub(super) async fn check_account(
+    client: &ServiceClient,
+    arguments: &BackendArguments,
+    endpoints: &AwsEndpoints<'_>,
+    keys: &AwsKeys,
+) -> DirectResult<()> {
+    let allowed = arguments.texts("allowed_account_ids")?;
+    let forbidden = arguments.texts("forbidden_account_ids")?;
+    if allowed.is_empty() && forbidden.is_empty() {
+        return Ok(());
+    }
+    let server = endpoints.sts()?;
+    let ask = async {
+        let url = format!(
+            "{}/?Action=GetCallerIdentity&Version=2011-06-15",
+            server.url
+        );
+        let request = sign(ServiceRequest::get(url), keys, "sts", &server.region).await?;
+        let answer: CallerAnswer = client.send(request).await?.xml().await?;
+        Ok(answer.caller.account)
+    };
+    let account = client
+        .cached(Digest::new(("account", keys, &server)).to_hex(), ask)
+        .await?;
+    if forbidden.contains(&account) || !allowed.is_empty() && !allowed.contains(&account) {
+        let message = "its backend does not allow the AWS account of your login";
+        return Err(DirectError::failed(FailureKind::NoCredentials, message));
+    }
+    Ok(())
+}

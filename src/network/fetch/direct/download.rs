@@ -1,0 +1,159 @@
+//! The answer of a service to the request for a state, and the reading of its body.
+//!
+//! The *version* of a state changes with each write. It is an ETag, the generation of Cloud Storage,
+//! or the id of a state version in HCP Terraform.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::sync::Arc;
+
+use ureq::http::StatusCode;
+
+use crate::base::cache::Digest;
+use crate::inputs::state::{self, Problem, ReadError, State, StateFormat};
+use crate::network::fetch::pull::FailureKind;
+
+use super::client::run_detached;
+use super::response::ServiceResponse;
+use super::{DirectError, DirectResult, ServiceClient};
+
+/// Parsing from memory is several times faster. A longer state is parsed while it arrives.
+const MAX_BUFFERED_BYTES: u64 = 8 << 20;
+
+pub(super) enum StateDownload {
+    /// The workspace has no state.
+    Missing,
+    /// The state still has the known version.
+    Unchanged,
+    /// With the version, if the service names one.
+    Started(Box<ServiceResponse>, Option<String>),
+}
+
+impl StateDownload {
+    /// `header` has the version.
+    pub(super) async fn from_response(
+        response: ServiceResponse,
+        header: &str,
+    ) -> DirectResult<Self> {
+        if response.status() == StatusCode::NOT_MODIFIED {
+            return Ok(Self::Unchanged);
+        }
+        let version = response.header(header).and_then(parse_version);
+        Ok(Self::Started(
+            response.require_success().await?.into(),
+            version,
+        ))
+    }
+}
+
+/// `None` for an empty or a weak ETag.
+fn parse_version(text: &str) -> Option<String> {
+    let version = text.trim_matches('"');
+    (!version.is_empty() && !version.contains('"')).then(|| version.to_owned())
+}
+
+/// The names in a list, with their versions.
+#[derive(Default)]
+pub(super) struct ListedVersions(BTreeMap<String, Option<String>>);
+
+impl ListedVersions {
+    pub(super) fn insert(&mut self, name: String, version: &str) {
+        self.0.insert(name, parse_version(version));
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    /// Keeps the list of a location for the downloads that follow.
+    pub(super) async fn remember(self, client: &ServiceClient, location: Digest) {
+        _ = client
+            .cached(location.to_hex(), async { Ok(Arc::new(self)) })
+            .await;
+    }
+
+    pub(super) async fn recall(client: &ServiceClient, location: Digest) -> Option<Arc<Self>> {
+        client.find_cached(&location.to_hex()).await
+    }
+
+    /// Whether the list shows that a state still has the known version.
+    pub(super) fn confirms(&self, name: &str, known: Option<&str>) -> bool {
+        known.is_some()
+            && self
+                .0
+                .get(name)
+                .is_some_and(|version| version.as_deref() == known)
+    }
+}
+
+pub(super) enum StateBody {
+    Whole(Box<State>),
+    Empty,
+    /// The connection broke, so another request may succeed.
+    CutOff(DirectError),
+}
+
+pub(super) async fn read_body(response: ServiceResponse) -> DirectResult<StateBody> {
+    let host = response.host().to_owned();
+    let length = response
+        .header("content-length")
+        .and_then(|text| text.parse().ok());
+    let read = run_detached(move || {
+        let mut body = WatchedReader {
+            inner: response.into_reader(),
+            has_failed: false,
+        };
+        (parse_state(&mut body, length.unwrap_or(0)), body.has_failed)
+    });
+    let (parsed, has_failed) = read.await?;
+    match parsed {
+        _ if has_failed => {
+            let message = format!("{host} sent no state: the download was cut off");
+            Ok(StateBody::CutOff(DirectError::failed(
+                FailureKind::Unreadable,
+                message,
+            )))
+        }
+        Ok(state) => Ok(StateBody::Whole(state.into())),
+        Err(ReadError::Empty) => Ok(StateBody::Empty),
+        Err(ReadError::Problem(Problem::Encrypted)) => Err(DirectError::Encrypted),
+        // The tool upgrades such a state while it reads it.
+        Err(ReadError::Problem(Problem::OldFormat(version))) => Err(DirectError::unsupported(
+            format!("the state has the old format {version}"),
+        )),
+        Err(ReadError::Problem(problem)) => {
+            let message = format!("{host} sent no state: {problem}");
+            Err(DirectError::failed(FailureKind::Unreadable, message))
+        }
+    }
+}
+
+fn parse_state(mut body: impl Read, expected_length: u64) -> Result<State, ReadError> {
+    let mut start = Vec::with_capacity(expected_length.min(MAX_BUFFERED_BYTES) as usize);
+    if body
+        .by_ref()
+        .take(MAX_BUFFERED_BYTES)
+        .read_to_end(&mut start)? as u64
+        == MAX_BUFFERED_BYTES
+    {
+        return state::read_stream(start.chain(body));
+    }
+    let state = state::read(&start)?;
+    if state.format == StateFormat::Inventory {
+        return Err(Problem::NotAState.into());
+    }
+    Ok(state)
+}
+
+/// Tells an error of the connection from an error in the content.
+struct WatchedReader<R> {
+    inner: R,
+    has_failed: bool,
+}
+
+impl<R: Read> Read for WatchedReader<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let read = self.inner.read(buffer);
+        read.inspect_err(|error| self.has_failed |= error.kind() != io::ErrorKind::Interrupted)
+    }
+}

@@ -1,0 +1,81 @@
+//! Chooses the proxy for a backend by the rules of Go, which both tools follow.
+//!
+//! Only loopback is asked without TLS, and never through a proxy. So `HTTP_PROXY` never counts.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+use ureq::http::Uri;
+use ureq::{Proxy, ProxyProtocol};
+
+use crate::network::fetch::https::is_loopback;
+
+use super::arguments::variable;
+use super::{DirectError, DirectResult};
+
+const HTTPS_PORT: u16 = 443;
+
+pub(super) fn find_proxy() -> DirectResult<Option<Proxy>> {
+    let Some(address) = variable(&["HTTPS_PROXY", "https_proxy"]) else {
+        return Ok(None);
+    };
+    match Proxy::new(&address) {
+        Ok(proxy) if matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) => {
+            Ok(Some(proxy))
+        }
+        _ => Err(DirectError::unsupported("HTTPS_PROXY names no HTTP proxy")),
+    }
+}
+
+pub(super) fn bypasses_proxy(url: &Uri) -> bool {
+    is_loopback(url)
+        || variable(&["NO_PROXY", "no_proxy"]).is_some_and(|list| is_listed(url, &list))
+}
+
+fn is_listed(url: &Uri, list: &str) -> bool {
+    let host = url
+        .host()
+        .unwrap_or_default()
+        .trim_matches(['[', ']'])
+        .to_lowercase();
+    let port = url.port_u16().unwrap_or(HTTPS_PORT);
+    list.to_lowercase()
+        .split(',')
+        .any(|entry| matches_entry(&host, port, entry.trim()))
+}
+
+fn matches_entry(host: &str, port: u16, entry: &str) -> bool {
+    let name = entry.strip_suffix(&format!(":{port}")).unwrap_or(entry);
+    if entry == "*" {
+        true
+    } else if let Ok(ip) = host.parse::<IpAddr>() {
+        name.trim_matches(['[', ']']).parse() == Ok(ip)
+            || entry.parse().is_ok_and(|range: IpNet| range.contains(&ip))
+    } else if let Some(domain) = name.strip_prefix("*.").or(name.strip_prefix('.')) {
+        host.ends_with(&format!(".{domain}"))
+    } else {
+        host == name || !name.is_empty() && host.ends_with(&format!(".{name}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_proxy_has_domains_ports_and_ranges() {
+        for (host, list, expected) in [
+            ("tfe.corp.test", "corp.test", true),
+            ("tfe.corp.test", "x, .CORP.test", true),
+            ("tfe.corp.test", "*.corp.test:443", true),
+            ("tfe.corp.test", "corp.test:80,orp.test,,", false),
+            ("corp.test", ".corp.test", false),
+            ("corp.test:8443", "corp.test", true),
+            ("corp.test", "*", true),
+            ("192.0.2.7", "192.0.2.0/24", true),
+            ("192.0.2.7", "192.0.2.0/30,.7", false),
+            ("[2001:db8::1]", "[2001:db8::1]:443", true),
+        ] {
+            let url = format!("https://{host}/").parse().unwrap();
+            assert_eq!(super::is_listed(&url, list), expected, "{host} {list}");
+        }
+    }
+}

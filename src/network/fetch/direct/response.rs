@@ -1,0 +1,147 @@
+//! The response of a service, and the error message for its status. A message never quotes the body.
+
+use std::io::Read;
+
+use serde::de::DeserializeOwned;
+use serde_json::Value as Json;
+use ureq::Body;
+use ureq::http::{Response, StatusCode, Uri};
+
+use crate::network::fetch::pull::FailureKind;
+
+use super::client::run_detached;
+use super::{DirectError, DirectResult};
+
+const MAX_ERROR_CODE_LENGTH: usize = 64;
+
+pub(super) struct ServiceResponse {
+    pub(super) url: Uri,
+    pub(super) inner: Response<Body>,
+}
+
+impl ServiceResponse {
+    pub(super) fn host(&self) -> &str {
+        self.url.host().unwrap_or_default()
+    }
+
+    pub(super) fn status(&self) -> StatusCode {
+        self.inner.status()
+    }
+
+    pub(super) fn is_not_found(&self) -> bool {
+        self.status() == StatusCode::NOT_FOUND
+    }
+
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        self.inner.headers().get(name)?.to_str().ok()
+    }
+
+    pub(super) async fn require_success(self) -> DirectResult<Self> {
+        let kind = match self.status() {
+            status if status.is_success() => return Ok(self),
+            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => FailureKind::NoCredentials,
+            _ => FailureKind::Failed,
+        };
+        Err(self.into_error(kind).await)
+    }
+
+    /// The body of a successful response.
+    pub(super) async fn text(self) -> DirectResult<String> {
+        self.require_success().await?.read_body().await
+    }
+
+    pub(super) async fn json<T: DeserializeOwned>(self) -> DirectResult<T> {
+        let malformed = self.malformed();
+        serde_json::from_str(&self.text().await?).map_err(|_| malformed)
+    }
+
+    pub(super) async fn xml<T: DeserializeOwned>(self) -> DirectResult<T> {
+        let malformed = self.malformed();
+        quick_xml::de::from_str(&self.text().await?).map_err(|_| malformed)
+    }
+
+    /// `None` for the status 404 with this error code. Other codes with that status are errors.
+    pub(super) async fn unless_missing(self, missing_code: &str) -> DirectResult<Option<Self>> {
+        if !self.is_not_found() {
+            return Ok(Some(self));
+        }
+        match self.into_coded_error(FailureKind::Failed).await {
+            (_, Some(code)) if code == missing_code => Ok(None),
+            (error, _) => Err(error),
+        }
+    }
+
+    pub(super) fn into_reader(self) -> impl Read {
+        self.inner.into_body().into_reader()
+    }
+
+    /// The error for a body that lacks what the API promises.
+    pub(super) fn malformed(&self) -> DirectError {
+        let message = format!("{} sent a malformed answer", self.host());
+        DirectError::failed(FailureKind::Unreadable, message)
+    }
+
+    async fn read_body(self) -> DirectResult<String> {
+        let Self { url, inner } = self;
+        let text = run_detached(move || inner.into_body().read_to_string()).await?;
+        text.map_err(|error| no_response(&url, &error))
+    }
+
+    pub(super) async fn into_error(self, kind: FailureKind) -> DirectError {
+        self.into_coded_error(kind).await.0
+    }
+
+    async fn into_coded_error(self, kind: FailureKind) -> (DirectError, Option<String>) {
+        let mut message = format!("{} answered {}", self.host(), self.status());
+        let advice = match self.status() {
+            StatusCode::FORBIDDEN => ": your login lacks a permission, or a firewall refuses you",
+            _ if kind == FailureKind::NoCredentials => ": log in again",
+            StatusCode::NOT_FOUND => ": check the names in the backend",
+            status if status.is_redirection() => ": the redirect is not followed",
+            _ => "",
+        };
+        let code = self.error_code().await;
+        if let Some(code) = &code {
+            message += &format!(" ({code})");
+        }
+        (DirectError::failed(kind, message + advice), code)
+    }
+
+    /// A word such as `invalid_grant` or `ContainerNotFound`.
+    async fn error_code(self) -> Option<String> {
+        let code = match self.header("x-ms-error-code") {
+            Some(code) => code.to_owned(),
+            None => find_error_code(&self.read_body().await.ok()?)?,
+        };
+        let is_word = code.chars().all(|c| c.is_ascii_alphabetic() || c == '_');
+        (is_word && code.len() <= MAX_ERROR_CODE_LENGTH).then_some(code)
+    }
+}
+
+/// AWS answers in XML, and the other services in JSON.
+fn find_error_code(body: &str) -> Option<String> {
+    let Ok(json) = serde_json::from_str::<Json>(body) else {
+        return Some(
+            body.split_once("<Code>")?
+                .1
+                .split_once("</Code>")?
+                .0
+                .to_owned(),
+        );
+    };
+    let pointers = ["/error", "/error/code", "/error/errors/0/reason"];
+    pointers
+        .iter()
+        .find_map(|it| Some(json.pointer(it)?.as_str()?.to_owned()))
+}
+
+pub(super) fn no_response(url: &Uri, error: &ureq::Error) -> DirectError {
+    let reason = match error {
+        // These can quote the request or the response.
+        ureq::Error::BadUri(_) | ureq::Error::Protocol(_) => "it is not valid HTTP".to_owned(),
+        error => error.to_string(),
+    };
+    let host = url.host().unwrap_or_default();
+    let message = format!("the request to {host} failed: {reason}");
+    DirectError::failed(FailureKind::Failed, message)
+}

@@ -1,0 +1,93 @@
+//! Keeps the inventory of an unchanged state, and gives it a new date.
+
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::sync::LazyLock;
+use std::time::SystemTime;
+
+use crate::base::cache::{Digest, DigestBuilder};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::state::{InventoryHeader, SourceVersion};
+
+use super::inventories::not_written;
+use super::pull::FetchOutcome;
+use super::store;
+use super::targets::FetchTarget;
+
+/// Two builds with one version can keep other attributes. Unlike its dates, the length of the program
+/// stays the same when a pipeline installs it again.
+static PROGRAM_LENGTH: LazyLock<Option<u64>> =
+    LazyLock::new(|| Some(std::env::current_exe().ok()?.metadata().ok()?.len()));
+
+/// Stands for everything besides the state that decides the content of an inventory.
+pub(super) fn digest_inputs(snapshot: &Snapshot, target: &FetchTarget, location: Digest) -> String {
+    let mut digest = DigestBuilder::default();
+    digest.add((
+        env!("CARGO_PKG_VERSION"),
+        *PROGRAM_LENGTH,
+        location,
+        &target.name,
+    ));
+    digest.add(target.stored_address().map(|address| address.digest));
+    digest.add(format!("{:?}", snapshot.settings().identity));
+    for node in target.stack.tree.iter().flat_map(|tree| tree.nodes()) {
+        let blocks = node
+            .module
+            .resources()
+            .iter()
+            .map(|resource| resource.base());
+        for block in blocks.filter(|block| block.is_opted_out()) {
+            let header = block.file.source().slice(block.header_location().span);
+            digest.add((
+                node.caller.as_ref().map(|(caller, _)| caller),
+                &node.name,
+                header,
+            ));
+        }
+    }
+    digest.build().to_hex()
+}
+
+/// An undamaged inventory that this run would write in the same way, if its state is unchanged.
+pub(super) struct ReusableCopy {
+    /// It stays open, so that a file from a concurrent run never gets the new date.
+    file: File,
+    header: InventoryHeader,
+    pub(super) version: String,
+}
+
+impl ReusableCopy {
+    /// `inputs` is the result of [`digest_inputs`].
+    pub(super) fn open(snapshot: &Snapshot, target: &FetchTarget, inputs: &str) -> Option<Self> {
+        let path = store::inventory_path(&snapshot.root, &target.name);
+        fs::symlink_metadata(&path)
+            .ok()
+            .filter(fs::Metadata::is_file)?;
+        // This refuses links, and makes restored directories private again.
+        store::create_cache_directory(&snapshot.root, path.parent()?).ok()?;
+        let mut file = File::options().read(true).write(true).open(path).ok()?;
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes).ok()?;
+        let header = InventoryHeader::read(&bytes)?;
+        let SourceVersion { id, inputs: stored } = header.source_version.clone()?;
+        (stored == inputs && header.state.missing_facts.is_empty()).then_some(Self {
+            file,
+            header,
+            version: id,
+        })
+    }
+
+    /// Records that the copy is current now.
+    pub(super) fn renew(self, snapshot: &Snapshot, target: &FetchTarget) -> FetchOutcome {
+        if let Err(error) = InventoryHeader::write_date(&self.file, SystemTime::now()) {
+            return not_written(snapshot, target, &error).into();
+        }
+        FetchOutcome::Fetched {
+            path: store::inventory_path(&snapshot.root, &target.name),
+            serial: self.header.state.serial,
+            lineage: self.header.state.lineage.map(String::from),
+            rows: self.header.row_count,
+            is_unchanged: true,
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Decides whether the backend of a unit works without Terragrunt, and copies it for the tool.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde_json::{Map, json};
+
+use crate::base::files::{self, file_name};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackInput;
+
+use super::backend_copy::{CopiedFile, takes_path};
+
+/// Terragrunt uses these arguments of `s3` to create the bucket, and does not pass them on.
+pub(super) const BOOTSTRAP_ARGUMENTS: &[&str] = &[
+    "accesslogging_bucket_name",
+    "accesslogging_bucket_tags",
+    "accesslogging_target_object_partition_date_source",
+    "accesslogging_target_prefix",
+    "bucket_sse_algorithm",
+    "bucket_sse_kms_key_id",
+    "disable_aws_client_checksums",
+    "disable_bucket_update",
+    "dynamodb_table_tags",
+    "enable_lock_table_ssencryption",
+    "s3_bucket_tags",
+    "skip_accesslogging_bucket_acl",
+    "skip_accesslogging_bucket_enforced_tls",
+    "skip_accesslogging_bucket_public_access_blocking",
+    "skip_accesslogging_bucket_ssencryption",
+    "skip_bucket_accesslogging",
+    "skip_bucket_enforced_tls",
+    "skip_bucket_public_access_blocking",
+    "skip_bucket_root_access",
+    "skip_bucket_ssencryption",
+    "skip_bucket_versioning",
+];
+
+/// With these environment variables, Terragrunt logs in before it runs the tool.
+const LOGIN_OPTIONS: [&str; 4] = [
+    "TERRAGRUNT_AUTH_PROVIDER_CMD",
+    "TERRAGRUNT_IAM_ROLE",
+    "TG_AUTH_PROVIDER_CMD",
+    "TG_IAM_ASSUME_ROLE",
+];
+
+/// The variables that can change the login or the server of a backend start like this.
+fn variable_prefixes(kind: &str) -> &'static [&'static str] {
+    match kind {
+        "s3" => &["AWS_"],
+        "gcs" => &["GOOGLE_", "STORAGE_EMULATOR_HOST"],
+        "azurerm" => &["ARM_", "AZURE_CONFIG_DIR"],
+        _ => &["TF_TOKEN_", "TF_CLOUD_", "TF_CLI_CONFIG_FILE"],
+    }
+}
+
+/// These have such a prefix, but no backend reads them.
+const HARMLESS_VARIABLES: [&str; 4] = [
+    "AWS_ACCOUNT_ID",
+    "GOOGLE_PROJECT",
+    "GOOGLE_REGION",
+    "GOOGLE_ZONE",
+];
+
+/// The name before each `=` or `:` of a file.
+static ASSIGNED_NAME: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"(?-u)(\w+)"?\s*[=:]"#).expect("the pattern is valid"));
+
+/// The name of a setting with which Terragrunt may use another login or workspace than this process.
+pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Option<String> {
+    let (unit, backend) = (stack.unit.as_ref()?, stack.backend.as_ref()?);
+    let is_s3 = *backend.kind == *"s3";
+    let is_relevant = |name: &str| {
+        let has_prefix = variable_prefixes(&backend.kind)
+            .iter()
+            .any(|prefix| name.starts_with(prefix));
+        let is_overridden = name.ends_with("_REGION") && backend.text("region").is_some();
+        has_prefix && !is_overridden && !HARMLESS_VARIABLES.contains(&name)
+    };
+    let given = snapshot.settings().environment(stack.base_name());
+    if is_s3 {
+        let is_set = |name: &&str| given.contains_key(name) || std::env::var_os(name).is_some();
+        let workspace = unit.may_select_workspace.then_some("TF_WORKSPACE");
+        let unknown = (!unit.environment.is_known()).then_some("env_vars");
+        if let Some(name) = LOGIN_OPTIONS
+            .into_iter()
+            .find(is_set)
+            .or(workspace)
+            .or(unknown)
+        {
+            return Some(name.to_owned());
+        }
+    }
+    let differing = given
+        .iter()
+        .filter(|(name, value)| std::env::var(name).as_deref() != Ok(value));
+    let of_blocks = unit.environment.entries().iter().map(|entry| &*entry.key);
+    if let Some(name) = differing
+        .map(|(name, _)| *name)
+        .chain(of_blocks)
+        .find(|name| is_relevant(name))
+    {
+        return Some(name.to_owned());
+    }
+    // The analysis evaluates neither `iam_role` nor the `env_vars` of other commands than `apply`.
+    let mut paths = unit
+        .read_files()
+        .filter(|path| file_name(path).contains(".hcl"));
+    paths.find_map(|path| {
+        let text = files::read_text(path).ok()?;
+        let has_variables = text.contains("env_vars");
+        if !has_variables && !text.contains("iam_role") {
+            return None;
+        }
+        let mut names = ASSIGNED_NAME
+            .captures_iter(&text)
+            .map(|found| found[1].to_owned());
+        names.find(|name| is_s3 && name == "iam_role" || has_variables && is_relevant(name))
+    })
+}
+
+/// The `s3` backend of a unit as a file. With it, the tool needs no provider and no outputs of
+/// dependencies. `None` if it may work only in Terragrunt.
+pub(super) fn copy_unit_backend(
+    snapshot: &Snapshot,
+    stack: &StackInput,
+) -> Option<Vec<CopiedFile>> {
+    let backend = stack
+        .backend
+        .as_ref()
+        .filter(|it| *it.kind == *"s3" && it.is_complete)?;
+    let mut arguments = Map::new();
+    for (name, value) in &backend.arguments {
+        if !BOOTSTRAP_ARGUMENTS.contains(&&**name) {
+            // A relative path starts in Terragrunt's cache.
+            arguments.insert(
+                name.to_string(),
+                value.clone().filter(|_| !takes_path(name))?,
+            );
+        }
+    }
+    let text = json!({ "terraform": { "backend": { "s3": arguments } } }).to_string();
+    // Only OpenTofu would read these as templates.
+    let is_literal = !text.contains("${") && !text.contains("%{");
+    let file = CopiedFile {
+        name: "backend.tf.json".to_owned(),
+        text,
+        is_backend_file: false,
+    };
+    (is_literal && find_own_setting(snapshot, stack).is_none()).then(|| vec![file])
+}
