@@ -35,6 +35,9 @@ inputs:
     default: warning
   sarif:
     description: Also writes the findings to this file, for code scanning
+  cache:
+    description: Whether GitHub's cache keeps the copies of states and the analysis. Each pull request can read it, so `auto` uses it only in private repositories
+    default: auto
   check:
     description: With `false`, the action only installs gantrycd-ls for later steps
     default: "true"
@@ -65,6 +68,24 @@ runs:
         INPUT_VERSION: ${{ inputs.version }}
         INPUT_RELEASE_URL: ${{ inputs.release-url }}
         INPUT_SHA256: ${{ inputs.sha256 }}
+    - name: Choose the cache
+      id: cache
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/.github/action/cache"
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        IS_PRIVATE: ${{ github.event.repository.private }}
+        INPUT_CACHE: ${{ inputs.cache }}
+        INPUT_CHECK: ${{ inputs.check }}
+        INPUT_REFRESH: ${{ inputs.refresh }}
+        INPUT_ALL_WORKSPACES: ${{ inputs.all-workspaces }}
+    - name: Restore the cache
+      if: steps.cache.outputs.key
+      uses: actions/cache/restore@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      with:
+        path: ${{ steps.cache.outputs.directory }}
+        key: ${{ steps.cache.outputs.key }}
+        restore-keys: ${{ steps.cache.outputs.prefix }}
     - name: Check the stacks
       id: check
       shell: bash
@@ -83,3 +104,10 @@ runs:
         INPUT_PATHS: ${{ inputs.paths }}
         INPUT_FAIL_ON: ${{ inputs.fail-on }}
         INPUT_SARIF: ${{ inputs.sarif }}
+        CACHE_DIRECTORY: ${{ steps.cache.outputs.directory }}
+    - name: Save the cache
+      if: always() && steps.cache.outputs.save && steps.check.outputs.summary-file
+      uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      with:
+        path: ${{ steps.cache.outputs.directory }}
+        key: ${{ steps.cache.outputs.key }}

@@ -93,7 +93,7 @@ fn inputs_stay_text() {
     assert!(
         yaml::items(steps)
             .iter()
-            .all(|step| !yaml::text(&step["run"]).contains("${{"))
+            .all(|step| !step["run"].to_string().contains("${{"))
     );
 }
 

@@ -3,6 +3,7 @@
 #![cfg(target_os = "linux")]
 
 mod action;
+mod cache;
 mod files;
 mod recipes;
 mod release;

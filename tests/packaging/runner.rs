@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use regex::{Captures, Regex};
@@ -34,6 +34,9 @@ pub struct Job<'a> {
     pub context: Value,
     /// Standard output and standard error of all steps.
     pub log: String,
+    /// The only entry of GitHub's cache. Every key finds it.
+    pub cache: Option<PathBuf>,
+    is_installed: bool,
 }
 
 impl<'a> Job<'a> {
@@ -47,6 +50,7 @@ impl<'a> Job<'a> {
         }
         let name = |path: &Path| path.to_str().unwrap().to_owned();
         let environment = [
+            ("AWS_EC2_METADATA_DISABLED", "true".to_owned()),
             ("CHECKPOINT_DISABLE", "1".to_owned()),
             ("GITHUB_ACTION_PATH", name(&in_repository(""))),
             ("GITHUB_OUTPUT", name(&scratch.path("output"))),
@@ -74,7 +78,21 @@ impl<'a> Job<'a> {
             }),
             scratch,
             log: String::new(),
+            cache: None,
+            is_installed: false,
         }
+    }
+
+    /// Puts the binary on the `PATH`, so that the action need not unpack it.
+    pub fn skip_installation(&mut self) {
+        let directory = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .parent()
+            .unwrap();
+        self.environment
+            .get_mut("PATH")
+            .unwrap()
+            .insert_str(0, &format!("{}:", directory.display()));
+        self.is_installed = true;
     }
 
     /// Runs steps until one fails, and returns its exit code. Other actions than ours are skipped.
@@ -97,11 +115,45 @@ impl<'a> Job<'a> {
             members(with).all(|(name, _)| action["inputs"].get(name).is_some()),
             "{with}"
         );
-        let code = self.run_steps(&action["runs"]["steps"]);
+        let mut code = 0;
+        for step in items(&action["runs"]["steps"]) {
+            match step["uses"].as_str() {
+                _ if self.is_installed && step["name"] == "Install gantrycd-ls" => {}
+                _ if !self.should_run(step, code) => {}
+                Some(name) => self.run_cache_action(name, &step["with"]),
+                None => code = self.run_script(step),
+            }
+        }
         for (name, output) in members(&action["outputs"]) {
             self.context["outputs"][name] = self.expand(text(&output["value"])).into();
         }
         code
+    }
+
+    /// Knows conditions such as `always() && a.b`.
+    fn should_run(&self, step: &Value, code: i32) -> bool {
+        let Some(condition) = step["if"].as_str() else {
+            return code == 0;
+        };
+        let mut names = condition.split(" && ").filter(|it| *it != "always()");
+        (code == 0 || condition.contains("always()"))
+            && names.all(|name| !self.expand(&format!("${{{{ {name} }}}}")).is_empty())
+    }
+
+    fn run_cache_action(&self, name: &str, with: &Value) {
+        let (entry, path) = (
+            self.cache.clone().unwrap(),
+            self.expand(text(&with["path"])).into(),
+        );
+        let [from, to] = match name.split_once('@').unwrap().0 {
+            "actions/cache/restore" => [entry, path],
+            "actions/cache/save" => [path, entry],
+            other => panic!("{other} is unknown"),
+        };
+        if from.exists() {
+            _ = fs::remove_dir_all(&to);
+            tools::run(Command::new("cp").arg("-pR").args([from, to]));
+        }
     }
 
     pub fn run_script(&mut self, step: &Value) -> i32 {
