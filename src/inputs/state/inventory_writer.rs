@@ -5,12 +5,14 @@ use std::io::{self, Write};
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
+use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::inventory_row::StoredRow;
 use super::{
     InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
 };
-use crate::identity::{Identity, Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
+use crate::identity::{Identity, NoIdentity, StateRow};
 
 /// Joins JSON objects. Other values are left out.
 pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
@@ -90,7 +92,7 @@ impl InventoryWriter<'_> {
         let rows = self.state.rows.iter().map(|row| &row.row);
         let mut rows: Vec<_> = rows.zip(self.verdicts).collect();
         rows.sort_by_cached_key(|(row, _)| resource_order(row));
-        let resources = rows.iter().map(|(row, verdict)| cached_row(row, verdict));
+        let resources = rows.iter().map(|(row, verdict)| StoredRow(row, verdict));
         let outputs = self.state.outputs.as_deref();
         let address = self.address.as_ref();
         let mut inventory = json!({
@@ -111,10 +113,10 @@ impl InventoryWriter<'_> {
             },
             "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
         });
-        let rest = json!({
-            "output_shapes": self.state.output_shapes.to_json(&self.state.rows),
-            "resources": resources.collect::<Vec<_>>(),
-        });
+        let rest = InventoryContent {
+            output_shapes: self.state.output_shapes.to_json(&self.state.rows),
+            resources: resources.collect(),
+        };
         if self.state.is_absent {
             inventory["version"] = inventory::NO_STATE_VERSION.into();
             inventory["no_state"] = true.into();
@@ -124,78 +126,11 @@ impl InventoryWriter<'_> {
     }
 }
 
-fn cached_row(row: &StateRow, verdict: &RowVerdict) -> Value {
-    let text = |text: &Option<ArcStr>| text.as_deref().map(Value::from);
-    let scheme = TagScheme::for_type(&row.address.resource_type);
-    let tags = |tags: &RowTags| {
-        known_members([
-            (scheme.identity_key, text(&tags.identity)),
-            (scheme.realm_key, text(&tags.realm)),
-        ])
-    };
-    let attributes = &row.attributes;
-    let arn_and_tags = known_members([
-        ("arn", text(&attributes.arn)),
-        (
-            scheme.all.unwrap_or(scheme.own),
-            attributes.tags_all.as_deref().map(tags),
-        ),
-        (scheme.own, attributes.tags.as_deref().map(tags)),
-    ]);
-    let terraform_identity = attributes.terraform_identity.as_ref();
-    let fields = json!({
-        "attributes": merge_objects([arn_and_tags, attributes.others.iter().collect()]),
-        "complete": attributes.is_complete,
-        "survives_destroy": attributes.survives_destroy,
-        "tainted": row.is_tainted,
-        "skip_destroy": row.skip_destroy,
-    });
-    let identity = verdict.identity.as_ref();
-    merge_objects([
-        resource_json(row, identity, verdict.looks_up.as_ref(), None),
-        fields,
-        known_members([
-            (
-                "identity",
-                terraform_identity.map(|identity| identity.iter().collect()),
-            ),
-            (
-                "sensitive_name",
-                attributes.has_sensitive_name.then_some(true.into()),
-            ),
-            ("mentions", list_json(&attributes.mentions, mention_json)),
-            (
-                "further_ids",
-                list_json(&attributes.further_ids, |id| id.to_string().into()),
-            ),
-            (
-                "properties",
-                (attributes.properties.as_ref())
-                    .map(|all| all.iter().map(ToString::to_string).collect()),
-            ),
-        ]),
-    ])
-}
-
-/// `None` for an empty list.
-fn list_json<T>(items: &[T], to_json: impl Fn(&T) -> Value) -> Option<Value> {
-    (!items.is_empty()).then(|| items.iter().map(to_json).collect())
-}
-
-fn mention_json(mention: &Mention) -> Value {
-    let is_permission = mention.kind == MentionKind::Permission;
-    known_members([
-        ("hash", Some(mention.id.to_string().into())),
-        ("attribute", Some(mention.attribute.as_str().into())),
-        ("permission", is_permission.then_some(true.into())),
-    ])
-}
-
-fn known_members<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
-    let known = members.into_iter();
-    known
-        .filter_map(|(name, value)| Some((name, value?)))
-        .collect()
+/// The fields after the header.
+#[derive(Serialize)]
+struct InventoryContent<'a> {
+    output_shapes: Value,
+    resources: Vec<StoredRow<'a>>,
 }
 
 #[cfg(test)]

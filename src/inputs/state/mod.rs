@@ -12,6 +12,7 @@ mod interner;
 mod inventory;
 mod inventory_facts;
 mod inventory_header;
+mod inventory_row;
 mod inventory_writer;
 mod json;
 mod json_stream;
