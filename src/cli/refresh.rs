@@ -11,6 +11,8 @@ use indicatif::ProgressBar;
 
 use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::analysis::Snapshot;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::Workspace;
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
     self, CancelToken, FetchOutcome, FetchProgress, FetchRun, StackFilter, TargetSelection,
@@ -126,6 +128,11 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
 /// The workspace as it is, and as it was at the merge base of `--since`.
 fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Option<Snapshot>), String> {
     let directory = &arguments.workspace.directory;
+    if arguments.since.is_none()
+        && let Some(snapshot) = load_without_plans(directory)?
+    {
+        return Ok((snapshot, None));
+    }
     let mut loaded = super::load_workspace(directory)?;
     let mut older = None;
     if let Some(revision) = &arguments.since {
@@ -133,6 +140,30 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Option<Snapshot>
         older = Some(change.analyse_older(&mut loaded).snapshot);
     }
     Ok((loaded.snapshot, older))
+}
+
+/// `None` if no stack has a backend. Only the whole analysis can explain that.
+fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
+    let root = super::workspace_root(&super::resolve(directory)?);
+    let workspace = progress::with_progress_bar(|progress| {
+        let mut workspace =
+            Workspace::open_without_states(&root, IdentityRegistry::built_in().into(), progress);
+        workspace.load_inventory_headers();
+        workspace
+    });
+    let warnings = Vec::from_iter(workspace.warnings());
+    let snapshot = Snapshot::without_plans(workspace);
+    if snapshot
+        .stacks
+        .iter_lazy()
+        .all(|stack| stack.backend.is_none())
+    {
+        return Ok(None);
+    }
+    for warning in warnings {
+        super::print_message(format!("warning: {warning}"));
+    }
+    Ok(Some(snapshot))
 }
 
 fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshEnd, String> {

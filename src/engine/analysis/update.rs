@@ -5,6 +5,8 @@
 //! else is reused. Stacks are discovered again only if the edit could add or remove one, or if the
 //! files in the workspace changed.
 
+mod unplanned;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

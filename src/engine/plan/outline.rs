@@ -12,7 +12,7 @@ use super::coverage::StackCoverage;
 use super::model::{IdentityAfter, ResolvedRow, ShownScope, Stack};
 
 /// It is cached, so these queries plan no stack.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct StackOutline {
     /// All realms of its rows after the next apply.
     pub(crate) realms: BTreeSet<Realm>,

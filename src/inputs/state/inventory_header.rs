@@ -15,6 +15,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use serde::{Deserialize, Serialize};
 
 use super::State;
+use super::rows::{RecordedRows, RowLoader};
 
 const DATE_KEY: &[u8] = b"{\"cached_at\":";
 
@@ -58,6 +59,13 @@ impl InventoryHeader {
             row_count: fields.resource_count,
             source_version: fields.source_version,
         })
+    }
+
+    pub(crate) fn into_state(self, load_rows: RowLoader) -> State {
+        State {
+            rows: RecordedRows::deferred(self.row_count, load_rows),
+            ..self.state
+        }
     }
 
     /// Replaces the date in an inventory that has a header.

@@ -1,0 +1,40 @@
+//! Loads states for a command that rarely needs their rows.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::base::files::{self, FileStamp};
+use crate::inputs::project::{INVENTORY_DIRECTORY, LoadedState, StateFile, Workspace};
+use crate::inputs::state::InventoryHeader;
+
+use super::load::{load_state, read_state};
+
+impl Workspace {
+    /// Like `load_all`, but the rows of an inventory are parsed at their first use. The shapes of its
+    /// outputs stay unknown.
+    pub(crate) fn load_inventory_headers(&mut self) {
+        let directory = self.root.join(INVENTORY_DIRECTORY);
+        let paths = self.unread_states.par_iter().map(|(path, _)| path);
+        let inventories = paths.filter(|path| path.starts_with(&directory));
+        self.states.par_extend(
+            inventories.filter_map(|path| Some((path.clone(), read_header(path.clone())?))),
+        );
+        self.unread_states
+            .retain(|(path, _)| !self.states.contains_key(path));
+        self.load_all();
+    }
+}
+
+fn read_header(path: Arc<Path>) -> Option<StateFile> {
+    let stamp = FileStamp::from_path(&path);
+    let header = InventoryHeader::read(&files::read_stamped(&path, stamp).ok()?)?;
+    let load_rows =
+        move || read_state(&path).map_or_else(|_| Vec::new().into(), |state| state.rows);
+    let loaded = load_state(
+        Ok(header.into_state(Arc::new(load_rows))),
+        LoadedState::default(),
+    );
+    Some(StateFile { stamp, loaded })
+}
