@@ -25,66 +25,89 @@ use super::{LoadedWorkspace, apply};
 use selection::PathSelection;
 pub(super) use selection::is_in_paths;
 
+/// The end of the help. A test fails if it lacks the code of a check.
+const AFTER_HELP: &str = "\
+Exit code: 0 no problems, 1 problems found, 2 the check could not run
+
+Codes, which `gantrycd-ls explain CODE` describes:
+  Between stacks       duplicate-identity, duplicate-in-stack, duplicate-elsewhere, same-slot,
+                       exclusive-list, destroys-parent, breaks-reader, missing-output,
+                       missing-stack, shared-state, apply-order, unknown-scope, dependency-cycle
+  Tags and identities  malformed-realm, untaggable-type, declaration-does-not-reach,
+                       identity-in-default-tags, bare-null, sensitive-declaration,
+                       unknown-gantrycd-tag, ignored-tags, unsupported-provider, lonely-realm,
+                       emulator-without-realm
+  Comments             malformed-ignore, misplaced-ignore, unused-ignore, malformed-allow
+  Files and states     unreadable-state, unreadable-file, analysis-limit, syntax, workspace-file,
+                       github-settings";
+
 /// Arguments of `check`.
 #[derive(clap::Args)]
+#[command(after_help = AFTER_HELP)]
 pub(super) struct CheckArgs {
-    /// Files and directories of one workspace, which is everything below the nearest gantrycd.hcl or
-    /// .git. The whole workspace is checked, but only the problems of these paths and of their
-    /// stacks are reported
+    /// Report only the problems of these files and directories, and of their stacks. All stacks below
+    /// the nearest gantrycd.hcl or .git are still compared
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
-    /// The output format
-    #[arg(long, value_enum, default_value_t = CheckFormat::Text)]
-    format: CheckFormat,
-    /// Also write the findings to FILE, in any format of --format. Repeat the option for more files
-    #[arg(
-        long = "report",
-        value_name = "FORMAT=FILE",
-        conflicts_with = "write_baseline"
-    )]
-    report_files: Vec<ReportFile>,
+    /// Report only problems that are new since the merge base with this commit or branch. This also
+    /// works without states
+    #[arg(long, value_name = "REV", conflicts_with_all = ["fix", "write_baseline"])]
+    since: Option<String>,
     #[command(flatten)]
     plans: PlanOptions,
-    /// Fail if a stack with a --plan must wait for the apply of another stack
-    #[arg(long, requires = "plan")]
-    before_apply: bool,
     /// Apply all safe fixes, then report the remaining problems
     #[arg(long, conflicts_with = "plan")]
     fix: bool,
-    /// Problems of this severity or worse set the exit code to 1
+
+    /// The lowest severity that gives exit code 1: error, warning, information, hint or never
     #[arg(long, value_name = "SEVERITY", value_enum, default_value_t = FailOn::Warning)]
+    #[arg(help_heading = "When to fail", hide_possible_values = true)]
     fail_on: FailOn,
-    /// Report only these codes, separated by commas
-    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
-    only: Vec<String>,
-    /// Do not report these codes
-    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
-    exclude: Vec<String>,
-    /// Report only problems that are not in this baseline
-    #[arg(long, value_name = "FILE")]
-    baseline: Option<PathBuf>,
-    /// Report only problems that are new since the merge base with this commit or branch. For a stack
-    /// without a state, its configuration there stands in for the state
-    #[arg(long, value_name = "REV", conflicts_with_all = ["fix", "write_baseline"])]
-    since: Option<String>,
-    /// Write all problems of the workspace to a baseline instead of reporting them
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
-    write_baseline: Option<PathBuf>,
     /// Exit with 2 if a stack has no current state, or a plan does not fit its stack
-    #[arg(long)]
+    #[arg(long, help_heading = "When to fail")]
     require_states: bool,
     /// Exit with 2 if the organization index is not configured or does not answer, or if no stack
     /// has a state or published resources
-    #[arg(long)]
+    #[arg(long, help_heading = "When to fail")]
     require_index: bool,
+    /// Fail if a stack with a --plan must wait for the apply of another stack
+    #[arg(long, requires = "plan", help_heading = "When to fail")]
+    before_apply: bool,
+
+    /// Report only these codes, separated by commas
+    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
+    #[arg(help_heading = "Filters", hide_possible_values = true)]
+    only: Vec<String>,
+    /// Do not report these codes
+    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code_parser())]
+    #[arg(help_heading = "Filters", hide_possible_values = true)]
+    exclude: Vec<String>,
+    /// Report only problems that are not in this baseline
+    #[arg(long, value_name = "FILE", help_heading = "Filters")]
+    baseline: Option<PathBuf>,
+    /// Write all problems to a baseline instead of reporting them
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
+    #[arg(help_heading = "Filters")]
+    write_baseline: Option<PathBuf>,
+
+    /// The output format: text, concise (one line for each finding), json, sarif, github
+    /// (annotations), gitlab (code quality), markdown or junit
+    #[arg(long, value_enum, default_value_t = CheckFormat::Text)]
+    #[arg(help_heading = "Output", hide_possible_values = true)]
+    format: CheckFormat,
+    /// Also write the findings to FILE. Repeat the option for more files
+    #[arg(long = "report", value_name = "FORMAT=FILE", help_heading = "Output")]
+    #[arg(conflicts_with = "write_baseline")]
+    report_files: Vec<ReportFile>,
+    /// Print only the number of problems, and nothing if there are none
+    #[arg(short, long, help_heading = "Output")]
+    quiet: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
     #[arg(long, value_name = "WHEN", value_enum, default_value_t)]
+    #[arg(help_heading = "Output")]
     color: ColorChoice,
-    /// Print only the number of problems, and nothing if there are none
-    #[arg(short, long)]
-    quiet: bool,
     /// Print on standard error how much was read, and how long each step took
-    #[arg(long)]
+    #[arg(long, help_heading = "Output")]
     stats: bool,
 }
 

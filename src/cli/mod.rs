@@ -40,18 +40,51 @@ use crate::views::setup::CoverageReport;
 use loaded_workspace::{LoadedWorkspace, open_workspace};
 use messages::{print_error, print_message};
 
+/// The main help. clap cannot group commands, so a test compares this list with [`Command`].
+const HELP_TEMPLATE: &str = "\
+{about-with-newline}
+{usage-heading} {usage}
+
+Start:
+  init          Add the backend files and variable files of all stacks to gantrycd.hcl
+  refresh       Fetch remote states or modules with your own login
+  status        Print the state of each stack, or the command that gets it
+  check         Compare all stacks, and report problems
+
+Inspect:
+  explain       Explain a resource, a value, a stack, or the code of a finding
+  graph         Draw the dependencies and duplicates between stacks
+  affected      Print the stacks that a change can affect, or the order of their applies
+  export        Print all identities, duplicates and dependencies
+
+Other repositories:
+  publish       Publish the stacks with a known state to the organization index
+  index         Set up and inspect the organization index, which compares all repositories
+
+GitHub:
+  github        Manage environments and Actions variables from .github/settings.hcl
+
+More:
+  import-state  Store a state that you already have
+  completions   Print the script that completes commands and options in a shell
+  help          Print the options of a command
+
+Options:
+{options}";
+
 /// Warns you before one OpenTofu or Terraform stack harms another.
 ///
 /// Without a command, and with standard input from a program, it runs the language server.
 #[derive(Parser)]
 #[command(name = "gantrycd-ls", version, args_conflicts_with_subcommands = true)]
+#[command(help_template = HELP_TEMPLATE)]
 struct CliArgs {
     /// Run the language server on standard input and output
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     stdio: bool,
     /// Write the messages and timings of the language server to FILE, without file contents, values
     /// or paths
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
     log: Option<PathBuf>,
     /// Record all messages of the client in FILE, with file contents, for `replay`
     #[arg(long, value_name = "FILE", hide = true)]
@@ -65,35 +98,36 @@ struct CliArgs {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Find the backend files and variable files of all stacks, and add them to gantrycd.hcl
+    /// Add the backend files and variable files of all stacks to gantrycd.hcl
     Init(init::InitArgs),
-    /// Check all stacks. Exit code: 0 no problems, 1 problems found, 2 the check could not run
-    Check(check::CheckArgs),
-    /// Print the identities of all resources, the duplicates and the dependencies
-    Export(WorkspaceArgs),
-    /// Explain a resource, a stack, or the code of a finding. Exit code: 0 found, 1 not found, 2 could
-    /// not run
-    Explain(explain::ExplainArgs),
-    /// Draw the dependency graph of the stacks, with duplicates. Exit code: 0 done, 1 no such stack, 2
-    /// could not run
-    Graph(graph::GraphArgs),
-    /// Fetch remote states or modules with your own login. Exit code: 0 done, 1 a download failed,
-    /// 2 could not run
+    /// Fetch remote states or modules with your own login
+    #[command(after_help = "Exit code: 0 done, 1 a download failed, 2 could not run")]
     Refresh(refresh::RefreshArgs),
-    /// Import a state file for a stack
-    ImportState(refresh::ImportStateArgs),
-    /// Print the state of each stack, its serial and its age, or what is missing and the next command
+    /// Print the state of each stack, or the command that gets it
     Status(WorkspaceArgs),
-    /// Manage the environments and Actions variables of a GitHub repository from
-    /// .github/settings.hcl
-    Github(github::GithubArgs),
-    /// Publish the stacks whose state is known to the organization index. Exit code: 0 done, 1 a stack
-    /// was refused or has no state, 2 could not run
+    /// Compare all stacks, and report problems
+    Check(check::CheckArgs),
+    /// Explain a resource, a value, a stack, or the code of a finding
+    #[command(after_help = "Exit code: 0 found, 1 not found, 2 could not run")]
+    Explain(explain::ExplainArgs),
+    /// Draw the dependencies and duplicates between stacks
+    #[command(after_help = "Exit code: 0 done, 1 no such stack or realm, 2 could not run")]
+    Graph(graph::GraphArgs),
+    /// Print the stacks that a change can affect, or the order of their applies
+    Affected(affected::AffectedArgs),
+    /// Print all identities, duplicates and dependencies
+    Export(WorkspaceArgs),
+    /// Publish the stacks with a known state to the organization index
+    #[command(
+        after_help = "Exit code: 0 done, 1 a stack was refused or has no state, 2 could not run"
+    )]
     Publish(index::publish::PublishArgs),
     /// Set up and inspect the organization index, which compares all repositories
     Index(index::IndexArgs),
-    /// Print the stacks that a change of these files can affect, one on each line
-    Affected(affected::AffectedArgs),
+    /// Manage environments and Actions variables from .github/settings.hcl
+    Github(github::GithubArgs),
+    /// Store a state that you already have
+    ImportState(refresh::ImportStateArgs),
     /// Print the script that completes commands and options in a shell
     Completions(completions::CompletionsArgs),
     /// Send a recorded session to a language server, and print each answer as a line of JSON
