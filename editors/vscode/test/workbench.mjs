@@ -102,7 +102,7 @@ await runScenario(async () => {
 
     // -- an explanation
     await runCommand(page, 'gantrycd: Explain Resource at Cursor');
-    await lines.filter({ hasText: 'Recorded: the identity rules' }).first().waitFor();
+    await lines.filter({ hasText: 'decided by rule 2: Does an ignore comment' }).first().waitFor();
     await screenshot(page, 'explain');
 
     // -- the walkthrough

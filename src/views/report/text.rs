@@ -162,6 +162,9 @@ impl ReportPrinter<'_> {
     fn write_resource(&mut self, explanation: &Explanation) {
         self.write_title(&self.resource_name(explanation));
         self.write_identity(explanation);
+        if let Some(trace) = &explanation.recorded_trace {
+            self.write_deciding_rule(explanation, trace);
+        }
         let mode = match explanation.address.mode {
             Mode::Managed => "managed by the stack",
             Mode::Data => "a data source: it only reads",
@@ -178,11 +181,15 @@ impl ReportPrinter<'_> {
                 &format!("no, because {}", describe_gap_reason(reason)),
             );
         }
+        self.write_findings(explanation);
+        self.write_related_rows(explanation);
+        self.write_planned(explanation);
         if let Some(trace) = &explanation.recorded_trace {
             self.write_recorded(explanation, trace);
         }
-        self.write_planned(explanation);
-        self.write_related_rows(explanation);
+    }
+
+    fn write_findings(&mut self, explanation: &Explanation) {
         if !explanation.findings.is_empty() {
             self.write_heading("  Findings");
             for finding in &explanation.findings {

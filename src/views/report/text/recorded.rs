@@ -35,6 +35,15 @@ impl ReportPrinter<'_> {
         }
     }
 
+    pub(super) fn write_deciding_rule(&mut self, explanation: &Explanation, trace: &Trace) {
+        if let Some(step) = trace.steps.last() {
+            let question = (step.rule.question)(explanation.scheme());
+            let answer = describe_answer(step.rule.answer_if_passed, step.result.as_ref());
+            let number = trace.steps.len();
+            self.write_field("decided by", &format!("rule {number}: {question} {answer}"));
+        }
+    }
+
     pub(super) fn write_recorded(&mut self, explanation: &Explanation, trace: &Trace) {
         self.write_heading(
             "  Recorded: the identity rules, applied to the state; the first match decides",
@@ -42,12 +51,7 @@ impl ReportPrinter<'_> {
         for (index, step) in trace.steps.iter().enumerate() {
             let mut earlier = trace.steps[..index].iter();
             let same = earlier.position(|other| other.consulted == step.consulted);
-            let answer = match (step.rule.answer_if_passed, &step.result) {
-                (passed, None) => passed,
-                ("no", Some(_)) | ("yes", Some(Ok(_))) => "yes",
-                ("yes", Some(Err(_))) => "no",
-                _ => "",
-            };
+            let answer = describe_answer(step.rule.answer_if_passed, step.result.as_ref());
             let same_as = match same {
                 Some(index) => self.dim(&format!("  (see {})", index + 1)),
                 None => String::new(),
@@ -116,5 +120,15 @@ impl ReportPrinter<'_> {
             }
         };
         self.write_wrapped("       => ", &text);
+    }
+}
+
+/// The answer to the question of a rule. The rule has a result only if it decided.
+fn describe_answer(if_passed: &'static str, result: Option<&IdentityResult>) -> &'static str {
+    match (if_passed, result) {
+        (passed, None) => passed,
+        ("no", Some(_)) | ("yes", Some(Ok(_))) => "yes",
+        ("yes", Some(Err(_))) => "no",
+        _ => "",
     }
 }

@@ -58,10 +58,6 @@ impl ReportPrinter<'_> {
         for (index, line) in coverage.iter().enumerate() {
             self.write_field(if index == 0 { "compared" } else { "" }, line);
         }
-        self.write_dependencies("Reads from", &report.reads, |read| read.owner);
-        self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
-        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack);
-        self.write_uses("Is used by", &report.used_by, |used| used.user.stack);
         if !report.findings.is_empty() {
             self.write_heading("  Findings");
         }
@@ -73,6 +69,10 @@ impl ReportPrinter<'_> {
                 self.describe_location(&finding.location)
             ));
         }
+        self.write_dependencies("Reads from", &report.reads, |read| read.owner);
+        self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
+        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack);
+        self.write_uses("Is used by", &report.used_by, |used| used.user.stack);
     }
 
     fn write_options(&mut self, option: &str, files: &[Arc<Path>]) {
