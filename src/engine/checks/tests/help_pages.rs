@@ -15,12 +15,21 @@ use std::path::{Path, PathBuf};
 use crate::engine::checks::{ALL, Check, Finding};
 use crate::fixture::{self, Fixture};
 
+/// The folders of the checks, and their titles in the manual.
+const GROUPS: [(&str, &str); 4] = [
+    ("stacks", "Between stacks"),
+    ("tags", "Tags and identities"),
+    ("comments", "Comments"),
+    ("inputs", "Files and states"),
+];
+
 fn repository_path(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
 }
 
 /// The doc comment of a check.
 struct CheckDoc {
+    folder: &'static str,
     meaning: Vec<String>,
     example: DocSection,
     fixed: DocSection,
@@ -36,10 +45,11 @@ struct DocSection {
 impl CheckDoc {
     fn from_check(check: &Check) -> Self {
         let file = format!("{}.rs", check.code.replace('-', "_"));
-        let groups = fs::read_dir(repository_path("src/engine/checks/rules")).unwrap();
-        let mut paths = groups.map(|group| group.unwrap().path().join(&file));
-        let path = paths.find(|path| path.exists()).expect(&file);
-        let source = fs::read_to_string(&path).unwrap();
+        let found = GROUPS.into_iter().find_map(|(folder, _)| {
+            let path = repository_path(&format!("src/engine/checks/rules/{folder}/{file}"));
+            Some((folder, fs::read_to_string(path).ok()?))
+        });
+        let (folder, source) = found.expect(&file);
         let lines = source.lines().map_while(|it| it.strip_prefix("//!"));
         let lines = lines.map(|line| line.strip_prefix(' ').unwrap_or(line));
         let text: String = lines.map(|it| format!("{it}\n")).collect();
@@ -57,6 +67,7 @@ impl CheckDoc {
             panic!("{file}: `# Example` and `# Fixed`, each with a block of hcl");
         };
         Self {
+            folder,
             meaning: paragraphs(meaning),
             example,
             fixed,
@@ -150,7 +161,8 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
     let mut parts = vec![format!("# {}", check.code)];
     parts.extend(doc.meaning.clone());
     parts.push(format!(
-        "Its severity is {} unless the settings say otherwise.",
+        "Its severity is {} by default. You can \
+         [change that, or accept a finding](../checks.md#accept-a-finding).",
         describe_severity(check)
     ));
     parts.push("## Example".into());
@@ -174,7 +186,6 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
         parts.push("In the example:".into());
         parts.push(Vec::from_iter(titles).join("\n"));
     }
-    parts.push(render_settings(check));
     parts.join("\n\n") + "\n"
 }
 
@@ -210,44 +221,18 @@ fn describe_severity(check: &Check) -> String {
     }
 }
 
-fn render_settings(check: &Check) -> String {
-    let code = check.code;
-    format!(
-        r#"## Settings
-
-Set the severity in `gantrycd.hcl` at the root of the workspace, to `"off"`, `"hint"`, `"information"`, `"warning"` or `"error"`:
-
-```hcl
-checks {{
-  {code} = "off"
-}}
-```
-
-Exclude some files:
-
-```hcl
-checks {{
-  {code} = {{ severity = "{}", exclude = ["sandbox/**"] }}
-}}
-```
-
-The settings of an editor override the file. In the `settings.json` of VS Code:
-
-```json
-{{ "gantrycd.checks": {{ "{code}": "off" }} }}
-```"#,
-        check.severity.as_str()
-    )
-}
-
-/// The table of codes. `to` is the path of the help pages in its links.
-fn render_table(docs: &[CheckDoc], to: &str) -> String {
-    let rows = ALL.iter().zip(docs).map(|(check, doc)| {
-        let (code, severity, what) = (check.code, describe_severity(check), &doc.meaning[0]);
-        format!("| [`{code}`]({to}/{code}.md) | {severity} | {what} |\n")
+/// One table of codes for each group.
+fn render_tables(docs: &[CheckDoc]) -> String {
+    let tables = GROUPS.map(|(folder, title)| {
+        let checks = ALL.iter().zip(docs).filter(|(_, doc)| doc.folder == folder);
+        let rows = checks.map(|(check, doc)| {
+            let (code, severity, what) = (check.code, describe_severity(check), &doc.meaning[0]);
+            format!("| [`{code}`](checks/{code}.md) | {severity} | {what} |\n")
+        });
+        let rows = String::from_iter(rows);
+        format!("## {title}\n\n| code | severity | what it finds |\n|---|---|---|\n{rows}")
     });
-    let head = "| code | severity | what it finds |\n|---|---|---|\n";
-    [head.to_owned()].into_iter().chain(rows).collect()
+    tables.join("\n")
 }
 
 #[test]
@@ -266,7 +251,7 @@ fn generated_pages_are_up_to_date() {
         Some((before, after))
     });
     let (before, after) = cut.unwrap_or_else(|| panic!("{}: {MARKS:?}", index.display()));
-    let table = render_table(&docs, "checks");
+    let table = render_tables(&docs);
     let text = [before, MARKS[0], "\n", &table, "\n", MARKS[1], after].concat();
     files.push((index, text));
     let is_stale =
