@@ -18,6 +18,7 @@ fn pages() -> Vec<PathBuf> {
         repository().join("README.md"),
         repository().join("CHANGELOG.md"),
         repository().join("CONTRIBUTING.md"),
+        repository().join("tests/security.md"),
     ];
     for folder in ["docs", "editors"] {
         let files = ignore::Walk::new(repository().join(folder));
@@ -34,7 +35,8 @@ fn prose(page: &Path) -> String {
     parts.collect()
 }
 
-/// The names by which links refer to the headings of a page, as GitHub makes them.
+/// The names by which links refer to the headings of a page, as GitHub makes them, and to its
+/// `<a>` elements.
 fn anchors(page: &Path) -> BTreeSet<String> {
     let prose = prose(page);
     let headings = prose.lines().filter(|line| line.starts_with('#'));
@@ -47,7 +49,9 @@ fn anchors(page: &Path) -> BTreeSet<String> {
             .collect::<String>()
             .replace(' ', "-")
     });
-    anchors.collect()
+    let element = Regex::new(r#"<a id="([^"]+)">"#).unwrap();
+    let elements = element.captures_iter(&prose).map(|it| it[1].to_owned());
+    anchors.chain(elements).collect()
 }
 
 #[test]
@@ -101,7 +105,7 @@ fn the_tests_of_the_security_page_exist() {
     let code: String = files
         .map(|path| fs::read_to_string(path).unwrap())
         .collect();
-    let page = prose(&repository().join("docs/security.md"));
+    let page = prose(&repository().join("tests/security.md"));
     let name = Regex::new(r"`([a-z]+(?:_[a-z]+){2,})`").unwrap();
     let mut names: Vec<_> = name
         .captures_iter(&page)
@@ -110,6 +114,34 @@ fn the_tests_of_the_security_page_exist() {
     assert!(names.len() > 30, "{names:?}");
     names.retain(|name| !code.contains(&format!("fn {name}()")));
     assert!(names.is_empty(), "{names:#?}");
+}
+
+#[test]
+fn the_help_and_the_manual_list_all_commands() {
+    let run = |arguments: &[&str]| crate::cli::run(repository(), arguments).out;
+    let (help, script) = (run(&["--help"]), run(&["completions", "fish"]));
+    let page = prose(&repository().join("docs/command-line.md"));
+    let command = Regex::new(r#"needs_command" -f -a "([a-z-]+)" -d '(.*)'"#).unwrap();
+    let commands = command.captures_iter(&script).map(|it| it.extract::<2>().1);
+    let commands = Vec::from_iter(commands.filter(|[name, _]| !["help", "replay"].contains(name)));
+    assert!(commands.len() > 10, "{script}");
+    for [name, about] in commands {
+        assert!(
+            help.contains(&format!("\n  {name:<12}  {about}\n")),
+            "{name}"
+        );
+        assert!(page.contains(&format!("`{name}`")), "{name}");
+    }
+}
+
+/// The binaries of releases contain the pages of checks, with these links.
+#[test]
+fn the_links_of_released_binaries_stay_valid() {
+    let docs = repository().join("docs");
+    for page in ["limits", "organization-index", "plans", "settings"] {
+        assert!(docs.join(format!("{page}.md")).exists(), "{page}");
+    }
+    assert!(anchors(&docs.join("json.md")).contains("inventories"));
 }
 
 fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {

@@ -6,12 +6,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::engine::checks::{self, ALL, CHECK_CODES, Check};
+use gantrycd_ls::engine::checks::{self, CHECK_CODES, Check};
 use gantrycd_ls::identity::IdentityRegistry;
 use gantrycd_ls::inputs::project::Workspace;
 use gantrycd_ls::inputs::settings::Settings;
 use gantrycd_ls::inputs::settings::keys::{
-    CHECK_CODE, SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
+    SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
 };
 use serde_json::{Value, json};
 
@@ -52,7 +52,6 @@ fn editor_example() -> Value {
         },
         "states": { "refresh_on_save": true, "max_age_days": 1 },
         "variables": { "developer": "alice" },
-        "inlayHints": { "enable": true },
     })
 }
 
@@ -238,106 +237,57 @@ fn about_key(name: &str, key: &SettingsKey) -> String {
 }
 
 fn page() -> String {
-    let editor = serde_json::to_string_pretty(&editor_example()).unwrap();
-    let (file_keys, editor_keys) = (file_keys(), editor_keys());
-    let shared = editor_keys
-        .iter()
-        .filter(|(name, _)| file_keys.find(name).is_some());
-    let shared: Vec<_> = shared.map(|(name, _)| format!("`{name}`")).collect();
-    let (last, others) = shared.split_last().unwrap();
-    let others = others.join(", ");
-    let mut page = format!(
+    let head = "| key | takes | meaning |\n|---|---|---|\n";
+    let in_file = setting_rows(file_keys(), "");
+    let mut only_in_editor = setting_rows(editor_keys(), "");
+    only_in_editor.retain(|row| !in_file.contains(row));
+    let (in_file, only_in_editor) = (in_file.concat(), only_in_editor.concat());
+    let editor = editor_example();
+    let members = editor.as_object().unwrap().iter();
+    let members = members.map(|(name, value)| format!("  \"gantrycd.{name}\": {value}"));
+    let editor = Vec::from_iter(members).join(",\n");
+    format!(
         "# Settings\n\n\
          <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
-         The file `gantrycd.hcl` at the root of the workspace configures the editor and the command \
-         line. Without it, all defaults apply. Files of this name in other directories are not \
-         read.\n\n\
+         The optional file `gantrycd.hcl` at [the root](repository.md#the-root) configures the editor \
+         and the command line. Files of this name in other directories are not read.\n\n\
          ```hcl\n{FILE_EXAMPLE}```\n\n\
-         Values must be constant: they cannot refer to anything. A mistake is underlined and ignored, \
-         a syntax error together with its block. Everything else in the file still counts.\n\n\
-         An editor can also set {others} and {last}. Its settings win over the file, key by key, and \
-         apply only in the editor. `states.external` and `stack` can only be set in the file. The \
-         editor sends its settings as `initializationOptions`, with \
-         `workspace/didChangeConfiguration`, or in answer to `workspace/configuration` for the \
-         section `gantrycd`:\n\n\
-         ```json\n{editor}\n```\n\n\
-         In the `settings.json` of VS Code, put `gantrycd.` before the top-level names: \
-         `\"gantrycd.checks\": {{ … }}`. The plugin for Neovim takes them as `settings` in \
-         `vim.g.gantrycd`. Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in \
-         `vim.lsp.config`.\n",
-    );
-    for (_, key) in file_keys.iter() {
-        section(file_keys, key, "", 2, &mut page);
-    }
-    page += "\n## Only in an editor\n\nOnly the user of an editor can let the server run programs by \
-             itself, or choose what the editor shows beside the text. A repository cannot.\n";
-    for (name, key) in editor_keys.iter() {
-        let inner = editor_keys.within(key);
-        for (_, key) in inner.iter() {
-            let is_new = key.only_in.is_some() || file_keys.find(name).is_none();
-            if is_new {
-                section(inner, key, &format!("{name}."), 3, &mut page);
-            }
-        }
-    }
-    page += "\n### `trusted`\n\nWhether the workspace is trusted. In an untrusted workspace, the \
-             server runs no programs. An editor that knows untrusted workspaces sends this beside the \
-             settings. The default is true.\n\nTakes true or false.\n";
-    page
+         Values must be constant. A mistake is reported and ignored, and so is a block with a syntax \
+         error. The rest of the file still counts.\n\n\
+         {head}{in_file}\n\
+         ## In an editor\n\n\
+         An editor can also set `checks`, `variables` and `states`, except for `states.external`. Its \
+         settings win over the file, key by key. In the `settings.json` of VS Code:\n\n\
+         ```json\n{{\n{editor}\n}}\n```\n\n\
+         The plugin for Neovim takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. \
+         Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\n\
+         Only an editor can set these keys, so that a repository cannot make the server run \
+         programs:\n\n\
+         {head}{only_in_editor}",
+    )
 }
 
-/// Writes a key of this section and what is in it, under a heading of this level.
-fn section(keys: SettingsKeys, key: &SettingsKey, within: &str, level: usize, page: &mut String) {
-    let label = match key.value {
-        SettingsValue::Block(Some(_), _) => " \"NAME\"",
-        _ => "",
-    };
-    let path = format!("{within}{}{label}", key.name);
-    *page += &format!("\n{} `{path}`\n\n{}\n", "#".repeat(level), key.about);
-    if !matches!(key.value, SettingsValue::Block(..)) {
-        let default = match key.value {
-            SettingsValue::Bool(default) => format!(" The default is {default}."),
-            _ => String::new(),
+/// One row with an anchor for each setting, and for each setting within it.
+fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
+    let mut distinct = Vec::from_iter(keys.iter().map(|(_, key)| key));
+    // all codes of checks share one key
+    distinct.dedup_by_key(|key| key.name);
+    let mut rows = Vec::new();
+    for key in distinct {
+        let (label, takes) = match &key.value {
+            SettingsValue::Block(Some(_), _) => (" \"NAME\"", "a block".to_owned()),
+            SettingsValue::Block(None, _) => ("", "a block".to_owned()),
+            SettingsValue::Bool(default) => ("", format!("{}; default: {default}", key.value)),
+            value if key.is_required => ("", format!("{value}; required")),
+            value => ("", value.to_string()),
         };
-        let required = if key.is_required {
-            " It is required."
-        } else {
-            ""
-        };
-        *page += &format!("\nTakes {}.{default}{required}\n", key.value);
+        let (path, about) = (format!("{prefix}{}{label}", key.name), key.about);
+        let anchor = path.to_lowercase().replace(['.', '"'], "");
+        let anchor = anchor.replace(' ', "-");
+        rows.push(format!(
+            "| <a id=\"{anchor}\"></a>`{path}` | {takes} | {about} |\n"
+        ));
+        rows.extend(setting_rows(keys.within(key), &format!("{path}.")));
     }
-    // `severity` has the words of the key above it
-    let words = key.value.words();
-    if !words.is_empty() && key.name != "severity" {
-        *page += "\n| value | |\n|---|---|\n";
-        for word in words {
-            *page += &format!("| `\"{}\"` | {} |\n", word.name, word.about);
-        }
-    }
-    if key.name == CHECK_CODE {
-        codes(page);
-    }
-    let inner = keys.within(key);
-    let mut previous: Option<&SettingsKey> = None;
-    for (_, key) in inner.iter() {
-        // all codes of checks share one key
-        if previous.is_none_or(|it| it.name != key.name) {
-            section(inner, key, &format!("{path}."), level + 1, page);
-        }
-        previous = Some(key);
-    }
-}
-
-/// Writes the default severity of each check.
-fn codes(page: &mut String) {
-    *page += "\n| `CODE` | by default |\n|---|---|\n";
-    for check in ALL {
-        let (own, in_editor) = (check.severity, check.severity_in_editor());
-        let severity = if own == in_editor {
-            own.as_str().to_owned()
-        } else {
-            format!("{}, in editors {}", own.as_str(), in_editor.as_str())
-        };
-        *page += &format!("| `{}` | {severity} |\n", check.code);
-    }
+    rows
 }

@@ -15,15 +15,16 @@ use crate::support::programs::{self, Tool};
 use crate::support::tools;
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
+const FIRST_WORKFLOW: &str = "Protect your pull requests";
 
 fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
     let starts = page.split("```yaml\n").skip(1);
     starts.map(|rest| rest.split("```").next().unwrap())
 }
 
-/// The first block of YAML below a heading of `docs/ci.md`.
+/// The first block of YAML below a heading of `docs/start.md` or `docs/ci.md`.
 fn recipe(heading: &str) -> Value {
-    let page = read("docs/ci.md");
+    let page = read("docs/start.md") + &read("docs/ci.md");
     let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
     yaml::parse(yaml_blocks(section).next().unwrap())
 }
@@ -142,12 +143,60 @@ fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
 }
 
 #[test]
+fn the_first_steps_lead_to_a_protected_pull_request() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let (files, page) = (&repository.files, read("docs/start.md"));
+    let blocks = page.split("```sh\n").skip(1);
+    let blocks = blocks.map(|rest| json!({ "run": rest.split("```").next() }));
+    let [version, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
+        panic!("the page has other commands than this test runs");
+    };
+    // only `init` finds this backend file
+    let backend = files.read("live/reader/backend.tf");
+    let address = backend.lines().nth(2).unwrap();
+    files.write("live/reader/backend.tf", backend.replace(address, ""));
+    files.write("live/reader/backend.hcl", address);
+    let mut user = repository.job_with_binary(true);
+    let commit_all = json!({ "run": "git add -A && git commit -qm a" });
+    let log_in = json!({ "run": "git config user.name a && git config user.email a" });
+    let steps = json!([log_in, commit_all, version, set_up, try_edit]);
+    assert_eq!(user.run_steps(&steps), 0, "{}", user.log);
+    assert!(files.read("gantrycd.hcl").contains("backend.hcl"));
+
+    let original = files.read("live/web/main.tf");
+    files.write("live/web/main.tf", "");
+    let code = user.run_script(try_edit);
+    assert_gate(&user, code, false);
+    assert!(page.contains(FINDING));
+    files.write("live/web/main.tf", original);
+
+    let check_fresh_checkout = |is_harmless| {
+        let mut job = Job::new(files);
+        assert_eq!(job.run_script(&json!({ "run": "git clean -fdx" })), 0);
+        let workflow = yaml::parse(&files.read(".github/workflows/gantrycd.yml"));
+        let code = job.run_steps(&workflow["jobs"]["check"]["steps"]);
+        assert_gate(&job, code, is_harmless);
+    };
+    files.write(
+        ".github/workflows/gantrycd.yml",
+        yaml_blocks(&page).next().unwrap(),
+    );
+    assert_eq!(user.run_script(commit), 0, "{}", user.log);
+    check_fresh_checkout(true);
+    files.write("live/web/main.tf", "");
+    assert_eq!(user.run_script(&commit_all), 0);
+    check_fresh_checkout(false);
+}
+
+#[test]
 fn the_workflows_without_plans_fail_for_a_deleted_block() {
     let Some(repository) = Repository::new() else {
         return;
     };
     repository.files.write("live/web/main.tf", "");
-    for heading in ["GitHub", "Code scanning"] {
+    for heading in [FIRST_WORKFLOW, "Code scanning"] {
         let mut job = Job::new(&repository.files);
         let code = job.run_steps(&recipe(heading)["jobs"]["check"]["steps"]);
         assert_gate(&job, code, false);
@@ -353,7 +402,7 @@ fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
 
 #[test]
 fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
-    for heading in ["GitHub", "Code scanning"] {
+    for heading in [FIRST_WORKFLOW, "Code scanning"] {
         let steps = &recipe(heading)["jobs"]["check"]["steps"];
         assert_passes_without_defaults(|job| job.run_steps(steps));
     }
