@@ -251,7 +251,7 @@ impl Fixture {
         let run = || {
             let (root, registry) = (self.directory.path(), IdentityRegistry::built_in().into());
             let mut workspace = Workspace::open_without_states(root, registry, Arc::default());
-            let cache = Arc::new(Cache::open(directory.path(), workspace.root()).unwrap());
+            let cache = Arc::new(Cache::open(directory.path(), workspace.root()));
             workspace.cache = Some(cache.clone());
             workspace.load_all();
             let snapshot = self.analyze(&mut workspace);

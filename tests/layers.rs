@@ -149,7 +149,11 @@ fn source_files() -> Vec<SourceFile> {
             text: fs::read_to_string(&path).unwrap(),
         }
     });
-    let is_outside = |file: &SourceFile| ["lib", "main", "fixture"].iter().any(|it| file.is_in(it));
+    let is_outside = |file: &SourceFile| {
+        ["lib", "main", "build", "fixture"]
+            .iter()
+            .any(|it| file.is_in(it))
+    };
     files.filter(|file| !is_outside(file)).collect()
 }
 

@@ -222,9 +222,10 @@ impl Source {
     /// Whether both sources were read from the same bytes.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         let (a, b) = (&self.inner, &other.inner);
-        a.text == b.text
-            && a.file_encoding == b.file_encoding
-            && a.invalid_offsets == b.invalid_offsets
+        Arc::ptr_eq(a, b)
+            || a.text == b.text
+                && a.file_encoding == b.file_encoding
+                && a.invalid_offsets == b.invalid_offsets
     }
 
     fn line_index(&self) -> &LineIndex {

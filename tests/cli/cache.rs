@@ -107,6 +107,43 @@ fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
 
 #[cfg(unix)]
 #[test]
+fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
+    let workspace = Workspace(tempfile::tempdir().unwrap());
+    let check_out_and_check = |vpcs: [&str; 2]| {
+        _ = fs::remove_dir_all(workspace.path(""));
+        for (stack, vpc) in ["a", "b"].into_iter().zip(vpcs) {
+            let code = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n";
+            workspace.write(&format!("{stack}/main.tf"), code);
+            workspace.write(
+                "../pulled.json",
+                &state(vpc).replace("\"l\"", &format!("{stack:?}")),
+            );
+            super::run(
+                &workspace.path(""),
+                &["import-state", stack, "../pulled.json"],
+            );
+        }
+        let mut check = binary(&workspace.path(""), &["check", "--stats"]);
+        check.env_remove("GANTRYCD_LS_NO_CACHE");
+        check.env("XDG_CACHE_HOME", workspace.0.path().join("cache"));
+        let Output { status, stderr, .. } = check.output().unwrap();
+        let stats = String::from_utf8(stderr).unwrap();
+        let planned = stats
+            .lines()
+            .find_map(|it| it.strip_prefix("stacks planned"));
+        (status.code(), planned.unwrap().trim().parse().unwrap())
+    };
+
+    assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 2));
+    // The new inventories get another date.
+    std::thread::sleep(Duration::from_secs(1));
+    assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 0));
+    assert_eq!(check_out_and_check(["vpc-1", "vpc-3"]), (Some(0), 1));
+    assert_eq!(check_out_and_check(["vpc-1", "vpc-1"]), (Some(1), 2));
+}
+
+#[cfg(unix)]
+#[test]
 fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
     const DESTROYED: &str = "vpc-0123456789abcdef0";
     let workspace = Workspace::new();

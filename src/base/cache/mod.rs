@@ -11,17 +11,21 @@ mod pack;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use dashmap::DashMap;
 use etcetera::BaseStrategy as _;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::base::files;
 use crate::base::files::FileStamp;
+use crate::base::limits::Limit;
 
 pub(crate) use digest::{Digest, DigestBuilder};
 use pack::{Pack, PackWriter};
@@ -34,6 +38,15 @@ const MAX_AGE: Duration = DAY.saturating_mul(30);
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// Stands for this build. Two builds with one version can have other results.
+pub(crate) fn program_digest() -> Digest {
+    Digest::new((
+        env!("SOURCE_ID"),
+        std::env::consts::OS,
+        std::env::consts::ARCH,
+    ))
+}
+
 /// The cached results of one workspace.
 pub(crate) struct Cache {
     directory: PathBuf,
@@ -44,6 +57,8 @@ pub(crate) struct Cache {
     small: Option<Pack>,
     new_entries: Mutex<NewEntries>,
     opened_at: SystemTime,
+    /// Many stacks can read one file.
+    contents: DashMap<(PathBuf, FileStamp), Option<Digest>>,
 }
 
 enum NewEntries {
@@ -63,16 +78,14 @@ impl Cache {
         let directory = directory.join("gantrycd-ls/states");
         directory
             .is_absolute()
-            .then(|| Self::open(&directory, root))?
+            .then(|| Self::open(&directory, root))
     }
 
-    pub(crate) fn open(directory: &Path, root: &Path) -> Option<Self> {
-        // Two builds with one version can have other results.
-        let program = FileStamp::from_path(&std::env::current_exe().ok()?)?;
-        let owner = Digest::new((env!("CARGO_PKG_VERSION"), program, root));
+    pub(crate) fn open(directory: &Path, root: &Path) -> Self {
+        let owner = Digest::new((program_digest(), root));
         let large = directory.join(Digest::new(root).to_hex());
         let small = large.with_extension("recent");
-        Some(Self {
+        Self {
             directory: directory.to_owned(),
             owner,
             large: Pack::open(&large, owner),
@@ -80,13 +93,29 @@ impl Cache {
             paths: [large, small],
             new_entries: Mutex::new(NewEntries::None),
             opened_at: SystemTime::now(),
-        })
+            contents: DashMap::new(),
+        }
     }
 
     /// Whether a stamp can stand for the content of its file. A new file could change again without
     /// a new stamp.
     pub(crate) fn trusts(&self, stamp: &FileStamp) -> bool {
         !stamp.is_too_new(self.opened_at)
+    }
+
+    /// The digest of a file, or of the names in a directory, as they were when the stamp was taken. It is
+    /// the same in a new checkout. `None` if they may have changed since.
+    pub(crate) fn content_digest(&self, path: &Path, stamp: FileStamp) -> Option<Digest> {
+        let find = || {
+            let digest = self
+                .trusts(&stamp)
+                .then(|| digest_content(path, stamp).ok())??;
+            (FileStamp::from_file_or_directory(path) == Some(stamp)).then_some(digest)
+        };
+        *self
+            .contents
+            .entry((path.to_owned(), stamp))
+            .or_insert_with(find)
     }
 
     pub(crate) fn get_bytes(&self, key: Digest) -> Option<Vec<u8>> {
@@ -183,5 +212,19 @@ impl Cache {
             std::os::unix::fs::PermissionsExt::from_mode(0o700),
         )?;
         PackWriter::create(&self.directory, self.owner)
+    }
+}
+
+fn digest_content(path: &Path, stamp: FileStamp) -> io::Result<Digest> {
+    if path.is_dir() {
+        let entries =
+            fs::read_dir(path)?.map(|entry| entry.map(|it| (it.file_name(), it.path().is_dir())));
+        return Ok(Digest::new(entries.collect::<io::Result<BTreeSet<_>>>()?));
+    }
+    // The analysis reads no larger file.
+    if usize::try_from(stamp.length).is_ok_and(|length| Limit::FileSize.allows(length)) {
+        files::read(path).map(Digest::new)
+    } else {
+        Ok(Digest::new(stamp))
     }
 }

@@ -20,7 +20,7 @@ impl Disk {
     }
 
     fn open(&self) -> Cache {
-        Cache::open(&self.directory(), Path::new("/w")).unwrap()
+        Cache::open(&self.directory(), Path::new("/w"))
     }
 
     /// Asks for each number, and saves. Returns those that were not cached.
@@ -96,7 +96,7 @@ fn an_open_cache_survives_the_replacement_of_its_file() {
 #[test]
 fn the_cache_of_another_workspace_is_not_read() {
     let disk = Disk::new(0..3);
-    let open = || Cache::open(&disk.directory(), Path::new("/other")).unwrap();
+    let open = || Cache::open(&disk.directory(), Path::new("/other"));
     fs::copy(&disk.open().paths[0], &open().paths[0]).unwrap();
     assert_eq!(open().get_bytes(Digest::new(1_u32)), None);
 }

@@ -46,9 +46,7 @@ impl<'a> CheckReport<'a> {
     pub(super) fn list_fixes(&self) -> Vec<Vec<Fix>> {
         let cache = self.workspace.finding_cache();
         let mut all = list_fixes(self.snapshot, self.findings, cache.as_ref());
-        for (finding, fixes) in self.findings.iter().zip(&mut all) {
-            remove_sensitive_fixes(self.snapshot, finding, fixes);
-        }
+        remove_sensitive_fixes(self.snapshot, self.findings, &mut all);
         all
     }
 }

@@ -54,9 +54,18 @@ impl Redaction {
 /// Removes the fixes with a sensitive name. A fix can write the bare name of an object.
 pub(in crate::cli) fn remove_sensitive_fixes(
     snapshot: &Snapshot,
-    finding: &Finding,
-    fixes: &mut Vec<Fix>,
+    findings: &[Finding],
+    fixes: &mut [Vec<Fix>],
 ) {
+    let mut stacks = snapshot.stacks.iter_lazy();
+    if stacks.any(|stack| sensitive_texts(stack).next().is_some()) {
+        for (finding, fixes) in findings.iter().zip(fixes) {
+            remove_from_finding(snapshot, finding, fixes);
+        }
+    }
+}
+
+fn remove_from_finding(snapshot: &Snapshot, finding: &Finding, fixes: &mut Vec<Fix>) {
     let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
     for text in stacks.flat_map(|stack| sensitive_texts(stack)) {
         // A state has only the id, which usually ends with the name.

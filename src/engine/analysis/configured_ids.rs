@@ -4,16 +4,22 @@
 //! side by side, and the cache keeps their ids.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
+use crate::base::cache::Digest;
 use crate::engine::claims::SharedKey;
-use crate::engine::plan::{LazyStack, LostIds, Stacks, rows};
+use crate::engine::plan::{LazyStack, Stacks, rows};
 use crate::identity::IdHash;
 use crate::inputs::project::StackId;
 
 use super::{MAX_ACTIVE_STACKS, Snapshot};
+
+/// Up to this many losses are all checked again when the user stops typing. That costs less than a
+/// search of the edited stack after each key.
+const FEW_LOSSES: usize = 16;
 
 impl Snapshot {
     /// Does the slow part of [`Self::conflicts`] for many keys at once. It changes no result.
@@ -28,25 +34,33 @@ impl Snapshot {
             return;
         }
         let stacks = self.stacks.iter_lazy().filter(|it| it.plan.is_none());
-        let stacks = Vec::from_iter(stacks.filter(|it| it.configured_ids.get().is_none()));
+        let stacks = Vec::from_iter(stacks.filter(|stack| {
+            stack.configured_ids.get().is_none()
+                && !losses.iter().all(|lost| stack.is_known_to_lack(lost))
+        }));
+        let ids = Vec::from_iter(losses.iter().flat_map(|lost| &lost.ids).copied());
+        let (digest, ids) = (Digest::new(&ids), Arc::new(FxHashSet::from_iter(ids)));
         stacks.par_iter().for_each(|stack| {
-            if let Some(ids) = self.find_configured_ids(stack, &losses) {
-                _ = stack.configured_ids.set(ids);
-                if stacks.len() > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
-                    stack.drop_root_bodies();
-                }
+            let find = || losses.iter().any(|lost| stack.may_configure(lost));
+            let may_configure = match self.cache_entry(("possible ids", digest), stack) {
+                Some((cache, key)) => cache.get_or_insert(key, find),
+                None => find(),
+            };
+            if may_configure {
+                _ = stack.configured_ids.set(self.find_configured_ids(stack));
+            } else {
+                _ = stack.absent_ids.set(ids.clone());
+            }
+            if stacks.len() > MAX_ACTIVE_STACKS {
+                stack.drop_root_bodies();
             }
         });
     }
 
-    /// `None` if the cache lacks them, and the text of the stack rules out all lost ids.
-    fn find_configured_ids(&self, stack: &LazyStack, losses: &[&LostIds]) -> Option<Box<[IdHash]>> {
+    fn find_configured_ids(&self, stack: &LazyStack) -> Box<[IdHash]> {
         let entry = self.cache_entry("configured ids", stack);
         if let Some(ids) = entry.and_then(|(cache, key)| cache.get(key)) {
-            return Some(ids);
-        }
-        if !losses.iter().any(|lost| stack.may_configure(lost)) {
-            return None;
+            return ids;
         }
         let (arguments, files) = rows::all_id_arguments(stack.force(), &self.registry);
         let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
@@ -54,7 +68,7 @@ impl Snapshot {
         if let Some((cache, key)) = entry.filter(|_| files.is_empty()) {
             cache.insert(key, &ids);
         }
-        Some(ids.into())
+        ids.into()
     }
 
     /// The losses whose ids a changed stack may have, or may have had, in an argument.
@@ -66,9 +80,12 @@ impl Snapshot {
         let versions = changed.iter();
         let versions = versions.flat_map(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)]);
         let versions = Vec::from_iter(versions.flatten());
-        let losses = self.claims.losses().filter(|(_, lost)| {
-            changed.len() > MAX_ACTIVE_STACKS || versions.iter().any(|it| it.may_configure(lost))
-        });
+        let takes_all = changed.len() > MAX_ACTIVE_STACKS
+            || !changed.is_empty() && self.claims.losses().nth(FEW_LOSSES).is_none();
+        let losses = self
+            .claims
+            .losses()
+            .filter(|(_, lost)| takes_all || versions.iter().any(|it| it.may_configure(lost)));
         losses
             .map(|(owner, _)| self.claims.loss_key(owner))
             .collect()

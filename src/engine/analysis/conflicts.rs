@@ -1,7 +1,6 @@
 //! Runs all searches for conflicts, and locates their victims.
 
-use std::sync::Arc;
-
+use crate::engine::claims::Victims;
 use crate::engine::claims::{
     Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim,
 };
@@ -42,34 +41,39 @@ impl Snapshot {
                 conflicts.extend(self.state_conflicts(address));
             }
         }
-        conflicts.iter_mut().for_each(|it| self.locate_victims(it));
+        self.locate_victims(&mut conflicts);
         conflicts.extend(self.reshaped_outputs(key));
         conflicts
     }
 
-    fn locate_victims(&self, conflict: &mut Conflict) {
-        match &conflict.subject {
-            // Each of these victims has a finding of its own.
-            ConflictSubject::Duplicate(_) | ConflictSubject::State | ConflictSubject::Order(_) => {}
-            ConflictSubject::Overlap(_)
-            | ConflictSubject::ReadObject(_)
-            | ConflictSubject::UsedObject
-            | ConflictSubject::SearchedObjects => {
-                let victims = Arc::make_mut(&mut conflict.victims).iter_mut();
-                for victim in victims.filter(|victim| victim.location.is_none()) {
-                    victim.location = self.target_location(victim.party);
-                }
-            }
-            ConflictSubject::Output(output) => {
-                let state = IndexSubject::state(&output.state);
-                if let Some(row) = state.and_then(|it| self.use_elsewhere(output.owner, &it)) {
-                    conflict.causes = [row.into()].into();
-                }
-                for victim in Arc::make_mut(&mut conflict.victims) {
-                    self.locate_read(output, victim);
+    fn locate_victims(&self, conflicts: &mut [Conflict]) {
+        let mut with_blocks = Vec::new();
+        for conflict in conflicts {
+            match &conflict.subject {
+                // Each of these victims has a finding of its own.
+                ConflictSubject::Duplicate(_)
+                | ConflictSubject::State
+                | ConflictSubject::Order(_) => {}
+                ConflictSubject::Overlap(_)
+                | ConflictSubject::ReadObject(_)
+                | ConflictSubject::UsedObject
+                | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),
+                ConflictSubject::Output(output) => {
+                    let state = IndexSubject::state(&output.state);
+                    if let Some(row) = state.and_then(|it| self.use_elsewhere(output.owner, &it)) {
+                        conflict.causes = [row.into()].into();
+                    }
+                    for victim in conflict.victims.to_mut() {
+                        self.locate_read(output, victim);
+                    }
                 }
             }
         }
+        Victims::update_all(with_blocks.into_iter(), |victim| {
+            if victim.location.is_none() {
+                victim.location = self.target_location(victim.party);
+            }
+        });
     }
 
     /// Finds the first read of an output. In another repository, that is a published row.

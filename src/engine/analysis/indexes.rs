@@ -46,6 +46,7 @@ impl Snapshot {
             .extend(self.find_configured_losses(previous, &changed));
         claims.shared.extend(self.claims.keys_of_readers(&changed));
         self.outputs.unstable_rows = Arc::default();
+        self.overview = Arc::default();
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,

@@ -48,6 +48,11 @@ impl Snapshot {
         ids.collect()
     }
 
+    /// Whether only `import` blocks show the id of a label. An edit of any stack can then change it.
+    pub(super) fn has_imported_labels(&self) -> bool {
+        group_by_label(self.shown_scopes()).len() > group_by_label(self.certain_scopes()).len()
+    }
+
     /// Whether another setting, or a stack without this label, has the id of a scope. An import may
     /// be copied from there, so it must not join the two scopes.
     fn occurs_without_label(&self, id: &str, label: &str, new_facts: &[Arc<StackFacts>]) -> bool {

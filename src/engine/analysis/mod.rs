@@ -13,6 +13,7 @@ mod labels;
 mod module_nodes;
 mod order;
 mod outputs;
+mod overview;
 mod preview;
 mod revision;
 mod searches;

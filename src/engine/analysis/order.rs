@@ -1,7 +1,6 @@
 //! Runs all searches for applies that must wait for other applies.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
 use crate::inputs::project::StackId;
@@ -40,7 +39,10 @@ impl Snapshot {
     /// Whether the states prove that the cause must wait. Without a whole state, each resource looks
     /// new. Equal ids in two realms are two objects.
     fn is_wait_proven(&self, conflict: &Conflict) -> bool {
-        let (cause, victim) = (conflict.causes[0].stack, conflict.victims[0].party.stack);
+        let (cause, victim) = (
+            conflict.causes[0].stack,
+            conflict.victims.first().party.stack,
+        );
         let realms = |stack| &self.stacks.lazy(stack).outline.realms;
         match &conflict.subject {
             ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
@@ -69,7 +71,7 @@ fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
         if let Some(cause) = conflict.causing_row() {
             let victims = conflict.victims.iter();
             let new = victims.filter(|victim| pairs.insert((cause, victim.party)));
-            conflict.victims = Arc::from_iter(new.cloned());
+            conflict.victims = new.cloned().collect();
         }
         !conflict.victims.is_empty()
     });

@@ -7,6 +7,8 @@ use std::sync::Arc;
 use imbl::shared_ptr::DefaultSharedPtr;
 use rustc_hash::FxBuildHasher;
 
+use smallvec::SmallVec;
+
 use crate::base::text::{Source, Span};
 use crate::engine::claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
@@ -14,7 +16,7 @@ use crate::engine::claims::{
 use crate::engine::plan::{
     DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
 };
-use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
+use crate::identity::{Address, Identity, IdentityRegistry, Trace};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use crate::inputs::github::repository::GithubRepositories;
 use crate::inputs::packages::PackageStore;
@@ -30,6 +32,7 @@ use crate::language::syntax::BlockId;
 use super::deleted_blocks::DeletedBlocks;
 use super::elsewhere::Elsewhere;
 use super::outputs::SharedOutputs;
+use super::overview::Overview;
 use super::revision::Revision;
 use super::units::UnitIndex;
 
@@ -67,6 +70,7 @@ pub struct Snapshot {
     pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
     pub(super) outputs: SharedOutputs,
+    pub(super) overview: Arc<Overview>,
     /// The module files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub(super) missing_content: Arc<MissingContent>,
@@ -350,22 +354,30 @@ impl Snapshot {
 
     /// The rows of a resource block, sorted by stack.
     pub fn rows_of(&self, file: &ConfigFile, block: BlockId) -> Vec<RowRef> {
-        let Some(block) = file.find_block(block) else {
-            return Vec::new();
-        };
-        let mut rows = Vec::new();
-        let is_same_stack = |a: &ModuleNodeRef, b: &ModuleNodeRef| a.stack == b.stack;
-        for nodes in self.nodes_of_file(file).chunk_by(is_same_stack) {
-            let (stack, from) = (nodes[0].stack, rows.len());
-            let planned = &self.stacks[stack];
-            let resources = nodes
-                .iter()
-                .filter_map(|at| self.resource_id(*at, file, &block));
-            let here = resources.flat_map(|id| planned.rows_of_resource(id));
-            rows.extend(here.map(|row| RowRef { stack, row }));
-            rows[from..].sort_unstable();
-        }
-        rows
+        self.rows_in_stacks(file, block, |_| true).collect()
+    }
+
+    /// Like [`Self::rows_of`], but plans only the wanted stacks, one after the other.
+    pub(crate) fn rows_in_stacks(
+        &self,
+        file: &ConfigFile,
+        block: BlockId,
+        is_wanted: impl Fn(StackId) -> bool,
+    ) -> impl Iterator<Item = RowRef> {
+        let block = file.find_block(block);
+        let by_stack = self.nodes_of_file(file).chunk_by(|a, b| a.stack == b.stack);
+        by_stack
+            .filter(move |nodes| is_wanted(nodes[0].stack))
+            .flat_map(move |nodes| {
+                let stack = nodes[0].stack;
+                let resources = nodes
+                    .iter()
+                    .filter_map(|at| self.resource_id(*at, file, block.as_ref()?));
+                let rows = resources.flat_map(|id| self.stacks[stack].rows_of_resource(id));
+                let mut rows = SmallVec::<[_; 4]>::from_iter(rows.map(|row| RowRef { stack, row }));
+                rows.sort_unstable();
+                rows
+            })
     }
 
     /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
@@ -442,15 +454,6 @@ impl Snapshot {
     pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
         let stack = &self.stacks[stack];
         rows::declared_config(stack, &self.registry, address)
-    }
-
-    /// The number of stacks for each realm that is used after the next apply.
-    pub fn realms(&self) -> BTreeMap<&Realm, usize> {
-        let mut counts = BTreeMap::new();
-        for realm in self.stacks.iter_lazy().flat_map(|it| &it.outline.realms) {
-            *counts.entry(realm).or_default() += 1;
-        }
-        counts
     }
 
     /// Whether two stacks have the same state.

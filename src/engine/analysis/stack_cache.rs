@@ -1,5 +1,6 @@
 //! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
 
+use std::hash::Hash;
 use std::sync::Arc;
 
 use rayon::prelude::*;
@@ -43,7 +44,7 @@ impl<'a> StackCache<'a> {
             .for_each(|file| file.restore_syntax_errors(cache));
         Some(Self {
             cache,
-            settings: workspace.settings_digest(cache)?,
+            settings: workspace.settings_digest(),
             registry: &snapshot.registry,
         })
     }
@@ -79,9 +80,13 @@ impl<'a> StackCache<'a> {
         let files = &stack.footprint.files;
         if !files.is_empty() {
             // This stack reads files, which could change before a deferred plan. So each run plans it.
-            let mut stamps = files.values().flatten();
-            let is_trusted = stamps.all(|stamp| self.cache.trusts(stamp));
-            let digest = is_trusted.then(|| Digest::new((key, files)));
+            let contents = files.iter().map(|(path, stamp)| match stamp {
+                Some(stamp) => Some((path, Some(self.cache.content_digest(path, *stamp)?))),
+                None => Some((path, None)),
+            });
+            let digest = contents
+                .collect::<Option<Vec<_>>>()
+                .map(|contents| Digest::new((key, contents)));
             return AnalysedStack::new(stack, self.registry, digest);
         }
         if listed.is_empty() && !read.is_empty() {
@@ -96,7 +101,11 @@ impl<'a> StackCache<'a> {
 
 impl Snapshot {
     /// The cache, and the key for one kind of result that depends only on a stack.
-    pub(super) fn cache_entry(&self, kind: &str, stack: &LazyStack) -> Option<(&Cache, Digest)> {
+    pub(super) fn cache_entry(
+        &self,
+        kind: impl Hash,
+        stack: &LazyStack,
+    ) -> Option<(&Cache, Digest)> {
         Some((
             self.outputs.cache.as_deref()?,
             Digest::new((kind, stack.digest?)),

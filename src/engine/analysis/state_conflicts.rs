@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
+use crate::engine::claims::Victims;
 use crate::engine::claims::{
     Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim, harm,
 };
@@ -213,7 +214,7 @@ fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflic
         })
     });
     let overwritten = losses.keys().map(|other| Victim::new(*other, false));
-    let by_harm: [(Harm, Arc<[Victim]>); 2] = [
+    let by_harm: [(Harm, Victims); 2] = [
         (Harm::Destroys, destroyed.collect()),
         (Harm::Overwrites, overwritten.collect()),
     ];

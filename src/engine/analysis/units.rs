@@ -1,10 +1,15 @@
 //! The files of Terragrunt units that are not configuration files of the workspace.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::OnceLock;
+
+use rustc_hash::FxHashMap;
 
 use crate::base::files::file_name;
+use crate::engine::plan::LazyStack;
 use crate::engine::plan::Stacks;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
@@ -15,31 +20,61 @@ use crate::language::eval::{Location, Value};
 use crate::language::syntax::Expression;
 
 use super::Snapshot;
+use super::snapshot::PathMap;
+
+type UnitsByPath = FxHashMap<Arc<Path>, Vec<StackId>>;
 
 /// Facts about all units. Empty if the workspace does not use Terragrunt.
 #[derive(Default)]
 pub(super) struct UnitIndex {
-    is_used: bool,
-    generated: HashMap<Arc<Path>, Arc<GeneratedFile>>,
+    generated: PathMap<Arc<GeneratedFile>>,
     unread_stacks: Vec<Location>,
     broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     files: UnitFiles,
+    /// The sorted units that have looked at each path. Set when it is first needed.
+    readers: Arc<OnceLock<UnitsByPath>>,
 }
 
 impl UnitIndex {
     pub(super) fn new(workspace: &Workspace, stacks: &Stacks) -> Self {
+        let generated = stacks.iter_lazy().flat_map(|stack| generated_files(stack));
+        Self::with_generated_files(workspace, generated.collect())
+    }
+
+    /// The index after some stacks got new versions. `None` if one of them generates other paths.
+    pub(super) fn updated(
+        &self,
+        workspace: &Workspace,
+        versions: [&Stacks; 2],
+        changed: impl Iterator<Item = StackId>,
+    ) -> Option<Self> {
+        let (mut generated, mut readers) = (self.generated.clone(), self.readers.clone());
+        for stack in changed {
+            let [old, new] =
+                versions.map(|it| generated_files(it.lazy(stack)).map(|(path, _)| path));
+            old.eq(new).then_some(())?;
+            let [old, new] = versions.map(|it| BTreeSet::from_iter(read_paths(it.lazy(stack))));
+            if old != new {
+                readers = Arc::default();
+            }
+            generated.extend(generated_files(versions[1].lazy(stack)));
+        }
+        Some(Self {
+            readers,
+            ..Self::with_generated_files(workspace, generated)
+        })
+    }
+
+    fn with_generated_files(workspace: &Workspace, generated: PathMap<Arc<GeneratedFile>>) -> Self {
         let Some(all) = &workspace.units else {
             return Self::default();
         };
-        let units = stacks.iter_lazy().filter_map(|stack| stack.unit.as_ref());
-        let generated = units.flat_map(|unit| &unit.generated);
-        let in_modules = generated.filter(|it| !it.has_only_backend);
         Self {
-            is_used: true,
-            generated: HashMap::from_iter(in_modules.map(|it| (it.file.path.clone(), it.clone()))),
+            generated,
             unread_stacks: all.unread_stacks().to_vec(),
             broken_files: all.broken_files().clone(),
             files: all.to_editable_copy(),
+            readers: Arc::default(),
         }
     }
 
@@ -60,6 +95,29 @@ impl UnitIndex {
         let generated = self.generated.get(path).map(|it| &it.file);
         generated.or_else(|| self.broken_files.get(path)?.content.as_ref())
     }
+}
+
+/// The generated files in the root module of a stack.
+fn generated_files(stack: &LazyStack) -> impl Iterator<Item = (Arc<Path>, Arc<GeneratedFile>)> {
+    let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
+    generated
+        .filter(|it| !it.has_only_backend)
+        .map(|it| (it.file.path.clone(), it.clone()))
+}
+
+fn read_paths(stack: &LazyStack) -> impl Iterator<Item = &Arc<Path>> {
+    stack.unit.iter().flat_map(|unit| unit.read_paths())
+}
+
+fn index_readers(stacks: &Stacks) -> UnitsByPath {
+    let mut readers = UnitsByPath::default();
+    for stack in stacks.iter_lazy() {
+        for path in read_paths(stack) {
+            readers.entry(path.clone()).or_default().push(stack.id);
+        }
+    }
+    readers.values_mut().for_each(Vec::dedup);
+    readers
 }
 
 impl Snapshot {
@@ -85,9 +143,12 @@ impl Snapshot {
 
     /// The units whose evaluation has looked at a path, sorted.
     pub(crate) fn units_reading(&self, path: &Path) -> impl Iterator<Item = (StackId, &Arc<Unit>)> {
-        let stacks = self.stacks.iter_lazy().take_while(|_| self.units.is_used);
-        let units = stacks.filter_map(|stack| Some((stack.id, stack.unit.as_ref()?)));
-        units.filter(move |(_, unit)| unit.reads(path))
+        let readers = self
+            .units
+            .readers
+            .get_or_init(|| index_readers(&self.stacks));
+        let stacks = readers.get(path).into_iter().flatten();
+        stacks.filter_map(|&id| Some((id, self.stacks.get_lazy(id)?.unit.as_ref()?)))
     }
 
     /// The stack files, and the blocks in them, whose units are not known.

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::claims::Victims;
 use crate::engine::claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
     WeakUse,
@@ -42,6 +43,9 @@ impl Finding {
 
     /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
     fn with_doubts(mut self, conflict: &Conflict) -> Self {
+        if conflict.victims.iter().all(|victim| victim.doubt.is_none()) {
+            return self;
+        }
         let is_at_cause = conflict.causes.contains(&self.parties[0]);
         let victims = conflict.victims.iter();
         let victims = victims.filter(|victim| is_at_cause || victim.party == self.parties[0]);
@@ -104,6 +108,9 @@ impl Finding {
     /// A finding that rests on what other repositories have published is no error. If the states
     /// have the problem already, another repository's pipeline must not fail this one.
     fn with_parties_elsewhere(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
+        if snapshot.claims_elsewhere().is_none() {
+            return self;
+        }
         let rows = conflict.parties().filter_map(RowOrStack::row);
         let mut rows = Vec::from_iter(rows.filter(|row| row.stack.is_elsewhere()));
         if rows.is_empty() {
@@ -180,10 +187,10 @@ impl Finding {
     }
 
     /// The victims, if they are the related locations.
-    pub(crate) fn listed_victims(&self) -> Option<&[Victim]> {
+    pub(crate) fn listed_victims(&self) -> Option<&Victims> {
         let conflict = self.conflict.as_ref()?;
         let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
-        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&*conflict.victims)
+        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.victims)
     }
 
     /// The object of a duplicate. All findings with the same object are one problem.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::base::text::TextChange;
 use crate::base::text::end_sentence;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{Conflict, RowOrStack, RowRef};
@@ -104,6 +105,8 @@ pub(super) enum FixData {
     Choices(Vec<Fix>),
     /// The finding is about a realm tag with this key.
     RealmKey(Box<str>),
+    /// Another finding lists the fix for all readers, or for the whole file.
+    WithoutSharedFix,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -206,6 +209,26 @@ impl Finding {
         let notes = self.notes.iter();
         let shown = notes.filter(move |note| [Audience::All, audience].contains(&note.audience));
         shown.map(|note| &*note.text)
+    }
+
+    /// The same finding after an edit of a file. `None` if the edit changed the underlined text.
+    pub(super) fn moved(&self, path: &Path, change: TextChange) -> Option<Self> {
+        let move_location = |location: &mut Location| {
+            if *location.path == *path {
+                location.span = change.move_span(location.span)?;
+            }
+            Some(())
+        };
+        let mut finding = self.clone();
+        move_location(&mut finding.location)?;
+        finding
+            .related
+            .retain_mut(|it| move_location(&mut it.location).is_some());
+        // A prepared fix belongs to the old text.
+        if matches!(finding.fix_data, FixData::Prepared(_) | FixData::Choices(_)) {
+            finding.fix_data = FixData::None;
+        }
+        Some(finding)
     }
 
     /// The quick fixes, the most likely first. `snapshot` is the one with the finding.

@@ -6,19 +6,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
+use serde::Deserialize;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
 use crate::engine::analysis::Snapshot;
+use crate::engine::claims::Conflict;
 use crate::engine::claims::{Harm, SharedKey};
 use crate::inputs::project::StackId;
+use crate::inputs::project::is_module_file;
 use crate::inputs::settings::Settings;
 
 use super::findings::enabled_checks;
 use super::{Check, CheckScope, Finding};
+
+/// A key with more overlaps is not cached, because each of them would store all its victims.
+const MAX_OVERLAPS: usize = 64;
 
 /// The keys of findings and fixes in one snapshot. A key is `None` if its result cannot be cached.
 pub(crate) struct FindingCache<'a> {
@@ -61,15 +68,18 @@ impl<'a> FindingCache<'a> {
             let callers = stack
                 .module()
                 .map(|it| snapshot.nodes_of_directory(&it.directory).len());
+            let broken = Vec::from_iter(snapshot.claims.broken_reads_of(stack.id));
             let inputs = stack.digest.zip(snapshot.output_owners_digest(stack.id));
-            let digest = inputs.zip(parts).map(|it| Digest::new((it, callers)));
+            let digest = inputs
+                .zip(parts)
+                .map(|it| Digest::new((it, callers, broken)));
             (stack.id, digest)
         });
         Some(Self {
             cache,
             snapshot,
             workspace: Digest::new((codes, BTreeMap::from_iter(&*snapshot.symlinks))),
-            realms: Digest::new(Vec::from_iter(snapshot.realms().into_keys())),
+            realms: Digest::new(Vec::from_iter(snapshot.realms().keys())),
             neighbourhoods: neighbourhoods.collect(),
             shared,
         })
@@ -86,40 +96,32 @@ impl<'a> FindingCache<'a> {
         if key.object().is_some_and(|object| removed.contains(object)) {
             return None;
         }
+        if let SharedKey::Overlap(key) = key
+            && self.snapshot.claims.overlaps_of_key(*key).len() > MAX_OVERLAPS
+        {
+            return None;
+        }
         let (conflict, stacks) = self.shared.get(key)?;
         let stacks = self.stacks_digest(stacks)?;
         Some(Digest::new(("shared", self.workspace, conflict, stacks)))
     }
 
-    /// Stands for a file, and for the stacks that use it.
-    pub(super) fn file_digest(&self, path: &Path) -> Option<Digest> {
-        let file = self.snapshot.file(path)?.digest();
+    /// The key of the [local fixes](has_local_fixes) of some findings in one file.
+    pub(super) fn local_fixes_key(&self, path: &Path, findings: &[&Finding]) -> Option<Digest> {
+        let file = self.snapshot.file(path).filter(|_| !findings.is_empty())?;
         let stacks = self.stacks_digest(&self.snapshot.stacks_affected_by(path))?;
-        Some(Digest::new((file, stacks)))
-    }
-
-    /// The key of the fixes of some findings. `file` is the [`Self::file_digest`] of their location.
-    pub(super) fn fixes_key(&self, file: Digest, findings: &[Finding]) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
-        builder.add(("fixes", self.workspace, self.realms, file));
-        for finding in findings {
-            let scope = &Check::by_code(finding.code)?.scope;
-            let conflict = finding.conflict.as_ref();
-            if !matches!(scope, CheckScope::Stack(_) | CheckScope::StackOrFile(..))
-                && finding.object().is_none()
-                && conflict.is_none_or(|it| it.relation().is_none())
-            {
-                return None;
-            }
-            // The fix that restores a name plans all stacks that use the edited literal.
-            let is_removal = conflict.is_some_and(|it| match it.overlap_use() {
-                Some(used) => used.is_removal(),
-                None => it.harm.is_some_and(Harm::is_loss),
-            });
-            if is_removal {
-                return None;
-            }
-            builder.add(postcard::to_allocvec(finding).ok()?);
+        builder.add(("fixes", self.workspace, self.realms, file.digest(), stacks));
+        for &finding in findings {
+            // The neighbourhood stands for the parties of the conflict, which can be thousands.
+            let mut own = finding.clone();
+            builder.add(
+                own.conflict
+                    .take()
+                    .as_ref()
+                    .map(|it| (&it.subject, it.harm, it.timing)),
+            );
+            builder.add(postcard::to_allocvec(&own).ok()?);
             if let Some(stack) = finding.stack() {
                 builder.add((*self.neighbourhoods.get(&stack)?)?);
             }
@@ -137,6 +139,59 @@ impl<'a> FindingCache<'a> {
             builder.add((*self.neighbourhoods.get(stack)?)?);
         }
         Some(builder.build())
+    }
+}
+
+/// Whether the fixes of a finding depend only on its file, the stacks of that file, and their
+/// neighbours.
+pub(super) fn has_local_fixes(finding: &Finding) -> bool {
+    let Some(conflict) = &finding.conflict else {
+        let scope = Check::by_code(finding.code).map(|check| &check.scope);
+        return match scope {
+            Some(CheckScope::Stack(_) | CheckScope::StackOrFile(..)) => true,
+            Some(CheckScope::File(_)) => is_module_file(&finding.location.path),
+            _ => false,
+        };
+    };
+    // The fix that restores a name plans all stacks that use the edited literal.
+    match conflict.overlap_use() {
+        Some(used) => !used.is_removal(),
+        None => conflict.duplicate_key().is_some() && !conflict.harm.is_some_and(Harm::is_loss),
+    }
+}
+
+/// The findings about one object or key, as the cache stores them. Many can have one conflict.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct PackedFindings {
+    conflicts: Vec<Arc<Conflict>>,
+    /// Each has the position of its conflict in place of the conflict.
+    findings: Vec<(Finding, Option<usize>)>,
+}
+
+impl PackedFindings {
+    pub(super) fn new(findings: impl Iterator<Item = Finding>) -> Self {
+        let mut packed = Self::default();
+        for mut finding in findings {
+            let position = finding.conflict.take().map(|conflict| {
+                if packed.conflicts.last() != Some(&conflict) {
+                    packed.conflicts.push(conflict);
+                }
+                packed.conflicts.len() - 1
+            });
+            packed.findings.push((finding, position));
+        }
+        packed
+    }
+
+    pub(super) fn unpack(self) -> Vec<Finding> {
+        let findings = self
+            .findings
+            .into_iter()
+            .map(|(finding, position)| Finding {
+                conflict: position.map(|position| self.conflicts[position].clone()),
+                ..finding
+            });
+        findings.collect()
     }
 }
 

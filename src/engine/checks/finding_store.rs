@@ -125,11 +125,45 @@ impl FindingStore {
         self.files_of_source.insert(source, files);
     }
 
-    /// Lets the next `commit` apply the `allow` comments of edited files.
-    pub(super) fn reread_comments(&mut self, edited: &BTreeSet<Arc<Path>>) {
-        self.uncommitted_files.extend(edited.iter().cloned());
-        self.uncommitted_files
-            .extend(std::mem::take(&mut self.files_allowed_elsewhere));
+    /// Changes or removes the findings that a source has in one file.
+    pub(super) fn update_in_file(
+        &mut self,
+        source: &FindingSource,
+        path: &Arc<Path>,
+        update: impl Fn(&Finding) -> Option<Finding>,
+    ) {
+        if let Some(findings) = self
+            .by_source
+            .get_mut(path)
+            .and_then(|it| it.get_mut(source))
+        {
+            *findings = findings
+                .iter()
+                .filter_map(|it| update(it))
+                .map(Arc::new)
+                .collect();
+            self.uncommitted_files.insert(path.clone());
+        }
+    }
+
+    /// About the number of rows and stacks behind the findings of a source.
+    pub(super) fn party_count(&self, source: &FindingSource) -> usize {
+        let files = self
+            .files_of_source
+            .get(source)
+            .map_or(&[][..], Vec::as_slice);
+        let findings = files
+            .first()
+            .and_then(|path| self.by_source.get(path)?.get(source));
+        let conflict = findings.and_then(|findings| findings.first()?.conflict.as_ref());
+        files
+            .len()
+            .max(conflict.map_or(0, |conflict| conflict.victims.len()))
+    }
+
+    /// The files whose lists depend on a comment or a link in another file. Commit them again.
+    pub(super) fn take_dependent_files(&mut self) -> BTreeSet<Arc<Path>> {
+        &std::mem::take(&mut self.files_allowed_elsewhere) | &self.shared_files
     }
 
     /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.

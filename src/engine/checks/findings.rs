@@ -3,19 +3,24 @@
 //! An edit causes only these to be checked again: changed files, stacks that were analysed again,
 //! and the objects and states that they share. The result is the same as that of a full run.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use rustc_hash::FxHashSet;
+
 use crate::base::files::file_name;
+use crate::base::text::TextChange;
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff};
 use crate::engine::claims::{ClaimIndex, SharedKey};
 use crate::inputs::config::is_test_file;
 use crate::inputs::project::{StackId, is_editable};
 use crate::inputs::settings::Settings;
 
+use super::finding_cache::PackedFindings;
 use super::finding_cache::{FindingCache, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
@@ -23,6 +28,9 @@ use super::rules::inputs::{syntax, unreadable_file};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
+
+/// A finding that needs more stacks than this is not recomputed before the user stops typing.
+const MAX_STACKS_PER_KEY: usize = 32;
 
 /// All findings of a workspace.
 #[derive(Clone)]
@@ -34,6 +42,8 @@ pub(crate) struct Findings {
     merged: MergedFindings,
     /// Objects and states that changed since the last [`Self::update_cross_stack`].
     pending_keys: BTreeSet<SharedKey>,
+    /// The snapshot of the last update.
+    snapshot: Snapshot,
 }
 
 impl Findings {
@@ -87,6 +97,7 @@ impl Findings {
             store: FindingStore::default(),
             merged: MergedFindings::default(),
             pending_keys: BTreeSet::new(),
+            snapshot: snapshot.clone(),
         }
     }
 
@@ -121,15 +132,7 @@ impl Findings {
             self.check_files(snapshot, diff.files.iter().cloned());
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
             self.pending_keys.extend(diff.shared.clone());
-            let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
-            let sources: HashSet<_> = sources.cloned().collect();
-            let is_shown =
-                |key: &&SharedKey| sources.contains(&FindingSource::Shared((*key).clone()));
-            let shown = self.pending_keys.iter().filter(is_shown);
-            self.check_shared(snapshot, shown.cloned().collect(), None);
-            if sources.contains(&FindingSource::Workspace) {
-                self.check_workspace(snapshot);
-            }
+            self.update_shown(snapshot, diff);
             commit_with_shared_files(&mut self.store, snapshot, &diff.files);
             if diff.stack_list_changed {
                 self.update_cross_stack(snapshot);
@@ -138,6 +141,39 @@ impl Findings {
         for path in &diff.files {
             self.store.mark_edited(path);
         }
+        self.snapshot = snapshot.clone();
+    }
+
+    /// Updates the findings that need several stacks, and are shown in an edited file. Those that
+    /// need many stacks only move with the text, so that a key costs the same in any workspace.
+    fn update_shown(&mut self, snapshot: &Snapshot, diff: &SnapshotDiff) {
+        let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
+        let sources: HashSet<_> = sources.cloned().collect();
+        let edit = LazyCell::new(|| find_text_edit(&self.snapshot, snapshot, diff));
+        let (mut keys, mut is_workspace_due) = (Vec::new(), false);
+        for source in sources {
+            let stack_count = match &source {
+                FindingSource::Shared(key) if self.pending_keys.contains(key) => {
+                    self.store.party_count(&source)
+                }
+                FindingSource::Workspace => snapshot.stacks.len(),
+                _ => continue,
+            };
+            if stack_count > MAX_STACKS_PER_KEY
+                && let Some((path, change)) = &*edit
+            {
+                self.store
+                    .update_in_file(&source, path, |finding| finding.moved(path, *change));
+            } else if let FindingSource::Shared(key) = source {
+                keys.push(key);
+            } else {
+                is_workspace_due = true;
+            }
+        }
+        self.check_shared(snapshot, keys, None);
+        if is_workspace_due {
+            self.check_workspace(snapshot);
+        }
     }
 
     /// Updates the findings that need several stacks.
@@ -145,7 +181,8 @@ impl Findings {
         let keys = std::mem::take(&mut self.pending_keys);
         self.check_shared(snapshot, keys.into_iter().collect(), None);
         self.check_workspace(snapshot);
-        commit_with_shared_files(&mut self.store, snapshot, &BTreeSet::new());
+        let dependent = self.store.take_dependent_files();
+        commit_with_shared_files(&mut self.store, snapshot, &dependent);
     }
 
     /// The findings of each file.
@@ -247,17 +284,20 @@ impl Findings {
     }
 
     fn merge_and_store(&mut self, snapshot: &Snapshot, results: Vec<(Reporter, StackFindings)>) {
-        let mut changed_keys: HashSet<_> = results
+        let mut changed_keys: FxHashSet<_> = results
             .into_iter()
             .flat_map(|(reporter, findings)| self.merged.replace(&reporter, findings))
             .collect();
-        changed_keys.extend(self.merged.conditional_keys.iter().cloned());
-        let findings = changed_keys.into_iter().map(|key| {
-            let merged = self.merged.merged(&key).into_iter().collect();
-            let findings = self.apply_settings(snapshot, merged);
-            (FindingSource::Stacks(key), findings)
-        });
-        let findings = findings.collect();
+        self.merged.add_dependent_keys(&mut changed_keys);
+        let findings = Vec::from_iter(changed_keys)
+            .into_par_iter()
+            .with_min_len(256)
+            .map(|key| {
+                let merged = self.merged.merged(&key).into_iter().collect();
+                let findings = self.apply_settings(snapshot, merged);
+                (FindingSource::Stacks(key), findings)
+            });
+        let findings = findings.filter(|it| self.store.is_changed_by(it)).collect();
         self.store_all(findings);
     }
 
@@ -275,9 +315,9 @@ impl Findings {
                     CheckScope::Conflicts(run) => run(snapshot, &conflicts),
                     _ => Vec::new(),
                 });
-                findings.collect()
+                PackedFindings::new(findings)
             };
-            let findings = cached(cache, |it| it.shared_key(&key), run_all);
+            let findings = cached(cache, |it| it.shared_key(&key), run_all).unpack();
             let findings = self.apply_settings(snapshot, findings);
             (FindingSource::Shared(key), findings)
         };
@@ -332,6 +372,25 @@ impl Findings {
         }
         findings
     }
+}
+
+/// The edit between two snapshots, if it changes one file and all rows keep their numbers.
+fn find_text_edit(
+    old: &Snapshot,
+    new: &Snapshot,
+    diff: &SnapshotDiff,
+) -> Option<(Arc<Path>, TextChange)> {
+    let path = diff
+        .files
+        .first()
+        .filter(|_| diff.files.len() == 1 && !diff.stack_list_changed)?;
+    let keeps_rows = |stack: &StackId| {
+        let [old, new] = [old, new].map(|it| it.stacks[*stack].rows.iter().map(|row| &row.address));
+        old.len() <= new.len() && old.zip(new).all(|(old, new)| old == new)
+    };
+    let change = TextChange::new(old.source(path)?.text(), new.source(path)?.text());
+    (diff.stacks.len() <= MAX_STACKS_PER_KEY && diff.stacks.iter().all(keeps_rows))
+        .then(|| (path.clone(), change))
 }
 
 /// Text in a Terragrunt file counts only if it reaches a unit. No apply reads a test file.

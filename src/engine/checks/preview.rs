@@ -4,7 +4,6 @@
 
 use crate::engine::analysis::Preview;
 use crate::inputs::settings::Settings;
-use crate::language::eval::Location;
 
 use super::{Check, CheckScope, Finding, Findings, FindingsByFile};
 
@@ -16,7 +15,7 @@ pub(crate) fn preview_findings(
 ) -> Vec<Finding> {
     let old = before.in_file(&preview.path);
     let old = old.filter(|finding| !needs_no_stack(finding));
-    let mut findings = Vec::from_iter(old.filter_map(|it| move_finding(preview, it.clone())));
+    let mut findings = Vec::from_iter(old.filter_map(|it| it.moved(&preview.path, preview.change)));
 
     let fresh = Findings::for_preview(preview, editor);
     for finding in fresh.by_file().in_file(&preview.path) {
@@ -33,20 +32,6 @@ pub(crate) fn preview_findings(
 
 fn needs_no_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(|it| matches!(it.scopes()[0], CheckScope::File(_)))
-}
-
-/// `None` if the edit changed its text.
-fn move_finding(preview: &Preview, mut finding: Finding) -> Option<Finding> {
-    let move_location = |location: &mut Location| {
-        if location.path == preview.path {
-            location.span = preview.change.move_span(location.span)?;
-        }
-        Some(())
-    };
-    move_location(&mut finding.location)?;
-    let related = &mut finding.related;
-    related.retain_mut(|it| move_location(&mut it.location).is_some());
-    Some(finding)
 }
 
 #[cfg(test)]

@@ -17,7 +17,8 @@ pub(super) fn commit_with_shared_files(
     snapshot: &Snapshot,
     edited: &BTreeSet<Arc<Path>>,
 ) {
-    store.reread_comments(edited);
+    // Their `allow` comments may have changed.
+    store.uncommitted_files.extend(edited.iter().cloned());
     let changed = store.uncommitted_files.iter();
     let mut files: BTreeSet<_> = changed
         .filter_map(|it| snapshot.symlinks.get(it))
@@ -25,7 +26,9 @@ pub(super) fn commit_with_shared_files(
         .collect();
     files.extend(edited.iter().cloned());
     // The target of a removed link is unknown, so update all shared files.
-    files.extend(store.shared_files.iter().cloned());
+    if edited.iter().any(|path| snapshot.file(path).is_none()) {
+        files.extend(store.shared_files.iter().cloned());
+    }
     store.commit(snapshot);
     for path in files {
         let own = store.by_file.in_file(&path).filter(|it| it.link.is_none());

@@ -3,10 +3,12 @@
 //! A module used by fifty stacks gives one finding, not fifty. When one stack changes, only its own
 //! part is replaced.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
+use std::collections::hash_map::Entry;
 use std::path::Path;
 use std::sync::Arc;
 
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::count_noun;
@@ -73,7 +75,7 @@ pub(super) struct StackFindings {
     #[serde(skip)]
     pub(super) code: CheckCode,
     stack: Option<StackId>,
-    verdicts: HashMap<FindingKey, Verdict>,
+    verdicts: FxHashMap<FindingKey, Verdict>,
 }
 
 impl StackFindings {
@@ -81,7 +83,7 @@ impl StackFindings {
         Self {
             code: "",
             stack,
-            verdicts: HashMap::new(),
+            verdicts: FxHashMap::default(),
         }
     }
 
@@ -198,10 +200,10 @@ impl Finding {
 /// The findings of all stacks.
 #[derive(Clone, Default)]
 pub(super) struct MergedFindings {
-    keys_by_reporter: HashMap<Reporter, Vec<FindingKey>>,
-    verdicts: HashMap<FindingKey, BTreeMap<Reporter, Verdict>>,
-    /// The keys with a [`Verdict::ProblemIfEffective`]. Any stack can change their findings.
-    pub(super) conditional_keys: HashSet<FindingKey>,
+    keys_by_reporter: FxHashMap<Reporter, Vec<FindingKey>>,
+    verdicts: FxHashMap<FindingKey, BTreeMap<Reporter, Verdict>>,
+    /// The keys with a [`Verdict::ProblemIfEffective`], by its cause.
+    conditional_keys: FxHashMap<FindingKey, FxHashSet<FindingKey>>,
 }
 
 impl MergedFindings {
@@ -216,8 +218,8 @@ impl MergedFindings {
         &mut self,
         reporter: &Reporter,
         findings: StackFindings,
-    ) -> HashSet<FindingKey> {
-        let mut changed = HashSet::new();
+    ) -> Vec<FindingKey> {
+        let mut changed = Vec::new();
         let old_keys = self.keys_by_reporter.remove(reporter);
         if !findings.verdicts.is_empty() {
             let keys = findings.verdicts.keys().cloned().collect();
@@ -228,25 +230,48 @@ impl MergedFindings {
                 continue;
             }
             if let Some(verdicts) = self.verdicts.get_mut(&key) {
-                verdicts.remove(reporter);
+                let removed = verdicts.remove(reporter);
                 if verdicts.is_empty() {
                     self.verdicts.remove(&key);
-                    self.conditional_keys.remove(&key);
+                    if let Some(Verdict::ProblemIfEffective(_, cause)) = removed {
+                        self.remove_conditional_key(cause, &key);
+                    }
                 }
             }
-            changed.insert(key);
+            changed.push(key);
         }
         for (key, verdict) in findings.verdicts {
-            if let Verdict::ProblemIfEffective(..) = verdict {
-                self.conditional_keys.insert(key.clone());
+            if let Verdict::ProblemIfEffective(_, cause) = &verdict {
+                self.conditional_keys
+                    .entry(cause.clone())
+                    .or_default()
+                    .insert(key.clone());
             }
             let verdicts = self.verdicts.entry(key.clone()).or_default();
             if verdicts.get(reporter) != Some(&verdict) {
                 verdicts.insert(reporter.clone(), verdict);
-                changed.insert(key);
+                changed.push(key);
             }
         }
         changed
+    }
+
+    fn remove_conditional_key(&mut self, cause: FindingKey, key: &FindingKey) {
+        if let Entry::Occupied(mut keys) = self.conditional_keys.entry(cause) {
+            keys.get_mut().remove(key);
+            if keys.get().is_empty() {
+                keys.remove();
+            }
+        }
+    }
+
+    /// Adds the keys whose findings depend on the verdicts for the changed keys.
+    pub(super) fn add_dependent_keys(&self, changed: &mut FxHashSet<FindingKey>) {
+        let dependent = changed
+            .iter()
+            .filter_map(|key| self.conditional_keys.get(key));
+        let dependent = Vec::from_iter(dependent.flatten().cloned());
+        changed.extend(dependent);
     }
 
     fn is_effective(&self, key: &FindingKey) -> bool {
@@ -287,7 +312,7 @@ impl MergedFindings {
             let note = format!("this affects {resources} resources in {stacks}");
             merged.add_note(note);
         }
-        let mut seen = HashSet::new();
+        let mut seen = FxHashSet::default();
         let related = merged.related.into_iter();
         let distinct = related.filter(|related| seen.insert(related.location.clone()));
         merged.related = limit_related(distinct, |related| related);

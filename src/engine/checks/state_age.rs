@@ -34,11 +34,14 @@ pub(super) fn append_state_age(
         return;
     }
     let now = SystemTime::now();
-    let stacks = BTreeSet::from_iter(finding.source_stacks());
-    let stacks = stacks.into_iter().map(|id| snapshot.stacks.lazy(id));
-    let old: Vec<_> = stacks
-        .filter(|stack| settings.is_old(stack, now).is_some())
-        .collect();
+    let stacks = finding
+        .source_stacks()
+        .filter(|id| settings.is_old(snapshot.stacks.lazy(*id), now).is_some());
+    let old = Vec::from_iter(
+        BTreeSet::from_iter(stacks)
+            .into_iter()
+            .map(|id| snapshot.stacks.lazy(id)),
+    );
     let modified = old
         .iter()
         .filter_map(|stack| stack.state.as_ref()?.modified);

@@ -10,6 +10,7 @@ use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
+use super::Victims;
 use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, WaitReason};
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
@@ -22,7 +23,7 @@ pub(crate) struct Conflict {
     /// victim [is harmed](Victim::is_harmed).
     pub(crate) harm: Option<Harm>,
     /// All victims, never empty. Stacks that harm each other are both causes and victims.
-    pub(crate) victims: Arc<[Victim]>,
+    pub(crate) victims: Victims,
     pub(crate) timing: Timing,
 }
 
@@ -146,7 +147,8 @@ impl Conflict {
 
     /// Adds the users of an object to its readers.
     pub(crate) fn add_users(&mut self, users: Vec<Victim>) {
-        let (subject, victims) = (self.subject.clone(), [&self.victims, &users[..]].concat());
+        let subject = self.subject.clone();
+        let victims = self.victims.iter().cloned().chain(users).collect();
         if let Some(all) = Self::with_readers(subject, self.causes[0], Some(Harm::Breaks), victims)
         {
             *self = all;
@@ -169,10 +171,7 @@ impl Conflict {
 
     /// Only for an overlap, whose victims are sorted.
     pub(crate) fn has_victim(&self, row: RowRef) -> bool {
-        let found = self
-            .victims
-            .binary_search_by_key(&row.into(), |it| it.party);
-        found.is_ok()
+        self.victims.contains(row.into())
     }
 
     /// The stacks of the victims, sorted, each once.

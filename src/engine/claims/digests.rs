@@ -5,19 +5,19 @@ use std::collections::BTreeSet;
 use crate::base::cache::Digest;
 use crate::inputs::project::StackId;
 
-use super::{ClaimIndex, Conflict, SharedKey};
+use super::{ClaimIndex, SharedKey};
 
 impl ClaimIndex {
-    /// Each duplicate and each key with overlaps: a digest of the result, and the stacks in it.
+    /// Each duplicate and each key with overlaps: its digest, and the stacks that decide it.
     pub(crate) fn digests(&self) -> impl Iterator<Item = (SharedKey, Digest, BTreeSet<StackId>)> {
         let duplicates = self.duplicates.iter().map(|(key, group)| {
             let stacks = group.all_rows().map(|row| row.stack).collect();
             (SharedKey::Object(key.clone()), Digest::new(group), stacks)
         });
-        let overlaps = self.overlaps.iter().map(|(key, overlaps)| {
-            let rows = overlaps.iter().flat_map(Conflict::parties);
-            let stacks = rows.map(|row| row.stack).collect();
-            (SharedKey::Overlap(*key), Digest::new(overlaps), stacks)
+        // The users of a key decide its overlaps, which can be far larger.
+        let overlaps = self.overlaps.keys().map(|key| {
+            let stacks = self.key_users(*key).map(|user| user.stack.id).collect();
+            (SharedKey::Overlap(*key), Digest::new(key), stacks)
         });
         duplicates.chain(overlaps)
     }

@@ -15,6 +15,7 @@ use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIden
 use super::outputs::{OutputUse, output_uses, possible_reads};
 use super::searches::SearchFacts;
 use super::short_ids::ShortIds;
+use super::unknown_scopes::ScopedNames;
 use super::unknown_scopes::UnscopedName;
 use super::{HarmDoubt, ObjectKey, Timing};
 
@@ -32,6 +33,7 @@ pub(crate) struct StackFacts {
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(super) unscoped_names: Box<[UnscopedName]>,
+    pub(super) scoped_names: ScopedNames,
     pub(crate) ids: StackIds,
     pub(super) searches: SearchFacts,
     pub(super) short_ids: ShortIds,
@@ -114,6 +116,7 @@ impl StackFacts {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
             has_empty_state: has_empty_state(stack),
+            scoped_names: ScopedNames::new(&objects, &stack.overlap_uses),
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
             unscoped_names: UnscopedName::list(stack),

@@ -6,9 +6,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use imbl::GenericHashMap;
+use imbl::shared_ptr::DefaultSharedPtr;
 use imbl::{OrdMap, OrdSet};
 use rayon::prelude::*;
-use rustc_hash::FxHashMap;
+use rustc_hash::FxBuildHasher;
 
 use crate::identity::overlap::OverlapKey;
 use crate::inputs::project::StackId;
@@ -27,7 +29,7 @@ const OBJECTS_PER_TASK: usize = 64;
 /// The facts of all stacks, and the duplicates and dependencies between them.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct ClaimIndex {
-    stacks: Arc<FxHashMap<StackId, Arc<StackFacts>>>,
+    stacks: GenericHashMap<StackId, Arc<StackFacts>, FxBuildHasher, DefaultSharedPtr>,
     pub(super) entries: ClaimTable,
     /// Like `entries`, for the keys of slots, lists and parents.
     pub(super) key_entries: ClaimTable,
@@ -50,7 +52,7 @@ pub(crate) struct ClaimIndex {
     /// By the stack of the reader, sorted by address.
     pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
     /// Whether it can also have stacks of other repositories. See [`Self::compares`].
-    is_between_repositories: bool,
+    pub(super) is_between_repositories: bool,
 }
 
 /// The changes of an index update.
@@ -140,14 +142,15 @@ impl ClaimIndex {
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
             diff.shared.extend(watched.cloned().map(SharedKey::Object));
             diff.shared.extend(self.loss_keys_of(stack));
-            for facts in old.iter().chain(&new) {
+            let is_changed = old != new;
+            for facts in old.iter().chain(new.iter().filter(|_| is_changed)) {
                 has_possible_reads |= !facts.possible_reads.is_empty();
                 let states = facts.state.addresses().chain(facts.read_states());
                 diff.shared.extend(states.cloned().map(SharedKey::State));
                 diff.shared
                     .extend(self.overlapping_keys(facts).map(SharedKey::Overlap));
             }
-            if old != new {
+            if is_changed {
                 changes.push(FactsChange { stack, old, new });
             }
         }
@@ -168,10 +171,9 @@ impl ClaimIndex {
         self.entries.replace(&old.entries, &new.entries);
         let mut readers = BTreeSet::new();
         for change in changes {
-            let stacks = Arc::make_mut(&mut self.stacks);
             match &change.new {
-                Some(facts) => stacks.insert(change.stack, facts.clone()),
-                None => stacks.remove(&change.stack),
+                Some(facts) => self.stacks.insert(change.stack, facts.clone()),
+                None => self.stacks.remove(&change.stack),
             };
             readers.insert(change.stack);
             readers.extend(self.states.update(change));
@@ -196,8 +198,16 @@ impl ClaimIndex {
         self.update_short_ids(changes);
         diff.dependencies_changed = self.update_dependencies(&readers);
         diff.dependencies_changed |= self.update_mentions(changes);
-        let losses = changes.iter().map(|change| self.loss_keys_of(change.stack));
-        diff.shared.extend(losses.flatten());
+        if changes.len() == self.stacks.len() {
+            diff.shared
+                .extend(self.losses().map(|(owner, _)| self.loss_key(owner)));
+        } else {
+            diff.shared.extend(
+                changes
+                    .iter()
+                    .flat_map(|change| self.loss_keys_of(change.stack)),
+            );
+        }
     }
 
     /// Leaves out the objects that have only one use and stay. These are nearly all.

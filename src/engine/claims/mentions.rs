@@ -197,8 +197,7 @@ impl ClaimIndex {
     /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
     /// doubts that the facts show.
     pub(crate) fn harmed_users(&self, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
-        let overlaps = self.overlaps_with_keys_of(owner);
-        let overlaps = overlaps.filter(|overlap| overlap.causing_row() == Some(owner));
+        let overlaps = self.overlaps_caused_by(owner);
         let mut named = BTreeSet::from_iter(overlaps.flat_map(|it| it.victim_stacks()));
         let key = self.removed_object(owner);
         let managers = key.iter().flat_map(|key| self.managers_of(key));

@@ -30,6 +30,7 @@ mod table;
 mod timing;
 mod unknown_scopes;
 mod users;
+mod victims;
 
 pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
 pub(crate) use dependencies::StackDependency;
@@ -51,3 +52,4 @@ pub(crate) use published::{
 pub(crate) use timing::Timing;
 pub(crate) use unknown_scopes::{OtherScope, PossibleCollision};
 pub(crate) use users::ManagedId;
+pub(crate) use victims::Victims;

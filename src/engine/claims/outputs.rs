@@ -190,12 +190,11 @@ impl ClaimIndex {
         let objects = readers
             .iter()
             .filter_map(|it| self.watched_objects.get(*it));
-        let overlaps = self.overlaps.iter().filter(|(_, conflicts)| {
-            let mut parties = conflicts.iter().flat_map(Conflict::parties);
-            parties.any(|party| readers.contains(&party.stack))
-        });
+        let overlaps = readers
+            .iter()
+            .flat_map(|it| self.overlapping_keys(self.facts(**it)));
         (objects.flatten().cloned().map(SharedKey::Object))
-            .chain(overlaps.map(|(key, _)| SharedKey::Overlap(*key)))
+            .chain(overlaps.map(SharedKey::Overlap))
             .collect()
     }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rustc_hash::FxHashSet;
+
 use crate::engine::plan::{OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapKey, OverlapRelation, OverlapRole};
 
@@ -13,6 +15,9 @@ impl ClaimIndex {
     pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Conflict> {
         let unlisted = self.distinct_overlaps(key).filter(|it| !self.is_listed(it));
         unlisted.cloned().filter_map(|mut overlap| {
+            if !self.is_between_repositories {
+                return Some(overlap);
+            }
             let (cause, victims) = (overlap.causes[0].stack, overlap.victims.iter());
             let compared = victims.filter(|victim| self.compares(cause, victim.party.stack));
             overlap.victims = compared.cloned().collect();
@@ -43,19 +48,18 @@ impl ClaimIndex {
     /// The rows of the same stack that are inside of the object of a row, such as its settings.
     pub(crate) fn own_contents(&self, parent: RowRef) -> BTreeSet<RowRef> {
         let keys = self.uses_with_role(parent, OverlapRole::Parent);
-        let users = keys.flat_map(|used| self.key_users(used.key));
+        let users = keys.flat_map(|used| self.key_users_in(used.key, parent.stack));
         users
             .filter(|user| user.used.role() == OverlapRole::Content)
             .map(|user| user.row())
-            .filter(|row| row.stack == parent.stack && *row != parent)
+            .filter(|row| *row != parent)
             .collect()
     }
 
     /// The slots that a row harms.
     pub(crate) fn slot_overlaps(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
-        self.overlaps_with_keys_of(row).filter(move |overlap| {
-            overlap.causing_row() == Some(row) && overlap.relation() == Some(OverlapRelation::Slot)
-        })
+        let overlaps = self.overlaps_caused_by(row);
+        overlaps.filter(|overlap| overlap.relation() == Some(OverlapRelation::Slot))
     }
 
     /// Whether the finding of a duplicate lists this overlap as one of its settings: all its stacks
@@ -65,17 +69,19 @@ impl ClaimIndex {
             return false;
         };
         let has_shared_parent = |content: &OverlapUse| {
-            let users = self.key_users(content.key);
-            let parents: Vec<KeyUser> = users
-                .filter(|user| user.used.role() == OverlapRole::Parent && user.used.stays())
-                .collect();
-            let mut own = parents.iter().filter(|it| it.stack.id == cause.stack);
-            own.any(|own| {
-                overlap.victim_rows().all(|other| {
-                    let mut parents = parents.iter();
-                    parents.any(|it| it.stack.id == other.stack && it.has_identity_of(own))
+            let is_parent =
+                |user: &KeyUser| user.used.role() == OverlapRole::Parent && user.used.stays();
+            self.key_users_in(content.key, cause.stack)
+                .filter(is_parent)
+                .any(|own| {
+                    let parents = self
+                        .key_users(content.key)
+                        .filter(|it| is_parent(it) && it.has_identity_of(&own));
+                    let managers = FxHashSet::from_iter(parents.map(|parent| parent.stack.id));
+                    overlap
+                        .victim_rows()
+                        .all(|victim| managers.contains(&victim.stack))
                 })
-            })
         };
         overlap.relation() == Some(OverlapRelation::Slot)
             && !overlap.harm.is_some_and(Harm::is_loss)
@@ -89,11 +95,11 @@ impl ClaimIndex {
         self.overlaps_of_key(key).iter().filter(move |overlap| {
             let rule = overlap.overlap_use().map(|used| used.rule);
             let causes = overlap.causing_row().into_iter();
-            let mut others = causes.flat_map(|cause| self.overlaps_with_keys_of(cause));
+            let mut others = causes.flat_map(|cause| self.overlaps_caused_by(cause));
             !others.any(|other| {
                 let used = other.overlap_use();
                 used.is_some_and(|used| used.key < key && Some(used.rule) == rule)
-                    && (&other.causes, other.harm) == (&overlap.causes, overlap.harm)
+                    && other.harm == overlap.harm
                     && other.victim_rows().eq(overlap.victim_rows())
             })
         })
@@ -103,6 +109,16 @@ impl ClaimIndex {
     pub(crate) fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         let uses = self.overlap_uses(row).iter();
         uses.flat_map(|used| self.overlaps_of_key(used.key))
+    }
+
+    pub(super) fn overlaps_caused_by(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
+        self.overlap_uses(row).iter().flat_map(move |used| {
+            // The overlaps of a key are sorted by their cause.
+            let all = self.overlaps_of_key(used.key);
+            let rest = &all[all.partition_point(|it| it.causing_row() < Some(row))..];
+            rest.iter()
+                .take_while(move |it| it.causing_row() == Some(row))
+        })
     }
 
     fn uses_with_role(&self, row: RowRef, role: OverlapRole) -> impl Iterator<Item = &OverlapUse> {

@@ -1,14 +1,19 @@
 //! Finds the resources of different stacks that fight over a slot, a list or a parent.
 
 use std::cell::LazyCell;
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rayon::prelude::*;
 
 use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
 use crate::inputs::project::OtherClaim;
+use crate::inputs::project::StackId;
 
+use super::Victims;
+use super::facts::ObjectUse;
 use super::index::{FactsChange, OptionalFacts};
 use super::table::{ClaimEntry, SortedEntries};
 use super::{
@@ -21,6 +26,65 @@ use super::{
 pub(super) struct KeyUser<'a> {
     pub(super) stack: &'a StackFacts,
     pub(super) used: &'a OverlapUse,
+    /// The objects of its row.
+    objects: &'a [ObjectUse],
+}
+
+/// All uses of one key, sorted by stack and row. The search names them by their positions.
+struct KeyUsers<'a> {
+    all: Vec<KeyUser<'a>>,
+    /// The uses that a stack may have after its next apply.
+    staying: Vec<usize>,
+    /// Each use as a victim: without its doubt, and with it.
+    victims: [OnceCell<Arc<[Victim]>>; 2],
+}
+
+impl<'a> KeyUsers<'a> {
+    fn new(all: Vec<KeyUser<'a>>) -> Self {
+        Self {
+            staying: (0..all.len()).filter(|at| all[*at].used.stays()).collect(),
+            victims: Default::default(),
+            all,
+        }
+    }
+
+    /// Those of the `candidates` that a cause can meet, and that it harms.
+    fn find_harmed(
+        &self,
+        cause: &KeyUser<'a>,
+        candidates: &[usize],
+        is_harmed: impl Fn(&KeyUser<'a>) -> bool,
+    ) -> Vec<usize> {
+        let mut harmed = candidates.to_vec();
+        harmed.retain(|at| is_harmed(&self.all[*at]) && cause.can_meet(&self.all[*at]));
+        harmed
+    }
+
+    /// One victim for each row. It is new only if all its harmed uses are.
+    fn select_victims(&self, harm: Harm, mut harmed: Vec<usize>) -> Victims {
+        harmed.dedup_by(|next, kept| {
+            let is_same_row = self.all[*next].row() == self.all[*kept].row();
+            if is_same_row && self.all[*kept].used.is_new() {
+                *kept = *next;
+            }
+            is_same_row
+        });
+        // If both states have a slot, a victim that drops it destroys the object of the cause.
+        let has_doubts = harm != Harm::Overwrites;
+        let to_victim = |user: &KeyUser| Victim {
+            doubt: user
+                .used
+                .doubt
+                .as_deref()
+                .filter(|_| has_doubts)
+                .cloned()
+                .map(HarmDoubt::Use),
+            ..Victim::new(user.row(), user.used.is_new())
+        };
+        let list = self.victims[usize::from(has_doubts)]
+            .get_or_init(|| self.all.iter().map(to_victim).collect());
+        Victims::select(list, &harmed)
+    }
 }
 
 impl ClaimIndex {
@@ -78,33 +142,63 @@ impl ClaimIndex {
 
     /// Sorted by stack and row.
     pub(super) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-        let entries = self.key_entries.with_hash(key.into()).iter();
-        entries.flat_map(move |entry| {
+        self.users_of_entries(key, self.key_entries.with_hash(key.into()))
+    }
+
+    /// The [users of a key](Self::key_users) in one stack.
+    pub(super) fn key_users_in(
+        &self,
+        key: OverlapKey,
+        stack: StackId,
+    ) -> impl Iterator<Item = KeyUser<'_>> {
+        let all = self.key_entries.with_hash(key.into());
+        let rest = &all[all.partition_point(|entry| entry.stack < stack)..];
+        self.users_of_entries(
+            key,
+            &rest[..rest.partition_point(|entry| entry.stack == stack)],
+        )
+    }
+
+    fn users_of_entries<'a>(
+        &'a self,
+        key: OverlapKey,
+        entries: &'a [ClaimEntry],
+    ) -> impl Iterator<Item = KeyUser<'a>> {
+        entries.iter().flat_map(move |entry| {
             let stack = self.facts(entry.stack);
             let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row).iter();
             uses.filter(move |used| used.key == key)
-                .map(move |used| KeyUser { stack, used })
+                .map(move |used| KeyUser::new(stack, used))
         })
     }
 
     fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
         let users: Vec<_> = self.key_users(key).collect();
-        // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
-        let unsettled = users.iter().copied().filter(|it| !it.keeps_unique_name());
-        let unsettled = LazyCell::new(|| Vec::from_iter(unsettled));
         if users
             .iter()
             .all(|user| user.has_only_identity_of(&users[0]))
         {
             return Vec::new();
         }
-        let causes = users.iter().filter_map(|cause| match cause.used.role() {
-            OverlapRole::Slot if cause.keeps_unique_name() => cause.slot_overlap(&unsettled),
-            OverlapRole::Slot => cause.slot_overlap(&users),
-            OverlapRole::List => cause.list_overlap(&users),
-            OverlapRole::Parent => cause.parent_overlap(&users),
-            OverlapRole::Child | OverlapRole::Content => None,
-        });
+        let users = KeyUsers::new(users);
+        // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
+        let unsettled = users
+            .staying
+            .iter()
+            .filter(|at| !users.all[**at].keeps_unique_name());
+        let unsettled = LazyCell::new(|| Vec::from_iter(unsettled.copied()));
+        let causes = users
+            .all
+            .iter()
+            .filter_map(|cause| match cause.used.role() {
+                OverlapRole::Slot if cause.keeps_unique_name() => {
+                    cause.slot_overlap(&users, &unsettled)
+                }
+                OverlapRole::Slot => cause.slot_overlap(&users, &users.staying),
+                OverlapRole::List => cause.list_overlap(&users),
+                OverlapRole::Parent => cause.parent_overlap(&users),
+                OverlapRole::Child | OverlapRole::Content => None,
+            });
         causes.collect()
     }
 }
@@ -139,6 +233,15 @@ fn differing_entries<'a>(
 }
 
 impl<'a> KeyUser<'a> {
+    pub(super) fn new(stack: &'a StackFacts, used: &'a OverlapUse) -> Self {
+        let objects = stack.uses_of_row(used.row);
+        Self {
+            stack,
+            used,
+            objects,
+        }
+    }
+
     pub(super) fn row(&self) -> RowRef {
         RowRef {
             stack: self.stack.id,
@@ -146,11 +249,11 @@ impl<'a> KeyUser<'a> {
         }
     }
 
-    fn slot_overlap(&self, users: &[Self]) -> Option<Conflict> {
+    fn slot_overlap(&self, users: &KeyUsers<'a>, candidates: &[usize]) -> Option<Conflict> {
         let (action, effect) = (self.used.action, self.used.effect);
         let is_loss = action == Action::Destroy;
         // A stack that fills the slot again has no certain order for the two steps.
-        if is_loss && self.starts_again(users) || !is_loss && effect == OverlapEffect::Shares {
+        if is_loss && self.starts_again(&users.all) || !is_loss && effect == OverlapEffect::Shares {
             return None;
         }
         let on_conflict = Some(match effect {
@@ -163,48 +266,49 @@ impl<'a> KeyUser<'a> {
             action
         };
         let harm = harm(action, Usage::Manages { on_conflict })?;
-        let others = self.others(users).filter(|other| match action {
+        let others = users.find_harmed(self, candidates, |other| match action {
             Action::Create | Action::Import => true,
             _ if other.used.action == Action::Import => is_loss,
             // Two objects cannot have one unique name, so one of the states is outdated.
             _ if effect == OverlapEffect::Fails && self.has_id() && other.has_id() => false,
             _ => !other.used.is_new(),
         });
-        self.overlap(harm, others)
+        self.overlap(users, harm, others)
     }
 
-    fn list_overlap(&self, users: &[Self]) -> Option<Conflict> {
-        if self.used.action == Action::Destroy && self.starts_again(users) {
+    fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        if self.used.action == Action::Destroy && self.starts_again(&users.all) {
             return None;
         }
         let listed = self.used.entries();
-        let others = self.others(users).filter(|other| {
+        let others = users.find_harmed(self, &users.staying, |other| {
             let mut entries = other.used.entries().iter();
             (self.used.stays() || !other.used.is_new())
                 && entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
         });
-        self.overlap(Harm::Destroys, others)
+        self.overlap(users, Harm::Destroys, others)
     }
 
-    fn parent_overlap(&self, users: &[Self]) -> Option<Conflict> {
+    fn parent_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         if !matches!(self.used.action, Action::Destroy | Action::Replace) {
             return None;
         }
         // The finding of a duplicate says that these stacks lose the parent itself.
         let managers = users
+            .all
             .iter()
             .filter(|user| user.used.role() == OverlapRole::Parent);
         let managers = managers.filter(|user| user.used.stays() && user.has_identity_of(self));
         let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
-        let contents = self.others(users).filter(|other| {
+        let contents = users.find_harmed(self, &users.staying, |other| {
             other.used.role() == OverlapRole::Content
                 && !other.used.is_new()
                 && !managers.contains(&other.stack.id)
         });
         let has_content = |effect| {
             contents
-                .clone()
-                .any(|content| content.used.effect == effect)
+                .iter()
+                .any(|at| users.all[*at].used.effect == effect)
         };
         let may_refuse = has_content(OverlapEffect::DeletesOrFails);
         let is_refused = has_content(OverlapEffect::Fails)
@@ -214,7 +318,7 @@ impl<'a> KeyUser<'a> {
         } else {
             Harm::Destroys
         };
-        let mut conflict = self.overlap(harm, contents)?;
+        let mut conflict = self.overlap(users, harm, contents)?;
         if may_refuse && self.used.rule().protected_by.is_none() {
             conflict.subject = ConflictSubject::Overlap(OverlapUse {
                 effect: OverlapEffect::DeletesOrFails,
@@ -224,33 +328,16 @@ impl<'a> KeyUser<'a> {
         Some(conflict)
     }
 
-    fn overlap(&self, harm: Harm, others: impl Iterator<Item = Self>) -> Option<Conflict> {
-        let others: Vec<_> = others.collect();
-        let by_row = others.chunk_by(|a, b| a.row() == b.row());
-        let victims = by_row.map(|uses| {
-            // If both states have a slot, a victim that drops it destroys the object of the cause.
-            let doubt = uses[0].used.doubt.as_deref();
-            let doubt = doubt.filter(|_| harm != Harm::Overwrites);
-            Victim {
-                doubt: doubt.cloned().map(HarmDoubt::Use),
-                ..Victim::new(uses[0].row(), uses.iter().all(|it| it.used.is_new()))
-            }
-        });
-        let is_recorded = !self.used.is_new() && others.iter().any(|it| !it.used.is_new());
-        (!others.is_empty()).then(|| Conflict {
+    fn overlap(&self, users: &KeyUsers, harm: Harm, harmed: Vec<usize>) -> Option<Conflict> {
+        let is_recorded =
+            !self.used.is_new() && harmed.iter().any(|at| !users.all[*at].used.is_new());
+        (!harmed.is_empty()).then(|| Conflict {
             subject: ConflictSubject::Overlap(self.used.clone()),
             causes: [self.row().into()].into(),
             harm: Some(harm),
-            victims: victims.collect(),
+            victims: users.select_victims(harm, harmed),
             timing: Timing::new(is_recorded, true),
         })
-    }
-
-    /// The uses that other stacks may have after their next apply, without duplicates of this
-    /// resource.
-    fn others(&self, users: &[Self]) -> impl Iterator<Item = Self> + Clone {
-        let users = users.iter().copied();
-        users.filter(move |other| other.used.stays() && self.can_meet(other))
     }
 
     /// Whether a use belongs to another stack on the same server, and to no duplicate of this
@@ -293,17 +380,17 @@ impl<'a> KeyUser<'a> {
 
     /// Whether `other` has exactly one identity, and this row has it too.
     fn has_only_identity_of(&self, other: &Self) -> bool {
-        other.stack.uses_of_row(other.used.row).len() == 1 && self.has_identity_of(other)
+        other.objects.len() == 1 && self.has_identity_of(other)
     }
 
     fn has_id(&self) -> bool {
-        !self.stack.uses_of_row(self.used.row).is_empty()
+        !self.objects.is_empty()
     }
 
     /// Whether both rows claim one object, so that the check for duplicates reports them.
     pub(super) fn has_identity_of(&self, other: &Self) -> bool {
-        let others = other.stack.uses_of_row(other.used.row);
-        let mut own = self.stack.uses_of_row(self.used.row).iter();
+        let others = other.objects;
+        let mut own = self.objects.iter();
         own.any(|own| {
             others
                 .iter()

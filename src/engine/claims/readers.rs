@@ -1,5 +1,6 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
+use super::RowOrStack;
 use super::facts::UseRole;
 use super::object_uses::Claimant;
 use super::{
@@ -8,6 +9,7 @@ use super::{
 };
 use crate::engine::plan::{Action, LookupName, Successor};
 use crate::identity::ResourceType;
+use crate::inputs::project::StackId;
 
 impl ClaimIndex {
     /// One conflict for each row whose next apply takes the object away from other stacks.
@@ -34,6 +36,18 @@ impl ClaimIndex {
             )
         });
         conflicts.collect()
+    }
+
+    /// The data sources of a stack whose dependency [is broken](Self::is_broken).
+    pub(crate) fn broken_reads_of(&self, stack: StackId) -> impl Iterator<Item = RowOrStack> {
+        let dependencies = self
+            .dependencies
+            .get(&stack)
+            .into_iter()
+            .flat_map(|it| it.iter());
+        dependencies
+            .filter(|it| self.is_broken(it))
+            .map(|it| it.reader)
     }
 
     /// Whether the next apply of the owner ends a dependency by removing the object.

@@ -1,16 +1,20 @@
 //! Finds the new resources that would collide with another stack if both stacks had one scope.
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, Hash};
 
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 use serde::{Deserialize, Serialize};
 
+use crate::engine::plan::OverlapUse;
 use crate::engine::plan::{ScopeKey, Stack, UniqueName};
 use crate::identity::Address;
 use crate::identity::stand_in::{find_unknown_part, last_name};
 use crate::inputs::project::{OtherClaim, StackId};
 
+use super::facts::ObjectUse;
 use super::facts::UseRole;
 use super::{ClaimIndex, StackFacts};
 
@@ -58,6 +62,25 @@ type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
 
 /// The ids among the names, by their type and their last part.
 type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
+
+/// The hashes of the names that a stack has in a known scope. They are much faster to search than
+/// its rows, which matters after each pause in typing.
+#[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct ScopedNames(Box<[u32]>);
+
+impl ScopedNames {
+    pub(super) fn new(objects: &[ObjectUse], uses: &[OverlapUse]) -> Self {
+        let ids = objects
+            .iter()
+            .map(|object| hash_name(last_name(&object.id)));
+        let slots = uses.iter().filter_map(|used| used.scope()?.unscoped_key);
+        Self(ids.chain(slots.map(hash_name)).collect())
+    }
+}
+
+fn hash_name(name: impl Hash) -> u32 {
+    FxBuildHasher.hash_one(name) as u32
+}
 
 impl UnscopedName {
     pub(super) fn list(stack: &Stack) -> Box<[Self]> {
@@ -126,7 +149,14 @@ impl ClaimIndex {
                 ids.entry(end).or_default().push(name);
             }
         }
-        let known = Vec::from_iter(self.all_facts()).into_par_iter();
+        let hashes = FxHashSet::from_iter(users.keys().map(|name| match name {
+            UniqueName::Id { id, .. } => hash_name(last_name(id)),
+            UniqueName::Slot(key) => hash_name(key),
+        }));
+        let known = self
+            .all_facts()
+            .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
+        let known = Vec::from_iter(known).into_par_iter();
         let known = known.flat_map_iter(|facts| {
             let names = scoped_ids(facts, &ids).chain(scoped_slots(facts, &users));
             Vec::from_iter(names.map(|(name, scope)| (name, facts.id, scope)))

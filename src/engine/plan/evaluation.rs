@@ -85,6 +85,10 @@ pub(crate) struct Evaluation<'a> {
     provider_blocks: Rc<ProviderBlocks>,
     /// `None` unless references to objects are resolved.
     lasting_objects: Option<LastingObjects<'a>>,
+    /// Whether an expression has asked for such a reference.
+    needs_objects: Cell<bool>,
+    /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
+    key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
     /// By parent instance, node and key.
@@ -104,9 +108,6 @@ pub(crate) struct Evaluation<'a> {
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
     symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
-    /// The modules whose outputs were used.
-    modules_with_used_outputs: RefCell<BTreeSet<NodeId>>,
-
     file_dependencies: RefCell<FileStamps>,
     data_files: RefCell<DataFiles>,
     /// The unknown references so far. `None` if they are not collected.
@@ -146,6 +147,8 @@ impl<'a> Evaluation<'a> {
             placements: PlacementCache::default(),
             provider_blocks: Rc::default(),
             lasting_objects: None,
+            needs_objects: Cell::new(false),
+            key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(index_vec::index_vec![root]),
@@ -157,7 +160,6 @@ impl<'a> Evaluation<'a> {
             repeated_values: RefCell::default(),
             attribute_values: RefCell::default(),
             symbol_values: RefCell::default(),
-            modules_with_used_outputs: RefCell::default(),
             file_dependencies: RefCell::default(),
             data_files: RefCell::default(),
             unknown_references: RefCell::default(),
@@ -172,17 +174,21 @@ impl<'a> Evaluation<'a> {
     pub(super) fn with_inputs(&self, inputs: &'a InputVariables) -> Self {
         Self {
             limits: self.limits.clone(),
+            key_reads: self.key_reads.clone(),
             provider_blocks: self.provider_blocks.clone(),
             ..Self::new(self.tree, inputs, self.stack)
         }
     }
 
-    pub(crate) fn file_dependencies(&self) -> FileStamps {
-        self.file_dependencies.take()
+    /// Runs some evaluations for one instance of a block. Also returns whether all its instances
+    /// certainly give this result.
+    pub(super) fn for_any_key<T>(&self, evaluate: impl FnOnce() -> T) -> (T, bool) {
+        let reads = self.key_reads.get();
+        (evaluate(), self.key_reads.get() == reads)
     }
 
-    pub(super) fn modules_with_used_outputs(&self) -> BTreeSet<NodeId> {
-        self.modules_with_used_outputs.take()
+    pub(crate) fn file_dependencies(&self) -> FileStamps {
+        self.file_dependencies.take()
     }
 
     /// Evaluates an argument of a block.

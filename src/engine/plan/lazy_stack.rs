@@ -4,11 +4,12 @@ use std::ops::Deref;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
+use rustc_hash::FxHashSet;
+
 use crate::base::cache::Digest;
 use crate::identity::{IdHash, IdentityRegistry};
 use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
-use crate::language::eval::Value;
 
 use super::evaluation::Evaluation;
 use super::model::{
@@ -17,6 +18,7 @@ use super::model::{
 use super::outline::StackOutline;
 use super::outputs::OutputChanges;
 use super::planner::plan_in_context;
+use super::possible_ids::{find_possible_ids, find_written_ids};
 
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
 /// a query needs its rows.
@@ -27,6 +29,9 @@ pub(crate) struct LazyStack {
     pub(crate) digest: Option<Digest>,
     planning: Planning,
     possible_ids: OnceLock<PossibleIds>,
+    written_ids: OnceLock<PossibleIds>,
+    /// Some lost ids that none of its arguments has.
+    pub(crate) absent_ids: OnceLock<Arc<FxHashSet<IdHash>>>,
     logins: OnceLock<Box<[ProviderLogin]>>,
     /// Set when a stack that reads its outputs first needs them.
     pub(crate) output_changes: OnceLock<OutputChanges>,
@@ -67,6 +72,8 @@ impl LazyStack {
             configured_ids: OnceLock::new(),
             planning: Planning::Done(stack.into()),
             possible_ids: OnceLock::new(),
+            written_ids: OnceLock::new(),
+            absent_ids: OnceLock::new(),
             logins: OnceLock::new(),
         }
     }
@@ -89,6 +96,8 @@ impl LazyStack {
                 stack: OnceLock::new(),
             },
             possible_ids: OnceLock::new(),
+            written_ids: OnceLock::new(),
+            absent_ids: OnceLock::new(),
             logins: OnceLock::new(),
         }
     }
@@ -103,7 +112,7 @@ impl LazyStack {
                 stack,
             } => stack.get_or_init(|| {
                 let context = StackContext::new(self.input.clone(), None).with_tool(*tool);
-                let stack = plan_in_context(context, registry, None);
+                let stack = plan_in_context(context, registry);
                 stack.drop_root_bodies();
                 stack.into()
             }),
@@ -191,30 +200,29 @@ impl LazyStack {
 
     /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.
     pub(crate) fn may_configure(&self, lost: &LostIds) -> bool {
-        match self.configured_ids.get() {
-            Some(ids) => lost.ids.iter().any(|id| ids.binary_search(id).is_ok()),
-            None => (self.possible_ids()).contains(lost.full_id.as_deref(), &lost.ids),
+        if let Some(ids) = self.configured_ids.get() {
+            return lost.ids.iter().any(|id| ids.binary_search(id).is_ok());
         }
+        if !self.is_absent(lost) {
+            self.possible_ids
+                .get_or_init(|| find_possible_ids(&self.evaluation_context()));
+        }
+        !self.is_known_to_lack(lost)
     }
 
-    pub(crate) fn possible_ids(&self) -> &PossibleIds {
-        self.possible_ids.get_or_init(|| find_possible_ids(self))
+    /// Whether an earlier search shows that no argument has one of the ids.
+    pub(crate) fn is_known_to_lack(&self, lost: &LostIds) -> bool {
+        let lacks = |ids: &PossibleIds| !ids.contains(lost.full_id.as_deref(), &lost.ids);
+        self.is_absent(lost) || self.possible_ids.get().is_some_and(lacks)
     }
-}
 
-/// Searches the files and the variables of a stack.
-fn find_possible_ids(stack: &StackInput) -> PossibleIds {
-    let mut ids = PossibleIds::default();
-    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-    for file in modules.flat_map(|module| &module.files) {
-        ids.add(file.possible_ids());
+    fn is_absent(&self, lost: &LostIds) -> bool {
+        let absent = self.absent_ids.get();
+        absent.is_some_and(|absent| lost.ids.iter().all(|id| absent.contains(id)))
     }
-    let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
-    while let Some(value) = values.pop() {
-        let keys = value.entries().iter().map(|entry| &*entry.key);
-        keys.chain(value.as_text())
-            .for_each(|text| ids.add_text(text));
-        values.extend(value.children());
+
+    /// The ids that its arguments may have in any scope.
+    pub(crate) fn written_ids(&self) -> &PossibleIds {
+        self.written_ids.get_or_init(|| find_written_ids(self))
     }
-    ids
 }

@@ -36,9 +36,7 @@ pub(crate) use context::StackContext;
 pub(super) use context::TagObservation;
 pub(crate) use doubt::Doubt;
 pub(crate) use footprint::DataFiles;
-pub(super) use footprint::{
-    ExceededLimits, FileStamps, Footprint, LimitUse, TagMention, are_unchanged,
-};
+pub(super) use footprint::{ExceededLimits, FileStamps, Footprint, TagMention, are_unchanged};
 pub(crate) use gap::{GapReason, UnidentifiedInstances};
 pub(crate) use ignored_tags::IgnoredTags;
 pub(crate) use lookup_name::LookupName;

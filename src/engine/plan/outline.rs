@@ -21,6 +21,8 @@ pub(crate) struct StackOutline {
     /// The managed resources of supported providers that have neither an identity nor a slot, and do
     /// not opt out.
     pub(crate) rows_not_compared: usize,
+    /// Whether the next apply removes the object of a row.
+    pub(crate) removes_objects: bool,
     pub(crate) coverage: StackCoverage,
     /// See [`Stack::read_states`].
     pub(crate) read_states: Box<[StateAddress]>,
@@ -40,6 +42,10 @@ impl StackOutline {
             realms: stack.realms.clone(),
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
+            removes_objects: stack
+                .rows
+                .iter()
+                .any(|row| row.change.action.removes_object()),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states(),
             shown_scopes: stack.shown_scopes.clone(),

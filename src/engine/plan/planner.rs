@@ -40,7 +40,6 @@ use super::model::{
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
-use super::reuse::ReusableResults;
 use super::servers::find_servers;
 
 use declarations::ModuleContext;
@@ -52,28 +51,15 @@ pub(crate) fn plan_stack(
     before: Option<&Stack>,
 ) -> Stack {
     let context = StackContext::new(input, before.map(|stack| &stack.context));
-    plan_in_context(context, registry, before)
+    plan_in_context(context, registry)
 }
 
-pub(super) fn plan_in_context(
-    stack: StackContext,
-    registry: &IdentityRegistry,
-    before: Option<&Stack>,
-) -> Stack {
+pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) -> Stack {
     if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
         // The tree depends on the tool, so a change of the tool must be noticed.
         stack.tool();
     }
-    let reused = before.and_then(|before| {
-        with_planner(&stack, registry, |mut planner| {
-            let reusable = ReusableResults::new(before, &stack, planner.tag_mention)?;
-            Some(planner.plan(Some(&reusable)))
-        })?
-    });
-    // Only a plan of the whole stack shows what is beyond a limit.
-    let mut plan = reused
-        .filter(|plan| plan.footprint.limit_use.is_within_limits())
-        .or_else(|| with_planner(&stack, registry, |mut planner| planner.plan(None)))
+    let mut plan = with_planner(&stack, registry, |mut planner| planner.plan())
         .unwrap_or_else(|| plan_without_configuration(&stack, registry));
     if let Some(unit) = &stack.unit {
         plan.output_reads.extend(OutputRead::find_in_unit(unit));
@@ -174,7 +160,7 @@ impl<'a> Planner<'a> {
 
     /// The files that the evaluations have read.
     pub(super) fn take_read_files(&self) -> FileStamps {
-        self.evaluations.take_footprint(self.tag_mention).files
+        self.evaluations.take_footprint().files
     }
 
     /// Whether the checks need the tags of all resources.
@@ -182,44 +168,28 @@ impl<'a> Planner<'a> {
         self.tag_mention != TagMention::None
     }
 
-    /// Plans every row. Reuses the results of the last plan that are still valid.
-    fn plan(&mut self, reusable: Option<&ReusableResults>) -> StackPlan {
+    /// Plans every row.
+    fn plan(&mut self) -> StackPlan {
         let mut plan = match self.stack.saved_plan() {
             Some(saved) => self.follow_plan(saved),
-            None => self.predict_rows(reusable),
+            None => self.predict_rows(),
         };
-        plan.new_reads = self.find_new_reads(reusable, &plan);
-        self.plan_remote_states(reusable, &mut plan);
+        plan.new_reads = self.find_new_reads(&plan);
+        self.plan_remote_states(&mut plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs
-                .extend(match reusable.filter(|it| it.can_reuse(node)) {
-                    Some(reusable) => reusable.provider_configs(node).cloned().collect(),
-                    None => self.reader.provider_configs(node),
-                });
+                .extend(self.reader.provider_configs(node));
         }
-        plan.footprint = self.evaluations.take_footprint(self.tag_mention);
-        if let Some(reusable) = reusable {
-            let footprint = &mut plan.footprint;
-            footprint
-                .modules_with_used_outputs
-                .extend(reusable.modules_with_used_outputs());
-            let previous = &reusable.previous().footprint;
-            footprint.limit_use.share += previous.limit_use.share;
-            // The edited module may no longer need one of these variables. The next full plan drops
-            // it.
-            footprint
-                .unset_variables
-                .extend(previous.unset_variables.iter().cloned());
-        }
+        plan.footprint = self.evaluations.take_footprint();
         plan
     }
 
-    fn predict_rows(&mut self, reusable: Option<&ReusableResults>) -> StackPlan {
-        let mut plan = self.plan_recorded_rows(reusable);
+    fn predict_rows(&mut self) -> StackPlan {
+        let mut plan = self.plan_recorded_rows();
         plan.successors = self.successors(&plan.rows);
         let imported = self.plan_imports(&mut plan);
-        let without_identity = self.plan_new_instances(&imported, reusable, &mut plan);
-        self.plan_overlaps(without_identity, reusable, &mut plan);
+        let without_identity = self.plan_new_instances(&imported, &mut plan);
+        self.plan_overlaps(without_identity, &mut plan);
         self.drop_unassumed_removals(&mut plan);
         plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);
         plan

@@ -55,12 +55,11 @@ impl OverlapKey {
 }
 
 impl ListEntry {
-    fn new(parts: &[Option<&str>]) -> Self {
-        let mut hashes = [u32::MAX; MAX_ENTRY_PARTS];
-        for (hash, part) in hashes.iter_mut().zip(parts) {
-            *hash = part.map_or(0, |text| stable_hash(None, &[text]) as u32);
-        }
-        Self(hashes)
+    const WITHOUT_PARTS: Self = Self([u32::MAX; MAX_ENTRY_PARTS]);
+
+    fn with_part(mut self, position: usize, part: Option<&str>) -> Self {
+        self.0[position] = part.map_or(0, |text| stable_hash(None, &[text]) as u32);
+        self
     }
 
     pub(crate) fn may_equal(&self, other: &Self) -> bool {
@@ -161,21 +160,24 @@ impl OverlapRule {
 
     /// The entries that a child, or one element of a list, stands for.
     pub(crate) fn entries(&self, source: KeySource) -> Vec<ListEntry> {
-        let parts: Vec<_> = self
-            .entry
-            .iter()
-            .map(|part| part.evaluate(source, entry_value))
-            .collect();
-        let mut entries: Vec<Vec<Option<&str>>> = vec![Vec::new()];
-        for values in &parts {
-            let mut values: Vec<_> = values.iter().map(Option::as_deref).collect();
+        let mut entries = vec![ListEntry::WITHOUT_PARTS];
+        for (position, part) in self.entry.iter().enumerate() {
+            let mut values = part.evaluate(source, entry_value);
             if values.is_empty() || entries.len() * values.len() > MAX_COMBINATIONS {
-                values = vec![None];
+                values = smallvec![None];
             }
-            let extend = |entry: Vec<_>| values.iter().map(move |it| [&entry[..], &[*it]].concat());
+            if let ([entry], [value]) = (&mut entries[..], &values[..]) {
+                *entry = entry.with_part(position, value.as_deref());
+                continue;
+            }
+            let extend = |entry: ListEntry| {
+                values
+                    .iter()
+                    .map(move |value| entry.with_part(position, value.as_deref()))
+            };
             entries = entries.into_iter().flat_map(extend).collect();
         }
-        entries.iter().map(|parts| ListEntry::new(parts)).collect()
+        entries
     }
 
     /// The attributes of the key and of a child with their values, such as `role "ci", name "logs"`.

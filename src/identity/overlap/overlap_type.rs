@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use crate::base::text::split_at_byte;
 use crate::identity::tables::TABLES;
 use crate::identity::template::{NormalForm, split_path};
 use crate::identity::{Mode, ResourceType, RowAttributes, SENSITIVE};
@@ -66,12 +67,8 @@ impl OverlapType {
         let is_personal = forms.contains(&NormalForm::Hash);
         // An inventory has the stored text of a list. Only a hashed text can have several lines.
         let is_one_value = |text: &str| is_personal && !is_hashed(text);
-        let elements = values.flat_map(|text| {
-            let count = if is_one_value(text) { 1 } else { usize::MAX };
-            text.splitn(count, ELEMENT_SEPARATOR)
-        });
+        let elements = values.flat_map(|text| split_elements(text, !is_one_value(text)));
         elements
-            .filter(|text| !text.is_empty())
             .filter_map(|text| match text {
                 SENSITIVE => Some(text.into()),
                 _ => stored_value(text, forms),
@@ -84,8 +81,7 @@ impl OverlapType {
         let Some(text) = attributes.text(name) else {
             return KeyValues::new();
         };
-        text.split(ELEMENT_SEPARATOR)
-            .filter(|text| !text.is_empty())
+        split_elements(text, true)
             .map(|text| (text != SENSITIVE).then_some(text.into()))
             .collect()
     }
@@ -112,4 +108,18 @@ impl OverlapType {
         let mut paths = self.attributes.iter().map(|(path, _)| *path).chain(lists);
         paths.any(|path| split_path(path).0 == argument)
     }
+}
+
+/// The parts of a recorded text that are not empty.
+fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
+    let mut rest = text;
+    let parts = std::iter::from_fn(move || {
+        let text = Some(rest).filter(|text| !text.is_empty())?;
+        let part;
+        (part, rest) = split_at_byte(text, ELEMENT_SEPARATOR as u8)
+            .filter(|_| is_list)
+            .unwrap_or((text, ""));
+        Some(part)
+    });
+    parts.filter(|part| !part.is_empty())
 }

@@ -41,7 +41,7 @@ pub(crate) use module::{
 };
 pub use module::{Module, is_configuration};
 pub(crate) use named_blocks::NamedBlocks;
-pub(crate) use possible_ids::PossibleIds;
+pub(crate) use possible_ids::{PossibleIds, ReferencedText};
 pub(crate) use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,

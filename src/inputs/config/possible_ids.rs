@@ -1,10 +1,12 @@
 //! Finds the ids that a text may evaluate to. Fast, with false positives.
 //!
 //! A full id starts with the word of its provider, such as `arn`. Templates and most functions only add
-//! text behind that word. So the text from there on is a pattern for the id. If the word itself may
-//! be joined from pieces, the text may give any id. A short id stands in the text, or its digits do.
+//! text behind that word. So the text from there on is the start of the id. If the word itself may be
+//! joined from pieces, the text may give any id. A short id stands in the text, or its digits do.
 
+use std::cell::LazyCell;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
@@ -12,7 +14,6 @@ use rustc_hash::FxHashSet;
 
 use crate::identity::naming::id_prefixes;
 use crate::identity::{IdHash, find_ids};
-use crate::language::eval::TextPattern;
 
 /// The endings of the functions that can remove or replace a part of an id.
 const REWRITING_FUNCTIONS: [&str; 10] = [
@@ -38,11 +39,13 @@ const REVEALING_FUNCTIONS: [&str; 6] = [
     "strrev",
 ];
 
-/// The number of separators at the start of an id at which no suffix can begin.
-const SEPARATORS_BEFORE_NAME: usize = 5;
+/// Only this many bytes of a longer template count.
+const MAX_START_LENGTH: usize = 400;
 
-/// Each separator adds a pattern, so only the start of a longer text counts.
-const MAX_SEPARATORS: usize = 16;
+/// A loop variable that hides the values of a module.
+static HIDING_NAMES: LazyLock<Regex> = LazyLock::new(|| {
+    compile(r#"\b(var|local|data)\s*(,|in\b|/\*)|(iterator|dynamic)\W+(var|local|data)\b"#)
+});
 
 static FIRST_WORDS: LazyLock<Regex> = LazyLock::new(|| {
     let words = Vec::from_iter(first_words().map(regex::escape));
@@ -63,7 +66,7 @@ static WORD_ENDS: LazyLock<Regex> = LazyLock::new(|| {
 
 /// A word that ends with the digits of a short id.
 static SHORT_IDS: LazyLock<Regex> =
-    LazyLock::new(|| compile(r"\b((?:[a-z0-9]+-)*)[0-9a-f]{8}(?:[0-9a-f]{9})?\b"));
+    LazyLock::new(|| compile(r"\b(?:[a-z0-9]+-)*[0-9a-f]{8}(?:[0-9a-f]{9})?\b"));
 
 fn first_words() -> impl Iterator<Item = &'static str> {
     id_prefixes().map(|prefix| prefix.trim_matches([':', '/']))
@@ -84,7 +87,12 @@ fn compile(pattern: &str) -> Regex {
 /// The ids that some texts may evaluate to.
 #[derive(Default, Debug)]
 pub(crate) struct PossibleIds {
-    patterns: FxHashSet<TextPattern>,
+    /// The known start of each full id, in lower case.
+    starts: FxHashSet<Box<str>>,
+    /// Further starts with references to values of their module, such as `arn:aws:s3:::${var.name}`.
+    templates: FxHashSet<Box<str>>,
+    /// Whether a text has the first word of an id.
+    has_first_word: bool,
     short_ids: FxHashSet<IdHash>,
     /// Whether a text has the digits of a short id without its prefix.
     has_bare_digits: bool,
@@ -98,7 +106,7 @@ impl PossibleIds {
     /// Searches the text of a configuration file.
     pub(super) fn find(text: &str) -> Self {
         let mut ids = Self::default();
-        ids.add_text(text);
+        ids.search(text, &|| !HIDING_NAMES.is_match(text.as_bytes()));
         ids.may_reveal = text.contains("\\u") || text.contains("\\U");
         for parenthesis in memchr::memchr_iter(b'(', text.as_bytes()) {
             let before = text[..parenthesis].trim_end();
@@ -110,58 +118,69 @@ impl PossibleIds {
         ids
     }
 
+    /// Adds the text of a value.
     pub(crate) fn add_text(&mut self, text: &str) {
+        self.search(text, &|| false);
+    }
+
+    fn search(&mut self, text: &str, has_references: &dyn Fn() -> bool) {
+        let has_references = LazyCell::new(has_references);
         self.has_word_start |= WORD_STARTS.is_match(text.as_bytes());
         self.has_word_end |= WORD_ENDS.is_match(text.as_bytes());
         for word in FIRST_WORDS.find_iter(text.as_bytes()) {
             let (before, after) = (&text[..word.start()], &text[word.end()..]);
             let is_in_name = before.ends_with(|c: char| c.is_alphanumeric() || "._".contains(c));
             if !is_in_name && after.chars().next().is_none_or(|c| ":/\"$%\\".contains(c)) {
-                self.add_patterns(&text[word.start()..]);
+                self.add_start(&text[word.start()..], &|| *has_references);
             }
         }
-        for word in SHORT_IDS.captures_iter(text.as_bytes()) {
-            self.has_bare_digits |= word[1].is_empty();
-            let word = String::from_utf8_lossy(&word[0]);
-            find_ids(&word, &mut |id, _| _ = self.short_ids.insert(id));
+        for word in SHORT_IDS.find_iter(text.as_bytes()) {
+            let word = &text[word.range()];
+            self.has_bare_digits |= !word.contains('-');
+            find_ids(word, &mut |id, _| _ = self.short_ids.insert(id));
         }
     }
 
-    /// Adds the pattern for the start of a text. It ends with a gap, because other text may follow.
-    /// A mention can have a suffix, so the pattern up to each separator counts too.
-    fn add_patterns(&mut self, mut text: &str) {
-        let (mut pattern, mut separators) = (TextPattern::default(), 0);
-        loop {
-            let end = text.find(|c: char| c.is_whitespace() || "\"$%\\".contains(c));
-            let (literal, rest) = text.split_at(end.unwrap_or(text.len()));
-            for character in literal.chars() {
-                if ":/".contains(character) {
-                    separators += 1;
-                    if separators > MAX_SEPARATORS {
-                        break;
-                    }
-                    if separators > SEPARATORS_BEFORE_NAME {
-                        self.patterns.insert(pattern.clone());
-                    }
-                }
-                pattern.push_text(character.to_ascii_lowercase().encode_utf8(&mut [0; 4]));
-            }
-            pattern.push_gap();
-            // Only the parser finds the end of an interpolation with more than a reference.
-            let is_in_reference = |c: char| c.is_alphanumeric() || "._-".contains(c);
-            let reference = rest
-                .strip_prefix("${")
-                .map(|it| it.trim_start_matches(is_in_reference));
-            match reference.and_then(|it| it.strip_prefix('}')) {
-                Some(rest) if separators < MAX_SEPARATORS => text = rest,
-                _ => break,
-            }
+    fn add_start(&mut self, text: &str, has_references: &dyn Fn() -> bool) {
+        self.has_first_word = true;
+        let literal = leading_literal(text);
+        let mut rest = &text[literal.len()..];
+        while let Some((_, after)) = split_reference(rest)
+            && text.len() - rest.len() < MAX_START_LENGTH
+        {
+            rest = &after[leading_literal(after).len()..];
         }
-        self.patterns.insert(pattern);
+        let template = &text[..text.len() - rest.len()];
+        if template.len() > literal.len() && has_references() {
+            self.templates.insert(template.into());
+        } else {
+            self.starts.insert(literal.to_ascii_lowercase().into());
+        }
     }
 
+    /// Whether [`Self::add_templates`] adds anything for this file.
+    pub(crate) fn has_templates(&self) -> bool {
+        !self.templates.is_empty()
+    }
+
+    /// Adds the templates of a file, with the values of one instance of its module.
+    pub(crate) fn add_templates<'a>(
+        &mut self,
+        file: &'a Self,
+        mut resolve: impl FnMut(&'a str) -> ReferencedText,
+    ) {
+        let starts = file
+            .templates
+            .iter()
+            .filter_map(|template| fill_template(template, &mut resolve));
+        self.starts
+            .extend(starts.map(|start| start.to_ascii_lowercase().into()));
+    }
+
+    /// Adds everything but the templates of a file.
     pub(crate) fn add(&mut self, other: &Self) {
-        self.patterns.extend(other.patterns.iter().cloned());
+        self.starts.extend(other.starts.iter().cloned());
+        self.has_first_word |= other.has_first_word;
         self.short_ids.extend(&other.short_ids);
         self.has_bare_digits |= other.has_bare_digits;
         self.may_rewrite |= other.may_rewrite;
@@ -173,16 +192,72 @@ impl PossibleIds {
     /// Whether a text may mention an object, by its full id or by one of its hashed `ids`.
     pub(crate) fn contains(&self, full_id: Option<&str>, ids: &[IdHash]) -> bool {
         let has_full_id = |id: &str| {
-            let id = id.trim_start_matches('/').to_ascii_lowercase();
-            let mut patterns = self.patterns.iter();
-            patterns.any(|pattern| self.may_rewrite || pattern.may_match(&id))
+            let id = id.trim_matches(['/', ':', '*']).to_ascii_lowercase();
+            self.starts
+                .iter()
+                .any(|start| match start.strip_prefix(&id) {
+                    // A mention can have a suffix.
+                    Some(suffix) => suffix.is_empty() || suffix.starts_with([':', '/']),
+                    None => id.starts_with(&**start),
+                })
         };
         self.may_reveal
             || self.has_bare_digits
             || self.has_word_start && self.has_word_end
             || ids.iter().any(|id| self.short_ids.contains(id))
-            || !self.patterns.is_empty() && full_id.is_none_or(has_full_id)
+            || self.has_first_word && (self.may_rewrite || full_id.is_none_or(has_full_id))
     }
+}
+
+/// The value of a reference in a template.
+#[derive(Clone)]
+pub(crate) enum ReferencedText {
+    Known(Arc<str>),
+    /// No evaluation knows it, so the template gives no id.
+    Unknown,
+    /// It was not evaluated.
+    Any,
+}
+
+/// The known start of a template. `None` if it gives no id.
+fn fill_template<'a>(
+    mut template: &'a str,
+    resolve: &mut impl FnMut(&'a str) -> ReferencedText,
+) -> Option<String> {
+    let mut start = String::with_capacity(2 * template.len());
+    loop {
+        let literal = leading_literal(template);
+        start += literal;
+        let Some((reference, rest)) = split_reference(&template[literal.len()..]) else {
+            return Some(start);
+        };
+        match resolve(reference) {
+            ReferencedText::Known(text) if leading_literal(&text) == &*text => start += &text,
+            ReferencedText::Known(_) | ReferencedText::Any => return Some(start),
+            ReferencedText::Unknown => return None,
+        }
+        template = rest;
+    }
+}
+
+/// The start of a text that neither a template nor `format` changes.
+fn leading_literal(text: &str) -> &str {
+    let is_literal =
+        |byte: &u8| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'$' | b'%' | b'\\');
+    &text[..text
+        .bytes()
+        .take(MAX_START_LENGTH)
+        .take_while(is_literal)
+        .count()]
+}
+
+/// Splits `${var.name}rest`, if the reference has one value in a whole module instance.
+fn split_reference(text: &str) -> Option<(&str, &str)> {
+    let inner = text.strip_prefix("${")?;
+    let (reference, rest) =
+        inner.split_at(inner.find(|c: char| !c.is_alphanumeric() && !"._-".contains(c))?);
+    let (root, _) = reference.split_once('.')?;
+    matches!(root, "var" | "local" | "data").then_some((reference, rest.strip_prefix('}')?))
 }
 
 #[cfg(test)]
@@ -215,12 +290,37 @@ mod tests {
             ),
             (r#""arn:aws:iam::aws:policy/${lower(var.name)}""#, false),
             (r#"arn = replace("${aws_x.y.arn}:*", "a", "b")"#, false),
+            (
+                r#""arn:aws:sns:${local.region}:${var.account}:${local.topic}-old""#,
+                false,
+            ),
+            (
+                r#""arn:aws:sns:${local.region}:${var.account}:sa${each.key}""#,
+                true,
+            ),
+            (
+                r#""arn:aws:sns:${local.region}:${var.account}:${local.format}""#,
+                true,
+            ),
+            (
+                r#""arn:aws:sns:${var.unknown}:${var.account}:sales""#,
+                false,
+            ),
+            (
+                r#"[for var in local.all : "arn:aws:sns:${var.unknown}"]"#,
+                true,
+            ),
         ] {
-            assert_eq!(
-                PossibleIds::find(text).contains(id, &[]),
-                expected,
-                "{text}"
-            );
+            let (file, mut ids) = (PossibleIds::find(text), PossibleIds::default());
+            ids.add(&file);
+            ids.add_templates(&file, |reference| match reference {
+                "local.region" => ReferencedText::Known("eu-west-1".into()),
+                "var.account" => ReferencedText::Known("111122223333".into()),
+                "local.topic" => ReferencedText::Known("Sales".into()),
+                "local.format" => ReferencedText::Known("%s".into()),
+                _ => ReferencedText::Unknown,
+            });
+            assert_eq!(ids.contains(id, &[]), expected, "{text}");
         }
     }
 }

@@ -97,12 +97,19 @@ impl GithubRepositories {
         self.by_root.get(owning_directory(self.paths.get(path)?)?)
     }
 
-    /// Whether a workflow passes one of these files to a directory, with `-var-file`.
-    pub(crate) fn passes_any(&self, directory: &Path, paths: &BTreeSet<Arc<Path>>) -> bool {
-        self.applying(directory).is_some_and(|repository| {
-            let steps = repository.applies.get(directory).into_iter().flatten();
-            let mut files = steps.flat_map(|(_, step)| &step.variable_files);
-            files.any(|file| paths.contains(&*repository.root.join(file)))
+    /// The directories to which a workflow passes a file, with `-var-file`.
+    pub(crate) fn directories_with_file(&self, path: &Path) -> impl Iterator<Item = &Path> {
+        self.iter().flat_map(move |repository| {
+            let is_passed = move |step: &StackApply| {
+                step.variable_files
+                    .iter()
+                    .any(|file| repository.root.join(file) == path)
+            };
+            let applies = repository
+                .applies
+                .iter()
+                .filter(move |(_, steps)| steps.iter().any(|(_, step)| is_passed(step)));
+            applies.map(|(directory, _)| &**directory)
         })
     }
 

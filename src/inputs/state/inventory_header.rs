@@ -10,7 +10,7 @@
 //! other layout of the same JSON is a valid inventory too, but has no header.
 
 use std::io::{self, Seek, SeekFrom, Write};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,7 @@ struct HeaderFields {
 impl InventoryHeader {
     /// `None` if an older release wrote the file, or if it has changed since.
     pub(crate) fn read(inventory: &[u8]) -> Option<Self> {
-        let after_date = inventory.strip_prefix(DATE_KEY)?.get(DATE_WIDTH..)?;
+        let (_, after_date) = Self::split_date(inventory)?;
         let (checksum, content) = after_date.split_at_checked(checksum_field(b"").len())?;
         if checksum != checksum_field(content).as_bytes() {
             return None;
@@ -59,6 +59,16 @@ impl InventoryHeader {
             row_count: fields.resource_count,
             source_version: fields.source_version,
         })
+    }
+
+    /// The date of an inventory, and all bytes after it. These stay the same while its state does.
+    pub(crate) fn split_date(inventory: &[u8]) -> Option<(SystemTime, &[u8])> {
+        let (date, rest) = inventory
+            .strip_prefix(DATE_KEY)?
+            .split_at_checked(DATE_WIDTH)?;
+        let seconds = serde_json::from_slice(date).ok()?;
+        rest.starts_with(b",")
+            .then(|| (UNIX_EPOCH + Duration::from_secs(seconds), rest))
     }
 
     pub(crate) fn into_state(self, load_rows: RowLoader) -> State {

@@ -83,7 +83,7 @@ impl PathEntry {
                 }
             }
             PathKind::File(stamp) | PathKind::Directory(stamp) => {
-                builder.add(cache.trusts(stamp).then_some(stamp)?);
+                builder.add(cache.content_digest(&self.path, *stamp)?);
             }
             PathKind::Missing => {}
         }

@@ -45,4 +45,4 @@ pub(crate) use gap::UnitGap;
 pub(crate) use generated::GeneratedFile;
 pub(crate) use outputs::UnreadOutputs;
 pub(crate) use unit::Unit;
-pub(crate) use units::{BrokenFile, UnitFiles, Units};
+pub(crate) use units::{BrokenFile, UnitChanges, UnitFiles, Units};

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ffi::OsStr;
+use std::hash::BuildHasher;
 use std::path::Path;
 use std::sync::Arc;
 
 use dashmap::DashMap;
 use rayon::prelude::*;
+use rustc_hash::FxBuildHasher;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::files::{Overlay, file_name};
@@ -20,6 +22,7 @@ use crate::language::syntax::Expression;
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
+use super::gap::UnitGap;
 use super::inspection::UnitInspection;
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
@@ -69,10 +72,54 @@ impl EntryFile {
         }
     }
 
+    /// The only unit of the file, if it can take the place of that of an older version in the index.
+    fn replacement_for(&self, old: &Self) -> Option<&Arc<Unit>> {
+        let ([new], [old]) = (&self.units[..], &old.units[..]) else {
+            return None;
+        };
+        let has_same_role = !self.is_stack_file
+            && new.code == old.code
+            && new.includes == old.includes
+            && new.local_source == old.local_source
+            && new.layout_hash() == old.layout_hash();
+        has_same_role.then_some(new)
+    }
+
     fn is_outdated(&self) -> bool {
         self.reads.iter().any(|entry| entry.is_outdated())
             || self.units.iter().any(|unit| unit.is_outdated())
     }
+}
+
+impl Unit {
+    /// Whether its source may be any module of the workspace.
+    pub(crate) fn may_use_any_module(&self) -> bool {
+        self.has_unknown_source
+            || self.gap == Some(UnitGap::UnreadableFile) && self.source.is_none()
+    }
+
+    /// Stands for everything in it that the discovery of stacks reads.
+    fn layout_hash(&self) -> u64 {
+        let local = self.backend.as_ref().filter(|backend| backend.is_local());
+        let is_remote = self.backend.is_some() && local.is_none();
+        FxBuildHasher.hash_one((
+            self.directory.as_os_str(),
+            local,
+            is_remote,
+            self.may_use_any_module(),
+        ))
+    }
+}
+
+/// The result of an update of the units.
+pub(crate) enum UnitChanges {
+    None,
+    /// Only the unit in this directory has a new version.
+    One(Arc<Path>),
+    /// Any unit may have a new version.
+    Any,
+    /// Stacks may also be added or removed, or have other states.
+    Layout,
 }
 
 /// The units of a workspace. Empty if it does not use Terragrunt.
@@ -89,6 +136,8 @@ pub(crate) struct Units {
     unread_stacks: Vec<Location>,
     broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     is_index_outdated: bool,
+    /// The sum of the layout hashes of the units, and of the hashes of the copied directories.
+    layout_hash: Option<u64>,
 }
 
 impl Units {
@@ -126,27 +175,53 @@ impl Units {
         self.files.use_overlay(overlay);
     }
 
-    /// Evaluates the units whose files or environment changed. Returns whether there were any.
-    pub(crate) fn update(&mut self, root: &Path, settings: &Arc<Settings>) -> bool {
+    /// Evaluates the units whose files or environment changed.
+    pub(crate) fn update(&mut self, root: &Path, settings: &Arc<Settings>) -> UnitChanges {
         let is_all_outdated = !self.settings.has_same_environment(settings);
         self.settings = settings.clone();
         let outdated = self.entry_files.iter_mut().filter(|(_, file)| {
             is_all_outdated || file.as_ref().is_none_or(EntryFile::is_outdated)
         });
         let mut outdated: Vec<_> = outdated.collect();
-        if outdated.is_empty() && !std::mem::take(&mut self.is_index_outdated) {
-            return false;
+        let is_index_outdated = std::mem::take(&mut self.is_index_outdated);
+        if outdated.is_empty() && !is_index_outdated {
+            return UnitChanges::None;
         }
         // Neighbours read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
         let shared = SharedContext::new([root, boundary(root)], settings, &self.files);
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
-            *file = Some(EntryFile::read(&shared, path));
+            let old = file.replace(EntryFile::read(&shared, path));
+            file.as_ref()?.replacement_for(&old?).cloned()
         };
-        outdated.into_par_iter().for_each(evaluate);
+        let replacements: Vec<_> = outdated.into_par_iter().map(evaluate).collect();
         drop(shared);
+        // A key press in the file of a unit needs no new index.
+        if let ([Some(unit)], false) = (&replacements[..], is_index_outdated)
+            && let Some(known) = self.by_directory.get_mut(unit.directory.as_os_str())
+            && known.location.path == unit.location.path
+        {
+            let old = std::mem::replace(known, unit.clone());
+            if !old.broken_files.is_empty() || !unit.broken_files.is_empty() {
+                self.index_broken_files();
+            }
+            return UnitChanges::One(unit.directory.clone());
+        }
         self.index();
-        true
+        let copied = self
+            .copied_directories
+            .iter()
+            .map(|directory| FxBuildHasher.hash_one(directory));
+        let hash = self
+            .iter()
+            .map(|unit| unit.layout_hash())
+            .chain(copied)
+            .fold(0, u64::wrapping_add);
+        if self.layout_hash.replace(hash) == Some(hash) {
+            UnitChanges::Any
+        } else {
+            UnitChanges::Layout
+        }
     }
 
     /// Decides which directories are units.

@@ -31,6 +31,13 @@ pub struct Budget {
     pub(super) regexes: RegexCache,
 }
 
+/// The part of a budget that some work has used.
+#[derive(Clone, Copy)]
+pub(super) struct BudgetUse {
+    steps: usize,
+    produced_bytes: usize,
+}
+
 /// The size of a value. Values share their parts, so the size can exceed the memory in use.
 #[derive(Clone, Copy, Default)]
 pub(super) struct ValueSize {
@@ -101,6 +108,36 @@ impl Budget {
         result
     }
 
+    /// Runs a part of an expression. Its use is `None` if it exceeds a limit.
+    pub(super) fn record<T>(&self, work: impl FnOnce() -> T) -> (T, Option<BudgetUse>) {
+        let (steps, bytes) = (self.expression_steps.get(), self.produced_bytes.get());
+        let result = work();
+        let used = BudgetUse {
+            steps: self.expression_steps.get() - steps,
+            produced_bytes: self.produced_bytes.get() - bytes,
+        };
+        (result, self.exceeded.get().is_none().then_some(used))
+    }
+
+    /// Takes a [recorded](Self::record) use again. Takes nothing if that would exceed a limit.
+    pub(super) fn try_spend(&self, used: BudgetUse) -> bool {
+        let parts = [
+            (&self.expression_steps, Limit::ExpressionSteps, used.steps),
+            (&self.stack_steps, Limit::StackSteps, used.steps),
+            (
+                &self.produced_bytes,
+                Limit::ProducedText,
+                used.produced_bytes,
+            ),
+        ];
+        parts
+            .iter()
+            .all(|(counter, limit, more)| limit.allows(counter.get().saturating_add(*more)))
+            && parts
+                .iter()
+                .all(|(counter, limit, more)| self.add(counter, *limit, *more))
+    }
+
     /// Takes steps for the current expression.
     pub(super) fn spend_steps(&self, steps: usize) -> bool {
         self.check(Limit::ProducedText, self.produced_bytes.get())
@@ -144,16 +181,5 @@ impl Budget {
             self.kept_values.set(kept);
         }
         is_kept
-    }
-
-    /// The highest use of any per-stack limit, as a fraction. 1 means that the limit is used up.
-    pub(crate) fn used_share(&self) -> f64 {
-        let counters = [
-            (&self.stack_steps, Limit::StackSteps),
-            (&self.produced_bytes, Limit::ProducedText),
-            (&self.kept_values, Limit::KeptValues),
-        ];
-        let shares = counters.map(|(used, limit)| used.get() as f64 / limit.maximum() as f64);
-        shares.into_iter().fold(0.0, f64::max)
     }
 }

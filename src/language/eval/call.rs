@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::convert::{EvalError, EvalResult, convert};
+use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
 use super::functions::{self, Function};
 use super::types::Type;
@@ -46,8 +47,15 @@ impl Evaluator<'_> {
         let Some(arguments) = self.eval_arguments(call, frame)? else {
             return Ok(self.unsupported());
         };
-        let value = self.apply_function(function, arguments)?;
-        Ok(self.fill_origins(value, span))
+        let apply =
+            |arguments| Ok(self.fill_origins(self.apply_function(function, arguments)?, span));
+        match large_encoded_text(call, &arguments) {
+            Some((name, text)) => {
+                let (decoder, source) = ((name, Some(self.location(span))), shared_source(text));
+                self.decode_once(decoder, &source, || apply(arguments))
+            }
+            None => apply(arguments),
+        }
     }
 
     /// Whether `templatestring` certainly accepts its template. Terraform needs a reference.
@@ -169,14 +177,31 @@ impl Evaluator<'_> {
     }
 }
 
-/// Counts the bytes of text in a result, except for texts that it shares with the arguments.
+/// The name and the argument of a call that decodes a large text without marks.
+fn large_encoded_text<'a>(call: &Call, arguments: &'a [Value]) -> Option<(&'static str, &'a str)> {
+    let [argument] = arguments else {
+        return None;
+    };
+    let text = argument
+        .as_text()
+        .filter(|it| it.len() >= decoded_texts::MIN_LENGTH)?;
+    let name = ["jsondecode", "yamldecode"]
+        .into_iter()
+        .find(|name| *name == call.name.text)?;
+    (argument.marks == Marks::default()).then_some((name, text))
+}
+
+/// Counts the bytes of text in a result, except for the parts that it shares with other values.
 fn count_new_bytes(value: &Value) -> usize {
     let if_new = |text: &Arc<str>| match Arc::strong_count(text) {
         1 => text.len(),
         _ => 0,
     };
-    if let ValueData::Text(text) = &value.data {
-        return if_new(text);
+    match &value.data {
+        ValueData::Text(text) => return if_new(text),
+        ValueData::Object(entries) if Arc::strong_count(entries) > 1 => return 0,
+        ValueData::Tuple(elements) if Arc::strong_count(elements) > 1 => return 0,
+        _ => {}
     }
     let keys = value.entries().iter().map(|entry| if_new(&entry.key));
     keys.chain(value.children().map(count_new_bytes)).sum()

@@ -70,6 +70,8 @@ pub(super) struct Frame<'a> {
     pub(super) variables: Option<&'a ForVariables<'a>>,
     /// The value of [`ExpressionKind::Element`].
     pub(super) element: Option<&'a Value>,
+    /// Whether the result becomes a part of a text, so that its references need no record.
+    pub(super) is_in_text: bool,
 }
 
 /// The variables of a `for`.
@@ -181,6 +183,9 @@ impl Evaluator<'_> {
     pub(super) fn fill_origins(&self, value: Value, span: Span) -> Value {
         if !lacks_origin(&value) {
             return value;
+        }
+        if value.as_text().is_some() {
+            return value.with_origin(ValueOrigin::computed(self.location(span)));
         }
         value.map_all(&mut |value| {
             if value.origin.is_some() {

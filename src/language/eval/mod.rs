@@ -10,6 +10,7 @@ mod composition;
 mod conditional;
 mod constraint;
 mod convert;
+mod decoded_texts;
 mod evaluate;
 mod functions;
 mod hashed_keys;

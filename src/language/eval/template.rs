@@ -41,6 +41,11 @@ impl Evaluator<'_> {
         }
         let keeps_pieces =
             self.scope.generates_code() && may_be_code(template) || self.scope.is_inspection();
+        let is_in_text = !self.scope.generates_code() && !keeps_pieces;
+        let frame = Frame {
+            is_in_text,
+            ..frame
+        };
         let value = self.eval_parts(&template.parts, span, keeps_pieces, frame)?;
         Ok(self.fill_origins(value, span))
     }

@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 use super::convert::{EvalError, EvalResult, convert};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
-use super::value::{KeyLookup, ReferenceStep, Value, ValueData, ValueOrigin};
+use super::value::{KeyLookup, ReferenceStep, Value, ValueData};
 use crate::base::text::Span;
 use crate::language::syntax::{Expression, ExpressionKind};
 
@@ -88,10 +88,15 @@ impl Evaluator<'_> {
         let (mut value, reference) = match self.scope.resolve(variable, &names) {
             Some(resolved) => {
                 let (used, rest) = names.split_at(resolved.names_used.min(names.len()));
-                let mut reference = variable.clone();
-                reference.extend(used.iter().flat_map(|name| [".", name]));
-                let value = self.get_attributes(resolved.value, rest)?;
-                (value, Some(reference))
+                let reference = (!frame.is_in_text).then(|| {
+                    let mut reference = variable.clone();
+                    for name in used {
+                        reference.push('.');
+                        reference.push_str(name);
+                    }
+                    reference
+                });
+                (self.get_attributes(resolved.value, rest)?, reference)
             }
             None if self.scope.lacks_variable(variable) => return Err(EvalError),
             None => (self.unsupported(), None),
@@ -129,8 +134,8 @@ impl Evaluator<'_> {
         let location = self.location(span);
         // neighbours with the same previous reference share a step
         let mut last: Option<Arc<ReferenceStep>> = None;
-        value.map_all(&mut |value| {
-            let Some(origin) = &value.origin else {
+        let mut add_step = |mut value: Value| {
+            let Some(origin) = &mut value.origin else {
                 return value;
             };
             let previous = &origin.last_reference;
@@ -146,12 +151,14 @@ impl Evaluator<'_> {
                 })
             });
             last = Some(step.clone());
-            let origin = ValueOrigin {
-                last_reference: Some(step),
-                ..origin.clone()
-            };
-            value.with_origin(origin)
-        })
+            origin.last_reference = Some(step);
+            value
+        };
+        if value.as_text().is_some() {
+            add_step(value)
+        } else {
+            value.map_all(&mut add_step)
+        }
     }
 }
 

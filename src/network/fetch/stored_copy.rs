@@ -2,10 +2,9 @@
 
 use std::fs::{self, File};
 use std::io::Read as _;
-use std::sync::LazyLock;
 use std::time::SystemTime;
 
-use crate::base::cache::{Digest, DigestBuilder};
+use crate::base::cache::{Digest, DigestBuilder, program_digest};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::state::{InventoryHeader, SourceVersion};
 
@@ -14,20 +13,10 @@ use super::pull::FetchOutcome;
 use super::store;
 use super::targets::FetchTarget;
 
-/// Two builds with one version can keep other attributes. Unlike its dates, the length of the program
-/// stays the same when a pipeline installs it again.
-static PROGRAM_LENGTH: LazyLock<Option<u64>> =
-    LazyLock::new(|| Some(std::env::current_exe().ok()?.metadata().ok()?.len()));
-
 /// Stands for everything besides the state that decides the content of an inventory.
 pub(super) fn digest_inputs(snapshot: &Snapshot, target: &FetchTarget, location: Digest) -> String {
     let mut digest = DigestBuilder::default();
-    digest.add((
-        env!("CARGO_PKG_VERSION"),
-        *PROGRAM_LENGTH,
-        location,
-        &target.name,
-    ));
+    digest.add((program_digest(), location, &target.name));
     digest.add(target.stored_address().map(|address| address.digest));
     digest.add(format!("{:?}", snapshot.settings().identity));
     for node in target.stack.tree.iter().flat_map(|tree| tree.nodes()) {

@@ -7,14 +7,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use crate::base::text::join_names;
-use crate::inputs::project::{
-    DEFAULT_WORKSPACE, find_pattern_matches, locating_arguments, normalize,
-};
+use crate::inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize};
 use crate::inputs::settings::PassedArguments;
 use crate::views::report::describe_gap;
 
 use super::FileQuestion;
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
+use super::home_files::FileUse;
 use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
@@ -326,10 +325,7 @@ impl<'a> BackendSearch<'a> {
 
     /// Whether a file can belong to this directory, although it is at another home.
     fn may_share(&self, file: &ValueFile, home: &Path) -> bool {
-        let names_one_state = locating_arguments(self.kind)
-            .last()
-            .is_some_and(|it| file.names.contains(*it));
-        if home == self.directory.path || !names_one_state {
+        if home == self.directory.path || !file.names_one_state(self.kind) {
             return true;
         }
         let is_named =
@@ -365,12 +361,16 @@ impl<'a> BackendSearch<'a> {
 
     /// The backend files at a home that fit the type of the backend.
     fn files_at(&self, home: &Path) -> impl Iterator<Item = &'a ValueFile> {
-        self.repository.files_at(home).iter().filter(|file| {
-            let may_set_variables =
-                file.is_variables_file() && self.directory.count_declared(file) == file.names.len();
-            file.backends.contains(&self.kind)
-                && (!may_set_variables || self.has_backend_name(file))
-        })
+        let name = std::iter::once(self.directory.own_name());
+        self.repository
+            .files_for(home, self.directory, FileUse::Backend(self.kind), name)
+            .into_iter()
+            .filter(|file| {
+                let may_set_variables = file.is_variables_file()
+                    && self.directory.count_declared(file) == file.names.len();
+                file.backends.contains(&self.kind)
+                    && (!may_set_variables || self.has_backend_name(file))
+            })
     }
 
     fn has_backend_name(&self, file: &ValueFile) -> bool {
@@ -384,17 +384,22 @@ impl<'a> BackendSearch<'a> {
         files: &BTreeSet<&Path>,
         optional: &BTreeSet<&Path>,
     ) -> Result<FileSet, FileQuestion> {
-        let (root, directory) = (&self.repository.snapshot.root, self.directory.path);
+        let directory = self.directory.path;
         let first = files
             .first()
             .map(|it| path_from(directory, it))
             .unwrap_or_default();
         let patterns = wildcard_patterns(&first).into_iter().filter_map(|pattern| {
-            let matches = find_pattern_matches(root, directory, &pattern);
+            let matches = self
+                .repository
+                .matcher
+                .find(directory, &pattern)
+                .map(|(name, path)| {
+                    (files.contains(&*path) || optional.contains(&*path)).then_some((name, path))
+                });
+            let matches: FilesByName = matches.collect::<Option<_>>()?;
             let paths: BTreeSet<_> = matches.values().map(|it| &**it).collect();
-            let fits =
-                paths.is_superset(files) && paths.difference(files).all(|it| optional.contains(it));
-            fits.then_some((pattern, matches))
+            paths.is_superset(files).then_some((pattern, matches))
         });
         let patterns: BTreeMap<_, _> = patterns.collect();
         if !is_literal(&first) || patterns.is_empty() && files.len() > 1 {

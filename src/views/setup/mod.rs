@@ -11,6 +11,7 @@ mod coverage_report;
 mod directory_placeholders;
 mod file_pattern;
 mod generators;
+mod home_files;
 mod labels;
 mod next_step;
 mod outside_files;

@@ -1,13 +1,18 @@
 //! The directories with stacks, and the files that users may pass to them.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use rayon::prelude::*;
 
+use crate::base::files::Overlay;
 use crate::base::text::Source;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::{ConfigFile, Module, accepting_backends};
+use crate::inputs::project::PatternMatcher;
+use crate::inputs::project::normalize;
 use crate::inputs::project::{
     StackInput, is_module_file, is_variables_file, list_all_files, locating_arguments,
 };
@@ -16,6 +21,7 @@ use crate::language::eval::constant;
 
 use super::Proposal;
 use super::file_pattern::words;
+use super::home_files::{FileUse, HomeFiles};
 use super::pipelines::{PipelineRun, find_runs};
 
 /// A backend file has a few arguments, and at most a certificate. Larger files are not read.
@@ -32,7 +38,10 @@ pub(super) struct Repository<'a> {
     /// Sorted by path.
     pub(super) directories: Vec<StackDirectory<'a>>,
     /// The files by their home: the nearest directory above that has a stack in it or below it.
-    files: BTreeMap<PathBuf, Vec<ValueFile>>,
+    files: BTreeMap<PathBuf, HomeFiles>,
+    pub(super) matcher: PatternMatcher<'a>,
+    /// See [`Self::all_matches`]. The keys are absolute patterns.
+    matches: RefCell<BTreeMap<PathBuf, Rc<HashSet<PathBuf>>>>,
     /// The directories with stacks and several backend files, by their parent.
     pub(super) with_environments: BTreeMap<&'a Path, Vec<&'a Path>>,
     /// The names of the directories on the way to any stack.
@@ -108,27 +117,67 @@ impl<'a> Repository<'a> {
         });
         let directories: Vec<_> = directories.collect();
         let names = directories.iter().flat_map(|it| it.name.split('/'));
+        let own_names = HashSet::from_iter(directories.iter().map(|it| it.own_name().to_owned()));
+        let files = files
+            .into_iter()
+            .map(|(home, files)| (home.clone(), HomeFiles::new(&home, files, &own_names)));
         Self {
             snapshot,
-            own_names: directories
-                .iter()
-                .map(|it| it.own_name().to_owned())
-                .collect(),
+            files: files.collect(),
+            own_names,
+            matcher: PatternMatcher::new(&snapshot.root, Overlay::default()),
+            matches: RefCell::default(),
             directory_names: names.map(str::to_owned).collect(),
             directories,
-            files,
             with_environments,
         }
     }
 
-    /// The files whose home is this directory.
-    pub(super) fn files_at(&self, home: &Path) -> &[ValueFile] {
-        self.files.get(home).map_or(&[], Vec::as_slice)
+    /// The files of a home that a directory may get. Leaves out most of those that name only other
+    /// stacks. `names` are its own names.
+    pub(super) fn files_for<'n>(
+        &self,
+        home: &Path,
+        directory: &StackDirectory,
+        used: FileUse,
+        names: impl Iterator<Item = &'n str>,
+    ) -> Vec<&ValueFile> {
+        match self.files.get(home) {
+            Some(files) if home == directory.path || self.directories_in(home).len() == 1 => {
+                files.all.iter().collect()
+            }
+            Some(files) => files.general_or_named(used, names),
+            None => Vec::new(),
+        }
+    }
+
+    /// The files that have the same home as a path.
+    pub(super) fn home_of(&self, path: &Path) -> Option<&HomeFiles> {
+        path.ancestors().find_map(|home| self.files.get(home))
     }
 
     pub(super) fn file(&self, path: &Path) -> Option<&ValueFile> {
-        let mut files = path.ancestors().flat_map(|home| self.files_at(home));
-        files.find(|file| file.path == path)
+        self.home_of(path)?
+            .below(path)
+            .first()
+            .filter(|file| file.path == path)
+    }
+
+    /// The files that match a pattern. Directories whose patterns lead to the same files share the set.
+    pub(super) fn all_matches(&self, directory: &Path, pattern: &str) -> Rc<HashSet<PathBuf>> {
+        let find = || {
+            Rc::new(
+                self.matcher
+                    .find(directory, pattern)
+                    .map(|(_, path)| path)
+                    .collect(),
+            )
+        };
+        self.matches
+            .borrow_mut()
+            .entry(normalize(&directory.join(pattern)))
+            .or_insert_with(find)
+            .clone()
     }
 
     /// The directories with stacks at or below a path.
@@ -250,6 +299,13 @@ impl ValueFile {
             names,
             backends,
         }
+    }
+
+    /// Whether it has the most specific argument of a type of backend, such as `key`.
+    pub(super) fn names_one_state(&self, kind: &str) -> bool {
+        locating_arguments(kind)
+            .last()
+            .is_some_and(|name| self.names.contains(*name))
     }
 
     pub(super) fn is_variables_file(&self) -> bool {

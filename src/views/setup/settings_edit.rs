@@ -5,10 +5,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use crate::base::files::Overlay;
 use crate::base::text::{Span, count_noun, with_unix_line_ends};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{find_pattern_matches, is_module_file};
+use crate::inputs::project::{PatternMatcher, is_module_file};
 use crate::language::syntax::string_literal;
 
 use super::file_pattern::is_literal;
@@ -293,9 +294,13 @@ impl BlockEditor<'_> {
     /// Whether a block has only patterns of backend files, and they match nothing in a directory.
     fn has_no_effect(&self, content: &BlockContent, directory: &str) -> bool {
         let (root, settings) = (&self.snapshot.root, content.settings);
+        let matcher = PatternMatcher::new(root, Overlay::default());
         let is_unused = |pattern: &String| {
             !is_literal(pattern)
-                && find_pattern_matches(root, &root.join(directory), pattern).is_empty()
+                && matcher
+                    .find(&root.join(directory), pattern)
+                    .next()
+                    .is_none()
         };
         content.old_label.is_none()
             && settings.tool.is_none()

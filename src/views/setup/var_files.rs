@@ -8,17 +8,16 @@ use std::path::Path;
 
 use crate::base::files::file_name;
 use crate::base::text::join_names;
-use crate::inputs::project::{
-    WrittenStates, find_pattern_matches, is_loaded_automatically, normalize,
-};
+use crate::inputs::project::{WrittenStates, is_loaded_automatically, normalize};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
 use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
+use super::home_files::FileUse;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
 /// A variable file with one of these names is for all environments.
-const COMMON_NAMES: &[&str] = &[
+pub(super) const COMMON_NAMES: &[&str] = &[
     "all", "base", "common", "defaults", "global", "globals", "shared",
 ];
 
@@ -109,27 +108,27 @@ impl VariableSearch<'_> {
     fn find_by_name(&self) -> Result<Vec<String>, FileQuestion> {
         let mut chosen = BTreeSet::new();
         let mut unclear = BTreeSet::new();
-        let mut of_other_environments = BTreeSet::new();
+        let mut of_other_environments = Vec::new();
         // `*/common.tfvars` matches files with a common name that are not for all environments.
-        let mut in_environment_folders = BTreeSet::new();
+        let mut in_environment_folders = Vec::new();
         for home in self.directory.ancestors() {
             let depth = home.components().count();
-            for file in self
-                .repository
-                .files_at(home)
-                .iter()
-                .filter(|it| self.may_reach(it, home))
-            {
+            let files = self.repository.files_for(
+                home,
+                self.directory,
+                FileUse::Variables,
+                self.own_names(),
+            );
+            for file in files.into_iter().filter(|it| self.may_reach(it, home)) {
                 let path = self.path_to(&file.path);
                 if !is_literal(&path) || self.may_be_for_one_environment(file, home) {
                     unclear.insert(&file.path);
                 } else if let Some((pattern, used)) = self.find_environment(&path, home) {
-                    let root = &self.repository.snapshot.root;
-                    let alike = find_pattern_matches(root, self.directory.path, &pattern);
+                    let alike = self.repository.all_matches(self.directory.path, &pattern);
                     if !file_name(Path::new(&pattern)).contains('*') {
-                        in_environment_folders.extend(alike.values().cloned());
+                        in_environment_folders.push(alike.clone());
                     }
-                    of_other_environments.extend(alike.into_values());
+                    of_other_environments.push(alike);
                     chosen.insert((depth, FileRole::Environment, used));
                 } else if self.is_common(&file.path) {
                     chosen.insert((depth, FileRole::Common, path));
@@ -139,10 +138,17 @@ impl VariableSearch<'_> {
             }
         }
         let is_foreign = |path: &str| {
-            in_environment_folders.contains(&normalize(&self.directory.path.join(path)))
+            let path = normalize(&self.directory.path.join(path));
+            in_environment_folders
+                .iter()
+                .any(|files| files.contains(&path))
         };
         chosen.retain(|(_, role, path)| *role == FileRole::Environment || !is_foreign(path));
-        unclear.retain(|it| !of_other_environments.contains(*it));
+        unclear.retain(|it| {
+            !of_other_environments
+                .iter()
+                .any(|files| files.contains(*it))
+        });
         if !unclear.is_empty() {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
             return Err(FileQuestion::UnassignedVariableFiles(names));
@@ -169,9 +175,10 @@ impl VariableSearch<'_> {
         let Some(folder) = file.path.parent().filter(|folder| *folder != home) else {
             return !has_one_state;
         };
-        let others = self.repository.files_at(home).iter();
-        let mut folders = others.filter_map(|other| other.path.parent());
-        let has_alternative = folders.any(|it| it != folder && it.parent() == folder.parent());
+        let has_alternative = self
+            .repository
+            .home_of(folder)
+            .is_some_and(|files| files.has_neighbour(folder));
         !has_one_state || has_alternative && !self.directory.is_in(file_name(folder))
     }
 
@@ -192,10 +199,15 @@ impl VariableSearch<'_> {
         file.is_variables_file() && fits && !is_automatic && !is_backend_file
     }
 
+    /// The steps of its path, and the names of its environments.
+    fn own_names(&self) -> impl Iterator<Item = &str> {
+        let environments = self.backend.environments.keys().map(String::as_str);
+        self.directory.name.split('/').chain(environments)
+    }
+
     /// Whether a path has the name of another stack's directory, and not that of this one.
     fn names_neighbour(&self, path: &str) -> bool {
-        let is_own =
-            |step: &str| self.directory.is_in(step) || self.backend.environments.contains_key(step);
+        let is_own = |step: &str| self.own_names().any(|name| name == step);
         steps(path).any(|step| {
             self.repository.own_names.contains(step)
                 && !is_own(step)
@@ -224,9 +236,10 @@ impl VariableSearch<'_> {
     /// Whether all environments get a file: by its name, or because it belongs to the only backend
     /// file.
     fn is_common(&self, path: &Path) -> bool {
-        let files = path
-            .ancestors()
-            .flat_map(|home| self.repository.files_at(home));
+        let folder = self.repository.home_of(path).zip(path.parent());
+        let files = folder
+            .into_iter()
+            .flat_map(|(files, folder)| files.below(folder));
         let mut alternatives = files.filter(|other| {
             other.path.parent() == path.parent()
                 && other.path != path

@@ -225,7 +225,7 @@ impl<'a> ConcernSearch<'a> {
         let mut others = current.stacks.iter_lazy().filter(|it| it.id != owner);
         ids.iter().any(|id| current.claims.is_mentioned(*id))
             || !ids.is_empty()
-                && others.any(|it| it.possible_ids().contains(Some(object.id.as_str()), &ids))
+                && others.any(|it| it.written_ids().contains(Some(object.id.as_str()), &ids))
     }
 }
 

@@ -20,9 +20,10 @@ impl Snapshot {
         let mut analysis = AnalysisCache::new(&workspace);
         analysis.snapshot.packages = workspace.packages.clone();
         analysis.load_changed_files(&workspace, &changes);
+        let inputs = analysis.update_input_sources(&workspace, &changes);
         analysis.update_registry(&workspace);
         let module_changes = analysis.update_modules(&changes);
-        let stacks = analysis.discover_stacks(&workspace, &changes, &module_changes);
+        let stacks = analysis.discover_stacks(&workspace, &changes, &module_changes, &inputs);
         let unplanned = analysis.resolve_inputs(&workspace, stacks).map(|input| {
             let (results, tool) = (
                 (StackOutline::default(), Digest::new(())),

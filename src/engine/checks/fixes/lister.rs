@@ -1,7 +1,7 @@
 //! Computes the fixes of many findings.
 //!
-//! A block with `for_each` has a duplicate for each of its instances. They all have the same fixes,
-//! and each of these fixes examines all instances.
+//! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
+//! file, or the readers of an output. Such a fix is computed once.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -9,15 +9,19 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
+use crate::engine::checks::finding::FixData;
+use crate::engine::checks::finding_cache::has_local_fixes;
 use crate::engine::checks::finding_cache::{FindingCache, cached};
+use crate::engine::checks::rules::tags::declaration_does_not_reach;
 use crate::language::eval::Location;
 
 use super::Fix;
 
-/// A larger fix is listed only for the first finding of its block. Otherwise, the output would grow
-/// with the square of the instances.
+/// A larger fix is listed only for the first of its findings. Otherwise, the output would grow with
+/// the square of their number.
 const MAX_REPEATED_BYTES: usize = 4096;
 
 /// The size of an edit in the output, without its text.
@@ -42,17 +46,45 @@ impl<'a> FixLister<'a> {
 
     /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
     pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
+        if is_further_reader(finding) {
+            return self.own_fixes(finding);
+        }
+        if finding.code == declaration_does_not_reach::CHECK.code {
+            let own = self.own_fixes(finding);
+            let file = Location::new(&finding.location.path, Span::empty_at(0));
+            let shared = self.shared_fixes(finding, file, own.len());
+            return [own, shared].concat();
+        }
         let group = finding.duplicate(self.snapshot);
         // The fixes of a loss are specific to one object. Those of other duplicates depend only on
         // the block.
         if group.is_none_or(|group| group.is_loss()) {
             return finding.fixes(self.snapshot);
         }
-        let source = (finding.code, finding.location.clone(), finding.link.clone());
+        self.shared_fixes(finding, finding.location.clone(), 0)
+    }
+
+    fn own_fixes(&self, finding: &Finding) -> Vec<Fix> {
+        let fix_data = FixData::WithoutSharedFix;
+        Finding {
+            fix_data,
+            ..finding.clone()
+        }
+        .fixes(self.snapshot)
+    }
+
+    /// The fixes that all findings at a location have after their `own_count` first ones.
+    fn shared_fixes(
+        &mut self,
+        finding: &Finding,
+        location: Location,
+        own_count: usize,
+    ) -> Vec<Fix> {
+        let source = (finding.code, location, finding.link.clone());
         if let Some(known) = self.repeated.get(&source) {
             return known.clone();
         }
-        let fixes = finding.fixes(self.snapshot);
+        let fixes = Vec::from_iter(finding.fixes(self.snapshot).into_iter().skip(own_count));
         let small = fixes.iter().filter(|fix| size(fix) <= MAX_REPEATED_BYTES);
         self.repeated.insert(source, small.cloned().collect());
         fixes
@@ -68,18 +100,41 @@ pub(crate) fn list_fixes(
     let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
     let fixes = by_file.flat_map_iter(|findings| {
         let path = &findings[0].location.path;
-        let file = cache.and_then(|it| it.file_digest(path));
-        let by_location = findings.chunk_by(|a, b| a.location.span == b.location.span);
-        let fixes = by_location.flat_map(|findings| {
+        let list = |part: &[&Finding]| {
             let mut lister = FixLister::new(snapshot);
-            let list = || Vec::from_iter(findings.iter().map(|it| lister.fixes(it)));
-            cached(cache, |it| it.fixes_key(file?, findings), list)
+            Vec::from_iter(part.iter().map(|finding| lister.fixes(finding)))
+        };
+        let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
+        let mut local = cached(
+            cache,
+            |it| it.local_fixes_key(path, &local),
+            || list(&local),
+        )
+        .into_iter();
+        let mut others = list(&others).into_iter();
+        let fixes = findings.iter().filter_map(|it| {
+            if has_local_fixes(it) {
+                local.next()
+            } else {
+                others.next()
+            }
         });
         let fixes = Vec::from_iter(fixes);
         snapshot.file(path).inspect(|file| file.drop_bodies());
         fixes
     });
     fixes.collect()
+}
+
+/// Whether the finding is at one of many readers of an output, but not at the first.
+fn is_further_reader(finding: &Finding) -> bool {
+    let conflict = finding.conflict.as_ref();
+    conflict.is_some_and(|conflict| {
+        conflict.missing_output().is_some()
+            && conflict.victims.len() * BYTES_PER_EDIT > MAX_REPEATED_BYTES
+            && !conflict.causes.contains(&finding.parties[0])
+            && !finding.parties.contains(&conflict.victims.first().party)
+    })
 }
 
 fn size(fix: &Fix) -> usize {

@@ -10,8 +10,9 @@ use crate::language::eval::Location;
 
 /// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
 pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
-    let rows = snapshot.rows_of(&block.file, block.id());
-    !rows.into_iter().any(|row| has_harm(snapshot, row))
+    let mut rows =
+        snapshot.rows_in_stacks(&block.file, block.id(), |it| snapshot.may_have_harm(it));
+    !rows.any(|row| has_harm(snapshot, row))
 }
 
 /// The same for the block around a tag or a comment. True outside of a resource.

@@ -8,6 +8,7 @@ use crate::base::text::join_briefly;
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
+use crate::engine::checks::finding::FixData;
 use crate::engine::claims::MissingOutput;
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::project::{NodeId, StackId, StateAddress};
@@ -97,7 +98,9 @@ fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let output = output.filter(|output| output.shape_change.is_none())?;
     let stack = snapshot.stacks.get(finding.stack()?)?;
     let is_read = !stack.reads_at(&finding.location).is_empty();
-    rename_fix(snapshot, output).or_else(|| {
+    let is_shared = finding.fix_data != FixData::WithoutSharedFix;
+    let for_all = is_shared.then(|| rename_fix(snapshot, output)).flatten();
+    for_all.or_else(|| {
         is_read.then(|| spelling_fix(snapshot, output, stack, &finding.location.path))?
     })
 }

@@ -20,6 +20,9 @@ use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;
 
+/// Of the rows that manage one object, only this many are examined.
+const MAX_EXAMINED_ROWS: usize = 64;
+
 /// The fix does not copy a `for_each` expression that has more bytes than this.
 const LONG_FOR_EACH: usize = 200;
 
@@ -77,16 +80,23 @@ impl<'a> ReadableResource<'a> {
     /// The stacks that manage the objects of all rows, and that the fix does not change.
     fn owners(&self, claims: &ClaimIndex) -> BTreeSet<StackId> {
         let users = self.snapshot.stacks_of(&self.resource.base().file);
-        let mut owners = &self.owners_of(claims, self.rows[0]).unwrap_or_default() - &users;
+        let mut owners = self
+            .owners_of(claims, self.rows[0], &users)
+            .unwrap_or_default();
         for row in &self.rows[1..] {
             if !owners.is_empty() {
-                owners = &owners & &self.owners_of(claims, *row).unwrap_or_default();
+                owners = &owners & &self.owners_of(claims, *row, &users).unwrap_or_default();
             }
         }
         owners
     }
 
-    fn owners_of(&self, claims: &ClaimIndex, at: RowRef) -> Option<BTreeSet<StackId>> {
+    fn owners_of(
+        &self,
+        claims: &ClaimIndex,
+        at: RowRef,
+        users: &BTreeSet<StackId>,
+    ) -> Option<BTreeSet<StackId>> {
         let snapshot = self.snapshot;
         let claim = snapshot.row(at).planned_claim()?;
         let group = claims.duplicates.get(&ObjectKey {
@@ -97,9 +107,10 @@ impl<'a> ReadableResource<'a> {
         if group.has_several_servers() {
             return None;
         }
-        let rows = &group.planned.rows;
+        let rows = group.planned.rows.iter();
         // The user set a realm that misses this resource, so the objects probably differ.
-        let mut own_rows = rows.iter().filter(|row| !row.stack.is_elsewhere());
+        let own_rows = rows.clone().filter(|row| !row.stack.is_elsewhere());
+        let mut own_rows = own_rows.take(MAX_EXAMINED_ROWS).chain([&at]);
         if own_rows.any(|row| unreached_tag(snapshot, *row).is_some()) {
             return None;
         }
@@ -109,10 +120,10 @@ impl<'a> ReadableResource<'a> {
                 || group.recorded.rows.is_empty()
                 || snapshot.row(**row).change.on_conflict.is_none()
         };
-        let owners = rows
-            .iter()
-            .filter(|row| claims.compares(at.stack, row.stack));
-        Some(owners.filter(manages).map(|row| row.stack).collect())
+        let owners =
+            rows.filter(|row| !users.contains(&row.stack) && claims.compares(at.stack, row.stack));
+        let owners = owners.filter(manages).take(MAX_EXAMINED_ROWS);
+        Some(owners.map(|row| row.stack).collect())
     }
 
     fn edits(&self) -> Option<Vec<Edit>> {

@@ -4,5 +4,6 @@ mod allow_comments;
 mod harm_fixes;
 mod help_pages;
 mod incremental;
+mod many_stacks;
 mod provider_tests;
 mod user_reports;

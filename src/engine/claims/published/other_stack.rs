@@ -232,6 +232,7 @@ impl FactsBuilder {
             has_empty_state: false,
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
+            scoped_names: Default::default(),
             unscoped_names: Box::default(),
             ids: self.ids.finish(),
             searches: SearchFacts::default(),

@@ -6,7 +6,7 @@
 
 use std::cell::OnceCell;
 
-use crate::engine::plan::model::{Footprint, TagMention};
+use crate::engine::plan::model::Footprint;
 use crate::identity::StateRow;
 
 use super::Evaluation;
@@ -77,7 +77,11 @@ impl<'a> Evaluations<'a> {
         if is_complete(&certain) || !self.have_defaults() {
             return certain;
         }
-        let likely = evaluate(with_defaults);
+        self.choose(evaluate(with_defaults), certain)
+    }
+
+    /// The result with defaults if it counts, and otherwise that without.
+    pub(crate) fn choose<T: PartialEq>(&self, likely: T, certain: T) -> T {
         if self.accepts(likely == certain) {
             likely
         } else {
@@ -86,7 +90,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// Takes the record of everything that the results so far depend on.
-    pub(crate) fn take_footprint(&self, tag_mention: TagMention) -> Footprint {
+    pub(crate) fn take_footprint(&self) -> Footprint {
         let (both, other) = (self.with_defaults, self.without_defaults);
         if self.have_defaults() {
             both.add_dependencies(other);
@@ -94,12 +98,8 @@ impl<'a> Evaluations<'a> {
         Footprint {
             files: both.file_dependencies(),
             data_files: both.data_files.take(),
-            tag_mention,
-            modules_with_used_outputs: both.modules_with_used_outputs(),
-            depends_on_all_modules: self.are_contradicted.get().is_some()
-                || both.depends_on_all_modules(),
             unset_variables: both.find_unset_variables(other),
-            limit_use: both.limit_use(other),
+            exceeded_limits: both.take_exceeded_limits(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Expands `count` and `for_each` of modules and blocks into instances.
 
+use std::cell::OnceCell;
 use std::hash::Hash;
 use std::rc::Rc;
 
@@ -83,7 +84,8 @@ pub(crate) enum BlockInstances {
 pub(crate) struct KnownInstances {
     /// In order.
     pub(crate) all: Vec<Repetition>,
-    by_key: FxHashMap<InstanceKey, usize>,
+    /// Only for a long list.
+    by_key: OnceCell<FxHashMap<InstanceKey, usize>>,
 }
 
 impl KnownInstances {
@@ -93,19 +95,28 @@ impl KnownInstances {
     }
 
     pub(in crate::engine::plan) fn get(&self, key: &InstanceKey) -> Option<&Repetition> {
-        Some(&self.all[*self.by_key.get(key)?])
+        const MAX_SEARCHED: usize = 16;
+        if self.all.len() <= MAX_SEARCHED {
+            return self
+                .all
+                .iter()
+                .find(|repetition| repetition.key() == Some(key));
+        }
+        let by_key = self.by_key.get_or_init(|| {
+            let positions = self.all.iter().enumerate();
+            positions
+                .filter_map(|(at, repetition)| Some((repetition.key()?.clone(), at)))
+                .collect()
+        });
+        Some(&self.all[*by_key.get(key)?])
     }
 }
 
 impl FromIterator<Repetition> for BlockInstances {
     fn from_iter<T: IntoIterator<Item = Repetition>>(all: T) -> Self {
-        let instances: Vec<Repetition> = all.into_iter().collect();
-        let keys = instances.iter().enumerate();
-        let by_key = keys.filter_map(|(at, repetition)| Some((repetition.key()?.clone(), at)));
-        let by_key = by_key.collect();
         BlockInstances::Known(Rc::new(KnownInstances {
-            all: instances,
-            by_key,
+            all: all.into_iter().collect(),
+            by_key: OnceCell::new(),
         }))
     }
 }

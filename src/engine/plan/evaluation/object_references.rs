@@ -26,25 +26,27 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Takes over what the results of another evaluation depend on.
+    /// Whether [`Self::with_objects`] could change one of the results so far.
+    pub(in crate::engine::plan) fn needs_objects(&self) -> bool {
+        self.needs_objects.get()
+    }
+
+    fn lasting_objects(&self) -> Option<&LastingObjects<'a>> {
+        self.needs_objects.set(true);
+        self.lasting_objects.as_ref()
+    }
+
+    /// Adds the files that another evaluation has read.
     pub(in crate::engine::plan) fn add_dependencies(&self, other: &Self) {
-        let mut modules = self.modules_with_used_outputs.borrow_mut();
-        modules.extend(other.modules_with_used_outputs());
         let mut files = self.file_dependencies.borrow_mut();
         for (path, stamp) in other.file_dependencies() {
             files.entry(path).or_insert(stamp);
-        }
-        if other.depends_on_all_modules() {
-            self.placements.lacks_witness.set(true);
         }
     }
 
     /// The attributes of a type that [`Self::referenced_attribute`] may know.
     pub(super) fn referenced_attributes(&self, resource_type: &str) -> Vec<&'static str> {
-        let known = self
-            .lasting_objects
-            .as_ref()
-            .and(OverlapType::find(resource_type));
+        let known = OverlapType::find(resource_type).filter(|_| self.lasting_objects().is_some());
         let references = known.into_iter().flat_map(OverlapType::references);
         references.map(|(name, _)| name).collect()
     }
@@ -54,10 +56,11 @@ impl<'a> Evaluation<'a> {
         resource: &BlockInstance,
         name: &str,
     ) -> Option<Value> {
-        let objects = self.lasting_objects.as_ref()?;
         let (mode, resource_type, _) = resource.block.base().resource()?;
         let mut references = OverlapType::find(resource_type)?.references();
-        match references.find(|(attribute, _)| *attribute == name)? {
+        let reference = references.find(|(attribute, _)| *attribute == name)?;
+        let objects = self.lasting_objects()?;
+        match reference {
             (_, Some(keyword)) if resource.block.has_blocks(&[keyword]) => {
                 Some(self.argument_or_blocks(resource, keyword))
             }

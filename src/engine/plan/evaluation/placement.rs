@@ -1,7 +1,7 @@
 //! Finds the placement of a provider configuration: the one that its block sets, or else the one
 //! that its recorded rows show.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -54,8 +54,6 @@ pub(super) struct PlacementCache {
     /// The tags that each configuration gives to all its resources.
     pub(super) inherited_tags: RefCell<FxHashMap<ProviderKey, Option<Value>>>,
     of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
-    /// Whether a search found no block that inherits its provider's placement.
-    pub(super) lacks_witness: Cell<bool>,
     by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
     /// The types of the rows that show their scope.
     pub(super) types_with_scope: OnceCell<FxHashSet<ArcStr>>,
@@ -177,11 +175,6 @@ impl<'a> Evaluation<'a> {
         value
     }
 
-    /// Whether a result depends on the providers of the resources in all modules.
-    pub(in crate::engine::plan) fn depends_on_all_modules(&self) -> bool {
-        !self.placements.by_provider.borrow().is_empty() || self.placements.lacks_witness.get()
-    }
-
     /// The value that holds for the whole stack.
     fn value_of_stack(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {
         if part != PlacementPart::Partition && !self.has_one_configuration(rules) {
@@ -192,18 +185,8 @@ impl<'a> Evaluation<'a> {
             return Some(value);
         }
         let mut rows = self.recorded_values(rules, part);
-        let Some(witness) = rows.find_map(|(row, _)| self.inheriting_block(rules, row, part))
-        else {
-            self.placements.lacks_witness.set(true);
-            return None;
-        };
-        // An edit of this block affects all modules, like that of a used output.
-        let mut node = self.module_node(witness.module_instance);
-        while let Some((caller, _)) = self.tree.nodes()[node].caller {
-            self.modules_with_used_outputs.borrow_mut().insert(node);
-            node = caller;
-        }
-        Some(value)
+        rows.any(|(row, _)| self.inheriting_block(rules, row, part).is_some())
+            .then_some(value)
     }
 
     fn value_of_state(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {

@@ -147,7 +147,6 @@ impl Evaluation<'_> {
         names: &[&str],
     ) -> Option<ResolvedReference> {
         let child = self.called_node(instance, call)?;
-        self.modules_with_used_outputs.borrow_mut().insert(child);
         let node = &self.tree.nodes()[child];
         if node.is_outdated {
             return None;

@@ -37,6 +37,9 @@ impl Scope for EvaluationScope<'_> {
         if let Some(variable) = variables.rfind(|variable| *variable.key == *root) {
             return Some(ResolvedReference::new(variable.value.clone(), 0));
         }
+        if matches!(root, "each" | "count") {
+            evaluation.key_reads.update(|reads| reads + 1);
+        }
         let one = |value| Some(ResolvedReference::new(value, 1));
         match (root, names) {
             ("var", [name, ..]) => {

@@ -96,7 +96,6 @@ impl Evaluation<'_> {
         let rows = rows.filter(|row| rules.has_source(&row.provider));
         let mut scopes = rows.filter_map(|row| {
             let scope = recorded_scope(row)?;
-            self.placements.lacks_witness.set(true);
             let serving = self.placed_provider(&self.inheriting_block(rules, row, part)?)?;
             (serving.key == provider.key).then_some(scope)
         });

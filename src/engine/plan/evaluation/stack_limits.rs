@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use crate::base::limits::Limit;
-use crate::engine::plan::model::{ExceededLimits, LimitUse};
+use crate::engine::plan::model::ExceededLimits;
 use crate::language::eval::{Budget, Location, Value};
 
 use super::{Evaluation, InstanceId};
@@ -20,14 +20,9 @@ impl Evaluation<'_> {
         &self.limits.budget
     }
 
-    /// The use of the limits by this evaluation and by one that shares its budget.
-    pub(in crate::engine::plan) fn limit_use(&self, other: &Self) -> LimitUse {
-        let instances = self.instance_count.get().max(other.instance_count.get());
-        let instance_share = instances as f64 / Limit::Instances.maximum() as f64;
-        LimitUse {
-            exceeded: self.limits.exceeded.take(),
-            share: self.budget().used_share().max(instance_share),
-        }
+    /// The limits that the evaluations of the stack have exceeded.
+    pub(super) fn take_exceeded_limits(&self) -> ExceededLimits {
+        self.limits.exceeded.take()
     }
 
     /// Records that a limit makes the code at a location in a module instance unknown.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::base::limits::Limit;
 use crate::base::text::Source;
-use crate::inputs::project::{FileStamp, NodeId};
+use crate::inputs::project::FileStamp;
 use crate::language::eval::Location;
 
 /// Decides which changes make a plan outdated.
@@ -15,15 +15,9 @@ pub(crate) struct Footprint {
     pub files: FileStamps,
     /// The decoded YAML files among `files`. Findings can be located in them.
     pub data_files: DataFiles,
-    pub tag_mention: TagMention,
-    /// Modules whose outputs are used elsewhere in the stack. An edit in one of them
-    /// invalidates the whole stack.
-    pub modules_with_used_outputs: BTreeSet<NodeId>,
-    /// Whether a result in one module depends on the resources of all others.
-    pub depends_on_all_modules: bool,
     /// The root variables that a result needed, and that have no known value.
     pub unset_variables: BTreeSet<Box<str>>,
-    pub limit_use: LimitUse,
+    pub exceeded_limits: ExceededLimits,
 }
 
 /// Where a stack mentions gantrycd.
@@ -53,21 +47,6 @@ pub(crate) type DataFiles = BTreeMap<Arc<Path>, Source>;
 
 /// The first location at which a stack exceeds each limit.
 pub(crate) type ExceededLimits = BTreeMap<Limit, Location>;
-
-/// How near the plan of a stack came to the limits.
-#[derive(Default, Debug)]
-pub(crate) struct LimitUse {
-    pub exceeded: ExceededLimits,
-    /// An upper bound for the highest use of any per-stack limit. 1 means that the limit is used up.
-    pub share: f64,
-}
-
-impl LimitUse {
-    /// Whether no limit has influenced the results.
-    pub(crate) fn is_within_limits(&self) -> bool {
-        self.exceeded.is_empty() && self.share <= 1.0
-    }
-}
 
 #[cfg(test)]
 mod tests {

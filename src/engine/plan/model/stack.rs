@@ -258,7 +258,7 @@ impl Stack {
             let location = tree.editable_location(node, call.base().header_location())?;
             Some((limit, location))
         });
-        let mut exceeded = self.footprint.limit_use.exceeded.clone();
+        let mut exceeded = self.footprint.exceeded_limits.clone();
         exceeded.extend(cut_call);
         exceeded
     }

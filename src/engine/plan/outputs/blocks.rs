@@ -12,7 +12,6 @@ use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
 use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
-use crate::engine::plan::reuse::ReusableResults;
 use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Location, Value, ValueEntry};
@@ -35,13 +34,11 @@ pub(in crate::engine::plan) fn find_output_reads<'a>(
     stack: &'a StackContext,
     tree: &'a ModuleTree,
     evaluations: &Evaluations<'a>,
-    reusable: Option<&ReusableResults>,
 ) -> (Vec<OutputRead>, Vec<(PossibleRead, Location)>) {
-    // Possible reads are rare, and do not record their module.
-    let reusable = reusable.filter(|reusable| reusable.previous().possible_reads.is_empty());
     let trace = |evaluation| {
         let tracer = OutputTracer::new(stack, tree, evaluation);
-        let mut reads = tracer.find_reads(reusable);
+        tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
+        let mut reads = tracer.reads.take();
         reads.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
         reads.dedup_by(|later, first| sort_key(later).0 == sort_key(first).0);
         (reads, tracer.possible_reads.take())
@@ -90,60 +87,16 @@ pub(crate) fn find_output_reads_in_block(
 }
 
 impl OutputTracer<'_> {
-    fn find_reads(&self, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
-        let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
-        self.visit_module(InstanceId::ROOT, (ReadMode::Required, None), reusable);
-        let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
-        let previous = reusable
-            .iter()
-            .flat_map(|reusable| &reusable.previous().output_reads);
-        reads.extend(
-            previous
-                .filter(|read| {
-                    read.module_node
-                        .is_some_and(|it| reused_nodes.contains(&it))
-                })
-                .cloned(),
-        );
-        reads
-    }
-
-    /// Whether all edited modules lack an `OutputSource`, before and after the edit. Its callers could read outputs through it.
-    fn has_same_sources(&self, reusable: &ReusableResults) -> bool {
-        let previous = reusable.previous().state_readers();
-        let previous = previous.map(|block| block.module_node);
-        let current = self
-            .tree
-            .nodes()
-            .indices()
-            .filter(|node| self.contains_source[*node]);
-        previous.chain(current).all(|node| reusable.can_reuse(node))
-    }
-
-    fn visit_module(
-        &self,
-        instance: InstanceId,
-        (mode, doubt): (ReadMode, Option<Doubt>),
-        reusable: Option<&ReusableResults>,
-    ) {
+    fn visit_module(&self, instance: InstanceId, (mode, doubt): (ReadMode, Option<Doubt>)) {
         let (node, module) = (self.evaluation.module_node(instance), self.module(instance));
         let doubt = doubt.or_else(|| self.find_module_doubt(node));
         let carriers = self.find_carriers(instance);
-        // The reads of a provider block depend on the resources of other modules.
-        let has_reading_provider = module
-            .providers()
-            .iter()
-            .any(|block| mentions(block, &carriers));
-        if reusable.is_some_and(|reusable| reusable.can_reuse(node)) && !has_reading_provider {
-            self.reused_nodes.borrow_mut().insert(node);
-        } else {
-            for block in find_blocks(module, &carriers) {
-                let scope = TraceScope::new(instance, &block.file, mode);
-                self.visit_top_level(&block, &scope.with_doubt(doubt.clone()));
-            }
-            for file in find_broken_files(module, &carriers) {
-                self.visit_unparsed_text(TraceScope::new(instance, file, mode));
-            }
+        for block in find_blocks(module, &carriers) {
+            let scope = TraceScope::new(instance, &block.file, mode);
+            self.visit_top_level(&block, &scope.with_doubt(doubt.clone()));
+        }
+        for file in find_broken_files(module, &carriers) {
+            self.visit_unparsed_text(TraceScope::new(instance, file, mode));
         }
         for child in self.tree.nodes()[node].children() {
             let called = &self.tree.nodes()[child];
@@ -167,7 +120,6 @@ impl OutputTracer<'_> {
                         self.evaluation
                             .intern_instance(instance, child, |_| repetition),
                         (scope.mode, scope.doubt),
-                        reusable,
                     );
                 }
             }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use index_vec::IndexVec;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition,
@@ -32,8 +32,6 @@ pub(super) struct OutputTracer<'a> {
     symbols: RefCell<FxHashMap<(InstanceId, String), OutputTrace>>,
     pub reads: RefCell<Vec<OutputRead>>,
     pub possible_reads: RefCell<BTreeSet<(PossibleRead, Location)>>,
-    /// The module nodes whose reads from before an edit are still valid.
-    pub reused_nodes: RefCell<FxHashSet<NodeId>>,
     /// The number of elements that loops have traced in the current block.
     pub iterations: Cell<usize>,
     /// Grows whenever an expression selects a part of a traced value.
@@ -148,7 +146,6 @@ impl<'a> OutputTracer<'a> {
             symbols: RefCell::default(),
             reads: RefCell::default(),
             possible_reads: RefCell::default(),
-            reused_nodes: RefCell::default(),
             iterations: Cell::new(0),
             selections: Cell::new(0),
         }

@@ -1,6 +1,7 @@
 //! Evaluates the arguments that keys need, as far as they are certain.
 
 use std::cell::OnceCell;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use crate::engine::plan::evaluation::{
     BlockInstance, Evaluation, Evaluations, InstanceId, LastingObjects, ServingBlock,
 };
 use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
+use crate::identity::ModulePath;
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
 use crate::inputs::config::{MergedBlock, ProviderRef};
@@ -27,6 +29,15 @@ pub(in crate::engine::plan) struct StackConfiguration<'a> {
     pub(super) mentions_gantrycd: bool,
     /// Both evaluations again, with references to objects. Created when they are first needed.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
+    /// The lists of the last block that all its instances have.
+    common_lists: RefCell<Vec<CommonList>>,
+}
+
+struct CommonList {
+    module: ModulePath,
+    block: *const MergedBlock,
+    rule: *const OverlapRule,
+    entries: Option<Vec<ListEntry>>,
 }
 
 impl<'a> StackConfiguration<'a> {
@@ -42,6 +53,7 @@ impl<'a> StackConfiguration<'a> {
             evaluations,
             mentions_gantrycd,
             resolving: OnceCell::new(),
+            common_lists: RefCell::default(),
         }
     }
 
@@ -72,6 +84,32 @@ impl<'a> StackConfiguration<'a> {
 
     /// The entries that a resource lists. `None` if it does not own the list, or if they are unknown.
     pub(super) fn list(
+        &self,
+        block: &MergedBlock,
+        address: &Address,
+        rule: &OverlapRule,
+    ) -> Option<Vec<ListEntry>> {
+        let mut lists = self.common_lists.borrow_mut();
+        lists.retain(|list| std::ptr::eq(list.block, block) && list.module == address.module);
+        if let Some(list) = lists.iter().find(|list| std::ptr::eq(list.rule, rule)) {
+            return list.entries.clone();
+        }
+        let (entries, is_common) = self
+            .evaluations
+            .with_defaults
+            .for_any_key(|| self.evaluate_list(block, address, rule));
+        if is_common && address.key.is_some() {
+            lists.push(CommonList {
+                module: address.module.clone(),
+                block,
+                rule,
+                entries: entries.clone(),
+            });
+        }
+        entries
+    }
+
+    fn evaluate_list(
         &self,
         block: &MergedBlock,
         address: &Address,
@@ -135,6 +173,15 @@ impl<'a> StackConfiguration<'a> {
         if is_complete(&plain) {
             return plain;
         }
+        if !evaluations.without_defaults.needs_objects() {
+            if !evaluations.have_defaults() {
+                return plain;
+            }
+            let likely = evaluate(evaluations.with_defaults);
+            if !evaluations.with_defaults.needs_objects() {
+                return evaluations.choose(likely, plain);
+            }
+        }
         let resolving = self.resolving.get_or_init(|| {
             let objects = self.lasting_objects();
             [evaluations.with_defaults, evaluations.without_defaults]
@@ -159,7 +206,7 @@ impl<'a> StackConfiguration<'a> {
         Rc::new(objects.collect())
     }
 
-    /// Records the modules and files that the results depend on, for the reuse after an edit.
+    /// Records the files that the results depend on.
     pub(in crate::engine::plan) fn record_dependencies(&self) {
         for evaluation in self.resolving.get().into_iter().flatten() {
             self.evaluations.with_defaults.add_dependencies(evaluation);

@@ -1,6 +1,6 @@
 //! Applies the rules of a type to one row.
 
-use std::cell::{Cell, LazyCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
 use smallvec::SmallVec;
@@ -92,6 +92,7 @@ impl<'a> OverlapFinder<'a> {
             configuration: self.configuration,
             row,
             has_lookup: Cell::new(false),
+            id_arguments: OnceCell::new(),
             evaluated: RefCell::default(),
         };
         if let Some(published) = self.stack.published_overlaps(row.position) {
@@ -153,6 +154,8 @@ struct RowReader<'a, 'c> {
     row: &'a OverlapRow<'a>,
     /// See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
+    /// The arguments in the recorded id.
+    id_arguments: OnceCell<SmallVec<[&'static str; 4]>>,
     /// The arguments and placements so far. The rules of a type read the same few again and again.
     evaluated: RefCell<SmallVec<[(KeyInput, KeyValues<'a>); 4]>>,
 }
@@ -303,9 +306,12 @@ impl<'a> RowReader<'a, '_> {
             return true;
         };
         // The planner has compared the names in an id already.
-        let known = ResourceType::find(&record.row.address.resource_type);
-        let compared = LazyCell::new(|| known.recorded_names(&record.row));
-        let is_compared = |name| compared.iter().any(|it| it.argument == name);
+        let find = || {
+            let names =
+                ResourceType::find(&record.row.address.resource_type).recorded_names(&record.row);
+            names.iter().map(|name| name.argument).collect()
+        };
+        let is_compared = |name| self.id_arguments.get_or_init(find).contains(&name);
         rule.role != OverlapRole::Parent && !rule.naming_arguments().all(is_compared)
     }
 

@@ -5,7 +5,6 @@ use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
 use crate::engine::plan::model::{IdentityAfter, NewRead, StackPlan};
-use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::{Address, Mode, StateRow};
 use crate::inputs::project::{ResourceId, RowId};
 
@@ -16,19 +15,12 @@ use super::object_names::name_argument;
 
 impl Planner<'_> {
     /// Sorted by address.
-    pub(super) fn find_new_reads(
-        &self,
-        reusable: Option<&ReusableResults>,
-        plan: &StackPlan,
-    ) -> Vec<NewRead> {
-        let is_reused =
-            |block: ResourceId| reusable.is_some_and(|it| it.can_reuse(block.module_node));
-        let previous = reusable.iter().flat_map(|it| &it.previous().new_reads);
-        let mut reads = Vec::from_iter(previous.filter(|read| is_reused(read.block)).cloned());
+    pub(super) fn find_new_reads(&self, plan: &StackPlan) -> Vec<NewRead> {
+        let mut reads = Vec::new();
         let mut known = FxHashSet::default();
         for (id, row) in plan.rows.iter_enumerated() {
             let block = row.resource_id.filter(|_| row.address.mode == Mode::Data);
-            let Some(block) = block.filter(|block| !is_reused(*block)) else {
+            let Some(block) = block else {
                 continue;
             };
             known.insert(row.planned_address());
@@ -44,7 +36,7 @@ impl Planner<'_> {
                 reads.extend(self.new_read(row.planned_address(), block, previous));
             }
         }
-        for block in self.predictable_data_sources().filter(|it| !is_reused(*it)) {
+        for block in self.predictable_data_sources() {
             let (instances, _) = self.instances(block);
             let new = instances.iter().filter(|(it, _)| !known.contains(it));
             reads.extend(new.filter_map(|(address, _)| self.new_read(address, block, None)));

@@ -13,13 +13,12 @@ use crate::engine::plan::model::{
     Action, Change, GapReason, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
     UnidentifiedInstances,
 };
-use crate::engine::plan::reuse::ReusableResults;
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{NodeId, ResourceId, RowId};
+use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
 use super::ids::has_predictable_id;
@@ -37,23 +36,6 @@ struct NewRows {
 }
 
 impl NewRows {
-    fn reuse(&mut self, reusable: &ReusableResults, node: NodeId) {
-        for (_, row) in reusable.new_rows() {
-            match row.resource_id.filter(|id| id.module_node == node) {
-                Some(_) if row.has_only_keys() => self.without_identity.push(row.clone()),
-                Some(_) if row.planned_lookup().is_some() || row.extras.short_id.is_some() => {
-                    self.readers.push(row.clone())
-                }
-                _ => {}
-            }
-        }
-        for config in reusable.configs_without_record(node) {
-            let row = config.row.map(|row| reusable.previous().rows[row].clone());
-            self.resources.push((config.clone(), row));
-        }
-        self.unidentified.extend(reusable.unidentified(node));
-    }
-
     /// Counts a new instance whose identity is unknown. The first one of a block gives the reason.
     fn count_unidentified(&mut self, block: ResourceId, explain: impl FnOnce() -> GapReason) {
         match self.unidentified.last_mut() {
@@ -73,15 +55,11 @@ impl<'a> Planner<'a> {
     pub(super) fn plan_new_instances(
         &mut self,
         imported: &FxHashSet<Address>,
-        reusable: Option<&ReusableResults>,
+
         plan: &mut StackPlan,
     ) -> Vec<ResolvedRow> {
-        let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows, reusable));
+        let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows));
         for (module_node, node) in self.tree.current_nodes() {
-            if let Some(reusable) = reusable.filter(|it| it.can_reuse(module_node)) {
-                new.reuse(reusable, module_node);
-                continue;
-            }
             let evaluation = self.evaluation;
             let modules = LazyCell::new(|| evaluation.module_instances(module_node));
             for (resource, block) in node.module.resources().iter().enumerate() {
@@ -340,16 +318,13 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// The rows of each block that is planned again.
-fn group_by_block<'r>(
-    rows: &'r IndexSlice<RowId, [ResolvedRow]>,
-    reusable: Option<&ReusableResults>,
-) -> FxHashMap<ResourceId, SmallVec<[&'r ResolvedRow; 2]>> {
+/// The rows of each block.
+fn group_by_block(
+    rows: &IndexSlice<RowId, [ResolvedRow]>,
+) -> FxHashMap<ResourceId, SmallVec<[&ResolvedRow; 2]>> {
     let mut blocks: FxHashMap<_, SmallVec<_>> = FxHashMap::default();
     for row in rows {
-        if let Some(id) = row.resource_id
-            && !reusable.is_some_and(|it| it.can_reuse(id.module_node))
-        {
+        if let Some(id) = row.resource_id {
             blocks.entry(id).or_default().push(row);
         }
     }

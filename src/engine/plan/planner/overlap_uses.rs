@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
-
 use crate::engine::plan::model::{
-    Action, Doubt, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
+    Action, Doubt, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
-use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::overlap::OverlapRole;
-use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::project::RowId;
 
 use super::Planner;
 
@@ -19,7 +16,7 @@ impl Planner<'_> {
     pub(super) fn plan_overlaps(
         &self,
         mut without_identity: Vec<ResolvedRow>,
-        reusable: Option<&ReusableResults>,
+
         plan: &mut StackPlan,
     ) {
         let (stack, uses) = (self.stack, &mut plan.overlap_uses);
@@ -30,29 +27,15 @@ impl Planner<'_> {
             self.tag_mention == TagMention::InCode,
         );
         let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
-        plan.new_names = self.find_new_names(&mut finder, &without_identity, reusable);
-        let previous = reusable.iter().flat_map(|it| it.new_rows());
-        let previous: FxHashMap<_, _> = previous.map(|(id, row)| (&row.address, id)).collect();
+        plan.new_names = self.find_new_names(&mut finder, &without_identity);
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
             let (count, is_new) = (uses.len(), stack.record(id).is_none());
-            let node = row.resource_id.map(|block| block.module_node);
-            if let Some(reusable) =
-                reusable.filter(|it| node.is_some_and(|node| it.can_reuse(node)))
-            {
-                let old = if is_new { previous[&row.address] } else { id };
-                let old = overlap_uses_of_row(&reusable.previous().overlap_uses, old);
-                uses.extend(old.iter().map(|used| OverlapUse {
-                    row: id,
-                    ..used.clone()
-                }));
-            } else {
-                finder.add_uses(&OverlapRow::new(stack, id, row), uses);
-                if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
-                    uses.truncate(count);
-                }
-                self.mark_unread_uses(row, &mut uses[count..]);
-                self.end_excluded_contents(row, &mut uses[count..]);
+            finder.add_uses(&OverlapRow::new(stack, id, row), uses);
+            if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
+                uses.truncate(count);
             }
+            self.mark_unread_uses(row, &mut uses[count..]);
+            self.end_excluded_contents(row, &mut uses[count..]);
             uses.len() > count
         };
         for (id, row) in plan.rows.iter_enumerated() {
@@ -75,16 +58,12 @@ impl Planner<'_> {
         &self,
         finder: &mut OverlapFinder,
         without_identity: &[ResolvedRow],
-        reusable: Option<&ReusableResults>,
     ) -> Vec<NewName> {
-        let is_reused =
-            |block: ResourceId| reusable.is_some_and(|it| it.can_reuse(block.module_node));
-        let previous = reusable.iter().flat_map(|it| &it.previous().new_names);
-        let mut names = Vec::from_iter(previous.filter(|name| is_reused(name.block)).cloned());
+        let mut names = Vec::new();
         // None of these rows is recorded.
         let position = RowId::new(self.stack.record_count());
         for row in without_identity {
-            if row.change.action == Action::Create && !row.resource_id.is_some_and(is_reused) {
+            if row.change.action == Action::Create {
                 let count = names.len();
                 finder.add_new_names(&OverlapRow::new(self.stack, position, row), &mut names);
                 if names.len() > count && !self.is_certainly_created(&row.address) {

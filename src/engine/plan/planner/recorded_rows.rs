@@ -6,7 +6,6 @@ use crate::engine::plan::model::{
     Action, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan,
 };
 use crate::engine::plan::moves::Moves;
-use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::{Address, Mode, ProviderRules};
 use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
@@ -15,22 +14,15 @@ use super::Planner;
 use super::existing_resources::ExistingResource;
 
 impl Planner<'_> {
-    pub(super) fn plan_recorded_rows(&mut self, reusable: Option<&ReusableResults>) -> StackPlan {
+    pub(super) fn plan_recorded_rows(&mut self) -> StackPlan {
         let (stack, mut plan) = (self.stack, StackPlan::default());
         plan.rows.reserve(stack.records().len());
-        let reused = |at| reusable?.row(at);
-        let recomputed = stack
-            .records_enumerated()
-            .filter(|(at, _)| reused(*at).is_none());
-        let old = recomputed.map(|(_, record)| &record.row.address);
+        let old = stack.records().map(|record| &record.row.address);
         let mut moved = Moves::new(self.tree, stack)
             .moved_addresses(old, &|it| self.is_declared(it))
             .into_iter();
         for (at, record) in stack.records_enumerated() {
-            let (row, config) = match reused(at) {
-                Some((row, config)) => (row.clone(), config.cloned()),
-                None => self.plan_recorded_row(at, record, moved.next().flatten()),
-            };
+            let (row, config) = self.plan_recorded_row(at, record, moved.next().flatten());
             plan.rows.push(row);
             plan.resource_configs.extend(config);
         }

@@ -5,7 +5,6 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::evaluation::BlockInstance;
 use crate::engine::plan::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPlan};
 use crate::engine::plan::outputs::{OutputSource, find_output_reads};
-use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
 
@@ -16,11 +15,7 @@ type RowsByAddress = FxHashMap<Address, RowId>;
 
 impl Planner<'_> {
     /// Evaluates all these data sources, and adds a row for each instance without one.
-    pub(super) fn plan_remote_states(
-        &self,
-        reusable: Option<&ReusableResults>,
-        plan: &mut StackPlan,
-    ) {
+    pub(super) fn plan_remote_states(&self, plan: &mut StackPlan) {
         let blocks = self.stack.state_readers();
         let blocks = blocks.filter(|id| !self.tree.nodes()[id.module_node].is_outdated);
         let mut recorded = None;
@@ -32,7 +27,7 @@ impl Planner<'_> {
         // A block whose state is unknown can still have doubtful reads.
         if self.stack.state_readers().next().is_some() {
             (plan.output_reads, plan.possible_reads) =
-                find_output_reads(self.stack, self.tree, self.evaluations, reusable);
+                find_output_reads(self.stack, self.tree, self.evaluations);
         }
     }
 

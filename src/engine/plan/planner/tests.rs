@@ -1,5 +1,7 @@
 //! Tests of predicted changes: each rule with the cases that it accepts and those that it refuses.
 
+mod edits;
+
 use crate::engine::plan::Action::{
     self, Create, Destroy, Forget, Import, Keep, Rename, Replace, Unknown,
 };

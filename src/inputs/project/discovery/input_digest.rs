@@ -8,12 +8,10 @@ use crate::base::cache::{Cache, Digest, DigestBuilder};
 use crate::inputs::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
 
 impl Workspace {
-    /// The digest of the inputs that all stacks share. `None` if a file is too new.
-    pub(crate) fn settings_digest(&self, cache: &Cache) -> Option<Digest> {
+    /// The digest of the inputs that all stacks share.
+    pub(crate) fn settings_digest(&self) -> Digest {
         let settings = self.workspace_file.file.as_ref().map(|file| file.digest());
-        let schemas = Vec::from_iter(self.schemas.stamps());
-        let is_trusted = schemas.iter().flatten().all(|stamp| cache.trusts(stamp));
-        is_trusted.then(|| Digest::new((settings, schemas)))
+        Digest::new((settings, Vec::from_iter(self.schemas.all())))
     }
 }
 

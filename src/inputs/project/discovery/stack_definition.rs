@@ -120,7 +120,7 @@ impl StackDefinition {
     /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
     pub(crate) fn is_passed(&self, path: &Path) -> bool {
         let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
-        files.any(|file| **file == *path)
+        files.any(|file| file.as_os_str() == path.as_os_str())
     }
 
     /// Whether both have the same version of the same state file.

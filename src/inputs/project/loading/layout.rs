@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{Overlay, normalize, relative};
+use super::file_patterns::{PatternMatcher, resolve_pattern};
+
+use crate::base::files::{Overlay, relative};
 use crate::inputs::config::Module;
 use crate::inputs::project::Workspace;
 use crate::inputs::project::discovery::stack_origin::StackOrigin;
@@ -93,17 +95,18 @@ impl PassedFiles {
     /// Finds the files of all directories with configuration. Only `with_default_files` have a
     /// `.tfbackend` file, so the others need not be listed again.
     pub(crate) fn find(
-        files_at @ (root, _): (&Path, &Overlay),
+        (root, overlay): (&Path, &Overlay),
         layout: &WorkspaceLayout,
         directories: &BTreeSet<PathBuf>,
         with_default_files: &BTreeSet<PathBuf>,
     ) -> Self {
+        let matcher = PatternMatcher::new(root, overlay.clone());
         let mut files = Self::default();
         for directory in directories {
             let name = relative(root, directory);
             for pattern in layout.backend_patterns(&name) {
                 if pattern != DEFAULT_BACKEND_FILES || with_default_files.contains(directory) {
-                    let names = files.add_matches(files_at, directory, pattern);
+                    let names = files.add_matches(&matcher, directory, pattern);
                     files
                         .backend_names
                         .entry(directory.clone())
@@ -113,7 +116,7 @@ impl PassedFiles {
             }
             let blocks = layout.stack_blocks.for_directory(&name);
             for pattern in blocks.filter_map(|it| it.var_files.as_ref()).flatten() {
-                files.add_matches(files_at, directory, pattern);
+                files.add_matches(&matcher, directory, pattern);
             }
         }
         files
@@ -122,11 +125,11 @@ impl PassedFiles {
     /// Adds the files of the workspace that match a pattern. Returns the texts that `*` matches.
     fn add_matches(
         &mut self,
-        files_at: (&Path, &Overlay),
+        matcher: &PatternMatcher,
         directory: &Path,
         pattern: &str,
     ) -> Vec<String> {
-        let matches = find_matches_in(files_at, directory, pattern);
+        let matches = BTreeMap::from_iter(matcher.find(directory, pattern));
         *self.has_match.entry(pattern.to_owned()).or_default() |= !matches.is_empty();
         self.paths.extend(matches.values().cloned());
         matches
@@ -211,55 +214,6 @@ impl BackendFiles {
             .stack_blocks
             .backend_arguments(directory, environment)
     }
-}
-
-/// The files of the workspace that match a pattern, by the text that `*` matches. Without `*`, that
-/// text is empty.
-pub(crate) fn find_pattern_matches(
-    root: &Path,
-    directory: &Path,
-    pattern: &str,
-) -> BTreeMap<String, PathBuf> {
-    find_matches_in((root, &Overlay::default()), directory, pattern)
-}
-
-fn find_matches_in(
-    (root, overlay): (&Path, &Overlay),
-    directory: &Path,
-    pattern: &str,
-) -> BTreeMap<String, PathBuf> {
-    let names = match pattern.split_once('*') {
-        Some((before, after)) => find_names(overlay, directory, before, after),
-        None => vec![String::new()],
-    };
-    let paths = names.into_iter().filter_map(|name| {
-        let path = resolve_pattern(directory, pattern, &name);
-        (path.starts_with(root) && overlay.is_file(&path)).then_some((name, path))
-    });
-    paths.collect()
-}
-
-/// The texts that can stand between two parts of a path, by the entries of one directory.
-fn find_names(overlay: &Overlay, directory: &Path, before: &str, after: &str) -> Vec<String> {
-    let (parent, prefix) = before.rsplit_once('/').unwrap_or(("", before));
-    let (suffix, _) = after.split_once('/').unwrap_or((after, ""));
-    let entries = overlay.list(&directory.join(parent)).into_iter();
-    let entries = entries.filter(|entry| !crate::base::files::is_companion(entry));
-    let names = entries.filter_map(|entry| {
-        let file_name = entry.file_name()?.to_str()?;
-        Some(
-            file_name
-                .strip_prefix(prefix)?
-                .strip_suffix(suffix)?
-                .to_owned(),
-        )
-    });
-    names.filter(|name| !name.is_empty()).collect()
-}
-
-/// The absolute path of a pattern, with a name in place of `*`.
-fn resolve_pattern(directory: &Path, pattern: &str, name: &str) -> PathBuf {
-    normalize(&directory.join(pattern.replace('*', name)))
 }
 
 #[cfg(test)]

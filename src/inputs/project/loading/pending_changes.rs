@@ -20,8 +20,10 @@ pub(crate) struct PendingChanges {
     pub(crate) layout: bool,
     /// The list of installed modules or of stored packages changed.
     pub(crate) manifests: bool,
-    /// Terragrunt units were evaluated again.
+    /// Any Terragrunt unit may have a new version.
     pub(crate) units: bool,
+    /// The directories of single units with a new version.
+    pub(crate) edited_units: Vec<Arc<Path>>,
     /// Files that expressions read, for example with `file()`, may have changed.
     pub(crate) file_dependencies: bool,
     /// The editor's settings give variables other values.

@@ -14,7 +14,7 @@ use crate::inputs::config::ConfigFile;
 use super::disk::Listing;
 
 /// How a resource type takes tags.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TagSupport {
     /// A map of tags or labels: the only kind that can contain identity tags.
@@ -30,7 +30,7 @@ pub enum TagSupport {
 }
 
 /// The relevant part of the schema of one provider version.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ProviderSchema {
     /// The layout of this file: [`SCHEMA_VERSION`].
     pub version: u32,
@@ -42,7 +42,7 @@ pub struct ProviderSchema {
 }
 
 /// The relevant part of a resource type's schema.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ResourceTypeSchema {
     pub tags: TagSupport,
     /// Whether it has an `arn`.
@@ -126,8 +126,10 @@ impl SchemaCache {
         schemas_changed || locks_changed
     }
 
-    pub(in crate::inputs::project) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
-        self.schemas.values().map(|(stamp, _)| *stamp)
+    pub(in crate::inputs::project) fn all(&self) -> impl Iterator<Item = &ProviderSchema> {
+        self.schemas
+            .values()
+            .filter_map(|(_, schema)| schema.as_deref())
     }
 
     /// The schemas that are damaged or have another version.

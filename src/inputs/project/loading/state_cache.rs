@@ -4,8 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::cache::{Cache, Digest};
+use crate::base::files;
 use crate::base::files::FileStamp;
-use crate::inputs::state::{ReadError, State, binary};
+use crate::inputs::state;
+use crate::inputs::state::{InventoryHeader, ReadError, State, binary};
 
 use super::load::read_state;
 
@@ -15,13 +17,35 @@ pub(crate) fn read_cached_state(
     path: &Path,
     stamp: FileStamp,
 ) -> Result<State, ReadError> {
+    if path.iter().any(|step| step == ".gantrycd") {
+        let bytes = files::read(path)?;
+        if let Some((date, content)) = InventoryHeader::split_date(&bytes) {
+            // Its stamp changes when a pipeline restores it, and its date with each `refresh`.
+            let key = Digest::new(("inventory", path, content));
+            let state = find_or_read(cache, key, path, || state::read(&bytes))?;
+            return Ok(State {
+                cached_at: Some(date),
+                ..state
+            });
+        }
+    }
     if !cache.trusts(&stamp) {
         return read_state(path);
     }
-    let key = Digest::new(("state", path, stamp));
+    find_or_read(cache, Digest::new(("state", path, stamp)), path, || {
+        read_state(path)
+    })
+}
+
+fn find_or_read(
+    cache: &Arc<Cache>,
+    key: Digest,
+    path: &Path,
+    read: impl FnOnce() -> Result<State, ReadError>,
+) -> Result<State, ReadError> {
     let state = match find_state(cache, key, path) {
         Some(state) => state,
-        None => read_state(path).inspect(|state| {
+        None => read().inspect(|state| {
             if let Some(bytes) = binary::encode(state) {
                 cache.insert_bytes(key, &bytes);
             }

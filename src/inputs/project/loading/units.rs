@@ -1,16 +1,14 @@
 //! Keeps the Terragrunt units of a workspace up to date, and decides what they mean for its modules.
 
 use std::collections::{HashMap, HashSet};
-use std::hash::BuildHasher as _;
 use std::path::Path;
 use std::sync::Arc;
-
-use rustc_hash::FxBuildHasher;
 
 use crate::inputs::config::Module;
 use crate::inputs::project::discovery::discover::called_directories;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
-use crate::inputs::terragrunt::{TrackedFile, Unit, UnitGap};
+use crate::inputs::terragrunt::UnitChanges;
+use crate::inputs::terragrunt::{TrackedFile, Unit};
 
 impl Workspace {
     /// Evaluates the units whose files have changed. Lists the states again if a unit names another.
@@ -29,8 +27,8 @@ impl Workspace {
         if self.units.is_none() && !self.listing.uses_terragrunt {
             return false;
         }
-        let before = self.units.as_ref().map(|_| self.hash_unit_layout());
-        let all = self.config_files.keys().filter(|_| before.is_none());
+        let is_first = self.units.is_none();
+        let all = self.config_files.keys().filter(|_| is_first);
         let units = self.units.get_or_insert_default();
         for path in all.chain(&self.pending_changes.files) {
             let file = self.config_files.get(path).map(|tracked| TrackedFile {
@@ -43,26 +41,15 @@ impl Workspace {
         if self.pending_changes.file_dependencies {
             units.reload();
         }
-        if !units.update(&self.root, &self.workspace_file.settings) {
-            return false;
+        let changes = units.update(&self.root, &self.workspace_file.settings);
+        let is_layout_changed = matches!(changes, UnitChanges::Layout);
+        match changes {
+            UnitChanges::None => {}
+            UnitChanges::One(directory) => self.pending_changes.edited_units.push(directory),
+            UnitChanges::Any | UnitChanges::Layout => self.pending_changes.units = true,
         }
-        self.pending_changes.units = true;
-        let is_layout_changed = before != Some(self.hash_unit_layout());
         self.pending_changes.states_or_listing |= is_layout_changed;
         is_layout_changed
-    }
-
-    /// Stands for everything in units that discovery reads. The order of units does not count.
-    fn hash_unit_layout(&self) -> u64 {
-        let units = self.all_units().map(|unit| {
-            let local = unit.backend.as_ref().filter(|backend| backend.is_local());
-            let is_remote = unit.backend.is_some() && local.is_none();
-            let directory = unit.directory.as_os_str();
-            FxBuildHasher.hash_one((directory, local, is_remote, has_unknown_source(unit)))
-        });
-        let copied = self.units.iter().flat_map(|it| it.copied_directories());
-        let copied = copied.map(|directory| FxBuildHasher.hash_one(directory));
-        units.chain(copied).fold(0, u64::wrapping_add)
     }
 
     /// The units in no fixed order.
@@ -90,7 +77,7 @@ impl Workspace {
             return HashSet::new();
         }
         let called = called_directories(modules);
-        let may_be_any = self.all_units().any(|unit| has_unknown_source(unit));
+        let may_be_any = self.all_units().any(|unit| unit.may_use_any_module());
         let links = self.listing.state_links.iter().map(|(link, _)| link);
         let states = self.listing.states.iter().map(|path| &**path).chain(links);
         let with_states: HashSet<&Path> = states.filter_map(Path::parent).collect();
@@ -106,9 +93,4 @@ impl Workspace {
         });
         sources.map(|(directory, _)| directory.clone()).collect()
     }
-}
-
-/// Whether the source of a unit may be any module of the workspace.
-fn has_unknown_source(unit: &Unit) -> bool {
-    unit.has_unknown_source || unit.gap == Some(UnitGap::UnreadableFile) && unit.source.is_none()
 }

@@ -1,5 +1,6 @@
 //! Decides whether two stacks have, or may have, the same state.
 
+use std::ffi::OsStr;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
@@ -86,7 +87,7 @@ impl BackendDigest {
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) enum StateKey<'a> {
     /// Two stacks share a state file, for example through `local` backends with the same path.
-    File(&'a Path),
+    File(&'a OsStr),
     /// Each stack has its own copy of one remote state, for example two checkouts of a repository.
     SameAddress {
         lineage: &'a str,
@@ -188,7 +189,7 @@ impl StateIdentity {
                     workspace: &self.workspace,
                 }
             }
-            _ => StateKey::File(file),
+            _ => StateKey::File(file.as_os_str()),
         }
     }
 
@@ -225,18 +226,20 @@ impl StateIdentity {
     /// Finds a reason why a stack without recorded rows may be the other one under another name, or
     /// a part of it.
     fn compare_origins(&self, other: &Self) -> Option<SameStateReason> {
+        // The paths are normalized, and bytes are much faster to compare.
+        let is_own = |directory: &Arc<Path>| directory.as_os_str() == self.directory.as_os_str();
         if self.is_applied {
             None
         } else if other.modules.is_empty() {
             (self.file.is_none() && self.backend.is_some() && !other.origin.is_external())
                 .then_some(SameStateReason::StateOnly)
-        } else if self.directory == other.directory && self.origin.suffix().is_none() {
+        } else if is_own(&other.directory) && self.origin.suffix().is_none() {
             Some(SameStateReason::DefaultWorkspace)
-        } else if self.directory == other.directory && other.origin.suffix().is_none() {
+        } else if is_own(&other.directory) && other.origin.suffix().is_none() {
             (self.origin.is_backend_file()).then_some(SameStateReason::BackendFile)
-        } else if self.directory == other.directory {
+        } else if is_own(&other.directory) {
             (self.lacks_var_files).then_some(SameStateReason::OtherEnvironment)
-        } else if other.modules.contains(&self.directory) && self.unit_address.is_none() {
+        } else if other.modules.iter().any(is_own) && self.unit_address.is_none() {
             Some(SameStateReason::CalledModule)
         } else {
             self.is_checkout_of(other)

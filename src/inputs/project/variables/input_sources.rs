@@ -1,8 +1,9 @@
 //! Resolves the definition of a stack into its inputs: the backend and the values of variables.
 
-use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
+
+use imbl::HashMap;
 
 use crate::inputs::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::inputs::github::inputs::WorkflowInputs;
@@ -55,13 +56,22 @@ impl InputSources {
     /// The same with another text of one `.tfvars` file.
     pub(crate) fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let mut other = self.clone();
-        let files = other.variable_files.iter_mut();
-        for known in files.chain(other.passed_files.values_mut()) {
-            if known.path == file.path {
-                *known = file.clone();
-            }
-        }
+        other.replace_file(file);
         other
+    }
+
+    /// Whether it has the text of a `.tfvars` file or a backend file.
+    pub(crate) fn has_file(&self, path: &Path) -> bool {
+        self.is_passed(path) || self.variable_files.find(path).is_some()
+    }
+
+    /// Sets another text for a file that it [has](Self::has_file). Returns the variables whose values
+    /// may change in any stack, because the user may pass the file there.
+    pub(crate) fn replace_file(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
+        if let Some(known) = self.passed_files.get_mut(&file.path) {
+            *known = file.clone();
+        }
+        self.variable_files.replace(file)
     }
 
     /// The inputs of a stack. `tree` is the tree of its root module.

@@ -1,8 +1,10 @@
 //! The `.tfvars` files of a workspace, and which of them reach a stack.
 
-use std::collections::{HashMap, HashSet};
+use std::ops::Bound;
 use std::path::Path;
 use std::sync::Arc;
+
+use imbl::{HashMap, HashSet, OrdMap};
 
 use crate::base::files::file_name;
 pub(crate) use crate::inputs::config::is_variables_file;
@@ -12,7 +14,7 @@ use crate::inputs::terragrunt::Unit;
 use super::layers::VariableLayer;
 use crate::inputs::project::{StackDefinition, Workspace};
 
-/// All `.tfvars` files of a workspace.
+/// All `.tfvars` files of a workspace. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) struct VariableFiles {
     /// By directory, in the order in which Terraform reads them. Later files override earlier ones.
@@ -20,9 +22,9 @@ pub(super) struct VariableFiles {
     /// Directories with an unreadable file that Terraform would read.
     unreadable_directories: HashSet<Arc<Path>>,
     /// Files that count only if the user passes them with `-var-file`.
-    manual: Vec<Arc<ConfigFile>>,
-    /// The variables that these files set.
-    manual_names: HashSet<Box<str>>,
+    manual: OrdMap<Arc<Path>, Arc<ConfigFile>>,
+    /// The variables that these files set, and how often.
+    manual_names: HashMap<Box<str>, usize>,
     /// Such files that git-crypt has locked.
     encrypted: Vec<Arc<Path>>,
 }
@@ -41,32 +43,53 @@ impl VariableFiles {
                     automatic.push(file.clone());
                 }
                 (Some(_), None) => _ = files.unreadable_directories.insert(directory.into()),
-                (None, Some(file)) => {
-                    files.manual.push(file.clone());
-                    files.manual_names.extend(variable_names(file));
-                }
+                (None, Some(file)) => _ = files.insert_manual(file),
                 (None, None) if tracked.is_encrypted => files.encrypted.push(path.clone()),
                 (None, None) => {}
             }
         }
         // The files are already sorted by name, and this sort is stable.
-        for automatic in files.automatic.values_mut() {
+        for (_, automatic) in files.automatic.iter_mut() {
             automatic.sort_by_key(|file| load_order(file_name(&file.path)));
         }
         files
     }
 
-    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Arc<ConfigFile>> {
-        self.automatic
-            .values_mut()
-            .flatten()
-            .chain(&mut self.manual)
+    /// Sets another text for a known file. Returns the variables that only the old or only the new
+    /// files for `-var-file` set.
+    pub(super) fn replace(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
+        if self.manual.contains_key(&file.path) {
+            return self.insert_manual(file);
+        }
+        let beside = file.path.parent().and_then(|it| self.automatic.get_mut(it));
+        if let Some(known) = beside.into_iter().flatten().find(|it| it.path == file.path) {
+            *known = file.clone();
+        }
+        Vec::new()
+    }
+
+    fn insert_manual(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
+        let mut changed = Vec::new();
+        for name in variable_names(file) {
+            let count = self.manual_names.entry(name.clone()).or_default();
+            *count += 1;
+            changed.extend((*count == 1).then_some(name));
+        }
+        let old = self.manual.insert(file.path.clone(), file.clone());
+        for name in old.iter().flat_map(|old| variable_names(old)) {
+            self.manual_names[&name] -= 1;
+            if self.manual_names[&name] == 0 {
+                self.manual_names.remove(&name);
+                changed.push(name);
+            }
+        }
+        changed
     }
 
     pub(crate) fn find(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let automatic = self.automatic.get(path.parent()?).into_iter().flatten();
         automatic
-            .chain(&self.manual)
+            .chain(self.manual.get(path))
             .find(|file| *file.path == *path)
     }
 
@@ -85,22 +108,30 @@ impl VariableFiles {
         files.flat_map(|it| variable_names(it)).collect()
     }
 
+    /// The files for `-var-file` at or below a path.
+    fn manual_below<'a>(&'a self, path: &Path) -> impl Iterator<Item = &'a Arc<ConfigFile>> {
+        let following = self
+            .manual
+            .range::<_, Path>((Bound::Included(path), Bound::Unbounded));
+        following
+            .map(|(_, file)| file)
+            .take_while(move |file| file.path.starts_with(path))
+    }
+
     /// The user may pass the files beside a unit that Terragrunt does not read by itself.
     pub(super) fn manual_layer_of_unit(&self, unit: &Unit) -> VariableLayer {
-        let manual = self.manual.iter();
-        let beside = manual.filter(|it| it.path.starts_with(&unit.directory) && !unit.uses(it));
+        let beside = self
+            .manual_below(&unit.directory)
+            .filter(|it| !unit.uses(it));
         VariableLayer::Unknown(beside.flat_map(|it| variable_names(it)).collect())
     }
 
     /// The layers for a stack without `var_files`. The user probably passes files below its
     /// directory, and may pass any other.
     pub(super) fn manual_layers(&self, directory: &Path, root: &Module) -> Vec<VariableLayer> {
-        let below = self
-            .manual
-            .iter()
-            .filter(|it| it.path.starts_with(directory));
+        let below = self.manual_below(directory);
         let names = root.variables.names();
-        let elsewhere = names.filter(|name| self.manual_names.contains(*name));
+        let elsewhere = names.filter(|name| self.manual_names.contains_key(*name));
         let mut layers = vec![
             VariableLayer::Unknown(below.flat_map(|it| variable_names(it)).collect()),
             VariableLayer::MayOverride(elsewhere.map(Box::from).collect()),

@@ -13,6 +13,7 @@ use super::*;
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::language::eval::convert::convert;
+use crate::language::eval::decoded_texts::shared_source;
 use crate::language::eval::value::{Location, ValueEntry, ValueOrigin};
 use crate::language::syntax::{
     EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml,
@@ -30,9 +31,14 @@ pub(in crate::language::eval) const DECODE_FILE: Function =
         let Some(bytes) = files::read_file(evaluator, &args[0])? else {
             return Ok(evaluator.unsupported());
         };
-        let source = Source::new(str::from_utf8(&bytes).map_err(|_| EvalError)?);
+        let source = shared_source(str::from_utf8(&bytes).map_err(|_| EvalError)?);
         let path = evaluator.scope.add_data_file(text(&args[0])?, &source);
-        Ok(decode(evaluator, &source, path))
+        let start = path
+            .as_ref()
+            .map(|path| Location::new(path, Span::empty_at(0)));
+        evaluator.decode_once(("yamldecode", start), &source, || {
+            Ok(decode(evaluator, &source, path))
+        })
     });
 
 /// The cost of parsing and converting one value.

@@ -159,7 +159,10 @@ impl TagCompleter<'_> {
                 })
             }
         };
-        let counts = snapshot.realms().into_iter();
+        let counts = snapshot
+            .realms()
+            .iter()
+            .map(|(realm, count)| (realm, *count));
         let mut realms: Vec<_> = counts
             .filter(|(realm, _)| !is_only_typed(realm.as_str()))
             .map(|(realm, count)| (realm.as_str().to_owned(), count))

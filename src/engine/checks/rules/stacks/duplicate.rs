@@ -21,7 +21,7 @@ use crate::identity::Identity;
 use crate::language::eval::Location;
 
 use super::harm_wording::describe_change;
-use wording::DuplicateWording;
+use wording::{DuplicateWording, NamedRows, find_owners};
 
 /// The words in which the checks for duplicates differ.
 pub(super) struct DuplicateTexts {
@@ -61,6 +61,7 @@ pub(crate) fn findings(
         .collect();
     let uninstalled = describe_uninstalled_module(snapshot, &here);
     let unreached_realm = describe_unreached_realm(snapshot, &here);
+    let (claimants, owners) = (NamedRows::new(rows), find_owners(snapshot, group));
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];
         let others = || claims.iter().filter(|other| other.row != claim.row);
@@ -90,6 +91,8 @@ pub(crate) fn findings(
             row: claim.row,
             location,
             facts,
+            claimants: &claimants,
+            owners: &owners,
             unreached_realm: unreached_realm.as_deref(),
         };
         let mut finding = wording
@@ -111,7 +114,10 @@ pub(crate) fn findings(
             };
             RelatedLocation::new(message, at.clone())
         });
-        let causes = group.one_sided_conflicts().flat_map(|it| it.causes.iter());
+        let further = group
+            .one_sided_conflicts()
+            .filter(|it| !std::ptr::eq(*it, conflict));
+        let causes = further.flat_map(|it| it.causes.iter());
         finding.further_sources = causes.map(|cause| cause.stack).collect();
         let parties = own.iter().map(|claim| claim.row.into());
         finding.with_conflict(snapshot, conflict, parties.collect())

@@ -58,7 +58,7 @@ fn join_by_block<'a>(all: impl Iterator<Item = OverlapWording<'a>>) -> Vec<Overl
         let key = (
             wording.location.clone(),
             conflict.harm,
-            conflict.victims[0].party.stack.is_elsewhere(),
+            conflict.victims.first().party.stack.is_elsewhere(),
             is_removal.then_some(wording.cause),
         );
         let first = *positions.entry(key).or_insert(joined.len());
@@ -88,8 +88,8 @@ impl<'a> OverlapWording<'a> {
 
     /// Whether this finding names each victim of another overlap.
     fn covers(&self, other: &Conflict) -> bool {
-        let mut victims = other.victim_rows();
-        victims.all(|row| row == self.cause || self.conflict.has_victim(row))
+        let mut unnamed = other.victims.difference(&self.conflict.victims);
+        unnamed.all(|party| party == self.cause.into())
     }
 
     /// A finding at the cause, with the victims as its related locations. `verb` says what they do.
@@ -156,7 +156,9 @@ impl<'a> OverlapWording<'a> {
 
     /// The number and the list of the names of the other stacks.
     pub(super) fn stack_names(&self) -> (usize, String) {
-        let stacks = self.conflict.victim_stacks();
+        // The victims of an overlap are sorted.
+        let mut stacks = Vec::from_iter(self.conflict.victims.iter().map(|it| it.party.stack));
+        stacks.dedup();
         (stacks.len(), join_briefly(stacks.len(), stacks))
     }
 
@@ -164,6 +166,6 @@ impl<'a> OverlapWording<'a> {
     pub(super) fn row_names(&self) -> String {
         let victims = self.conflict.victims.iter();
         let names = victims.map(|victim| self.snapshot.describe_party(victim.party));
-        join_briefly(names.len(), names)
+        join_briefly(self.conflict.victims.len(), names)
     }
 }

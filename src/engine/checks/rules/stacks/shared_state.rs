@@ -93,7 +93,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let (between_repositories, local): (Vec<_>, Vec<_>) = (conflicts.iter())
         .filter(|conflict| conflict.subject == ConflictSubject::State)
-        .partition(|conflict| conflict.victims[0].party.stack.is_elsewhere());
+        .partition(|conflict| conflict.victims.first().party.stack.is_elsewhere());
     let (overwrites, destructions): (Vec<_>, Vec<_>) =
         local.into_iter().partition(|conflict| conflict.is_mutual());
     let causes = destructions.iter().map(|it| (it.causes[0].stack, *it));
@@ -119,7 +119,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
 
 fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Finding> {
     let cause = conflict.causes[0].stack;
-    let (other, victim) = match conflict.victims[0].party.stack {
+    let (other, victim) = match conflict.victims.first().party.stack {
         first if cause == id => (first, first),
         _ => (cause, id),
     };

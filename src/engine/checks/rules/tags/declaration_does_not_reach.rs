@@ -46,6 +46,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::finding::FixData;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Evidence, missing_support};
@@ -211,7 +212,9 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let mut fixes = fixes::ignore_fixes(snapshot, finding);
-    fixes.extend(ignore_all_fix(snapshot, &finding.location.path));
+    if finding.fix_data != FixData::WithoutSharedFix {
+        fixes.extend(ignore_all_fix(snapshot, &finding.location.path));
+    }
     fixes
 }
 
@@ -221,7 +224,7 @@ fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
     let mut edits = Vec::new();
     let mut sections = BTreeSet::new();
     for block in file.blocks() {
-        let mut rows = snapshot.rows_of(file, block.id).into_iter();
+        let mut rows = snapshot.rows_in_stacks(file, block.id, |_| true);
         if let Some(tag) = rows.find_map(|it| unreached_tag(snapshot, it)) {
             sections.insert(tag.scheme.defaults_name());
             let ignore_fix = fixes::ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));

@@ -277,7 +277,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let distance = |realm: &Realm| strsim::damerau_levenshtein(realm.as_str(), written);
     let similar = snapshot
         .realms()
-        .into_keys()
+        .keys()
+        .filter(|realm| realm.as_str().len().abs_diff(written.chars().count()) <= 2)
         .filter(|realm| distance(realm) <= 2 && scheme.parse_realm(realm.as_str()).is_ok());
     let most_similar = similar.min_by_key(|realm| distance(realm));
     let mut realms: Vec<&Realm> = most_similar.into_iter().chain(&suggestion).collect();

@@ -38,7 +38,7 @@ pub(super) fn findings(
     for mut reads in by_pair.into_values() {
         reads.sort_by(|a, b| a.location.cmp(&b.location));
         let EarlyRead { conflict, .. } = reads[0];
-        let owner = conflict.victims[0].party.stack;
+        let owner = conflict.victims.first().party.stack;
         let key = (reads[0].location.clone(), owner, cycles.find(conflict));
         by_location.entry(key).or_default().push(reads);
     }
@@ -48,7 +48,7 @@ pub(super) fn findings(
 
 fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycles) -> Finding {
     let (first, further) = (&by_reader[0][0], &by_reader[0][1..]);
-    let owner = first.conflict.victims[0].party.stack;
+    let owner = first.conflict.victims.first().party.stack;
     let readers = Vec::from_iter(by_reader.iter().map(|reads| reads[0].conflict.causes[0]));
     let names = join_briefly(readers.len(), readers.iter().map(|reader| reader.stack));
     let title = format!("Apply {owner} first: it adds {}", first.subject);

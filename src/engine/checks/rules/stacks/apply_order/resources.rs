@@ -1,7 +1,5 @@
 //! A resource must wait until other stacks no longer use its object.
 
-use std::sync::Arc;
-
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
@@ -55,7 +53,7 @@ pub(super) fn finding(
         _ => format!("Apply {first} first: they still {verb} {object}"),
     };
     let mut conflict = conflict.clone();
-    for victim in Arc::make_mut(&mut conflict.victims) {
+    for victim in conflict.victims.to_mut() {
         victim.location = snapshot.target_location(victim.party);
     }
     let describe = |victim: &Victim| snapshot.describe_party(victim.party);

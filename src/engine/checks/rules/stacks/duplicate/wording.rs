@@ -11,6 +11,7 @@ use crate::engine::plan::{
     Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
 };
 use crate::identity::Server;
+use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
 use super::{DuplicateTexts, have_one_identity};
@@ -26,8 +27,44 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) location: &'a Location,
     /// The addresses of the claims, and their identity.
     pub(super) facts: String,
+    pub(super) claimants: &'a NamedRows<'a>,
+    /// See [`find_owners`].
+    pub(super) owners: &'a [RowRef],
     /// The reason why the objects of emulators may only look the same.
     pub(super) unreached_realm: Option<&'a str>,
+}
+
+/// Some sorted rows, and the stacks that a text names for them.
+pub(super) struct NamedRows<'a> {
+    rows: &'a [RowRef],
+    /// If some are in other repositories, only these.
+    stacks: Vec<StackId>,
+}
+
+impl<'a> NamedRows<'a> {
+    pub(super) fn new(rows: &'a [RowRef]) -> Self {
+        let mut stacks = Vec::from_iter(rows.iter().map(|row| row.stack));
+        if stacks.iter().any(|stack| stack.is_elsewhere()) {
+            stacks.retain(|stack| stack.is_elsewhere());
+        }
+        stacks.dedup();
+        Self { rows, stacks }
+    }
+}
+
+/// The rows that have or import the object. Those of other repositories come first.
+pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef> {
+    let has_object = |row: &RowRef| {
+        let row = snapshot.row(*row);
+        row.change.action == Action::Import
+            || row
+                .recorded_claim()
+                .is_some_and(|claim| claim.id == group.key.id)
+    };
+    let mut owners = group.claimants().rows.clone();
+    owners.retain(|row| row.stack.is_elsewhere() || has_object(row));
+    owners.sort_by_key(|row| !row.stack.is_elsewhere());
+    owners
 }
 
 impl DuplicateWording<'_> {
@@ -48,7 +85,8 @@ impl DuplicateWording<'_> {
         let (verb, noun) = (harm.as_str(), self.noun());
         let change = describe_change(self.snapshot, cause);
         let finding = if cause == self.row {
-            let (_, keepers) = self.names(&Vec::from_iter(self.conflict.victim_rows()), cause);
+            let victims = Vec::from_iter(self.conflict.victim_rows());
+            let (_, keepers) = self.names(&NamedRows::new(&victims));
             self.titled(format!(
                 "The next apply {verb} {} of {keepers}",
                 with_article(noun)
@@ -66,25 +104,13 @@ impl DuplicateWording<'_> {
     /// An apply creates or imports an object that another resource has or creates.
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
-        let rows = &self.group.claimants().rows;
-        let has_object = |row: &&RowRef| {
-            if row.stack.is_elsewhere() {
-                return true;
-            }
-            let row = self.snapshot.row(**row);
-            row.change.action == Action::Import
-                || row
-                    .recorded_claim()
-                    .is_some_and(|claim| claim.id == self.group.key.id)
-        };
-        let owners = rows.iter().filter(|row| **row != cause).filter(has_object);
-        let owner = owners.min_by_key(|row| !row.stack.is_elsewhere());
+        let owner = self.owners.iter().find(|row| **row != cause);
         let title = match owner.map(|owner| self.name(*owner, cause)) {
             Some(owner) if fails => format!("{apply} fails, because {owner} has this {noun}"),
             Some(owner) => format!("{apply} takes over this {noun} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
-                let (_, others) = self.names(rows, self.row);
+                let (_, others) = self.names(self.claimants);
                 let result = if fails { "fails" } else { "takes over" };
                 format!("The second apply {result}: this {noun} is also in {others}")
             }
@@ -147,7 +173,7 @@ impl DuplicateWording<'_> {
 
     /// The objects only have the same id.
     fn separate(&self) -> Finding {
-        let (_, others) = self.names(&self.group.claimants().rows, self.row);
+        let (_, others) = self.names(self.claimants);
         let servers = &self.group.separate_servers;
         let names = servers.iter().map(|server| match server {
             Server::Other { address, .. } => address.to_string(),
@@ -165,7 +191,7 @@ impl DuplicateWording<'_> {
     }
 
     fn also_managed(&self) -> String {
-        let (count, others) = self.names(&self.group.claimants().rows, self.row);
+        let (count, others) = self.names(self.claimants);
         let verb = if count == 1 { "manages" } else { "manage" };
         format!("{others} also {verb} this {}", self.noun())
     }
@@ -192,18 +218,20 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The number and the list of the names of `rows`, as `viewer` sees them.
-    fn names(&self, rows: &[RowRef], viewer: RowRef) -> (usize, String) {
-        let mut others: Vec<_> = rows.iter().copied().filter(|row| *row != viewer).collect();
-        if others.iter().any(|row| row.stack.is_elsewhere()) {
-            others.retain(|row| row.stack.is_elsewhere());
+    /// The number and the list of the other stacks. Without any, those of the other addresses.
+    fn names(&self, named: &NamedRows) -> (usize, String) {
+        let own = self.row.stack;
+        let count = named.stacks.len() - usize::from(named.stacks.binary_search(&own).is_ok());
+        if count > 0 {
+            let others = named.stacks.iter().filter(|stack| **stack != own);
+            return (count, join_briefly(count, others));
         }
-        if others.iter().any(|row| row.stack != viewer.stack) {
-            others.retain(|row| row.stack != viewer.stack);
-            others.dedup_by_key(|row| row.stack);
-        }
-        let names = others.iter().map(|row| self.name(*row, viewer));
-        (others.len(), join_briefly(others.len(), names))
+        let others = named.rows.iter().filter(|row| **row != self.row);
+        let count = others.clone().count();
+        (
+            count,
+            join_briefly(count, others.map(|row| self.snapshot.address(*row))),
+        )
     }
 
     /// The stack of a row, or its address if `viewer` is in the same stack.

@@ -8,7 +8,10 @@ use crate::engine::claims::Conflict;
 use super::{CHECK, describe_backend_files, describe_remedy, locate_address};
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
-    let (id, other) = (conflict.causes[0].stack, conflict.victims[0].party.stack);
+    let (id, other) = (
+        conflict.causes[0].stack,
+        conflict.victims.first().party.stack,
+    );
     let stack = &snapshot.stacks[id];
     let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
     let (title, note) = match destroyed.len() {
