@@ -36,12 +36,12 @@ impl Repeat {
         }
     }
 
-    /// An expression with another name for each instance.
+    /// A template with another name for each instance, without its quotes.
     fn name(self, name: &str) -> String {
         match self {
-            Self::Once => format!("\"{name}\""),
-            Self::Each(_) => format!("\"{name}-${{each.key}}\""),
-            Self::Count(_) => format!("\"{name}-${{count.index}}\""),
+            Self::Once => name.to_owned(),
+            Self::Each(_) => format!("{name}-${{each.key}}"),
+            Self::Count(_) => format!("{name}-${{count.index}}"),
         }
     }
 }
@@ -69,7 +69,7 @@ pub fn resource(
     format!("{comment}{block}")
 }
 
-/// A resource with these expressions for its name and tags.
+/// A resource with a template for its name, and an expression for its tags.
 pub fn bare_resource(
     random: &mut Random,
     kind: &Kind,
@@ -78,17 +78,18 @@ pub fn bare_resource(
     name: &str,
     tags: Option<String>,
 ) -> String {
-    let name = match kind.name {
-        "aws_kms_alias" => &format!("\"alias/${{{name}}}\""),
-        _ => name,
-    };
-    let mut block = format!(
-        "resource \"{}\" \"{label}\" {{\n{repeat}  name = {name}\n",
-        kind.name
-    );
+    let mut block = format!("resource \"{}\" \"{label}\" {{\n{repeat}", kind.name);
+    for (argument, text) in kind.names("${local.account_id}", name) {
+        let _ = writeln!(block, "  {argument} = \"{text}\"");
+    }
     for attribute in attributes() {
         // Another value for these arguments would replace the object.
-        if random.below(16) > 0 || matches!(attribute, "region" | "path" | "name_prefix") {
+        if random.below(16) > 0
+            || matches!(
+                attribute,
+                "region" | "path" | "name_prefix" | "bucket_prefix" | "vpc_id"
+            )
+        {
             continue;
         }
         let value = random.below(900);
@@ -99,8 +100,12 @@ pub fn bare_resource(
             block,
             "\n  {long} = jsonencode({{\n    Version = \"2012-10-17\"\n    Statement = [{{\n      \
              Action   = [\"sts:AssumeRole\"]\n      Effect   = \"Allow\"\n      \
-             Resource = \"arn:aws:iam::*:role/${{local.team}}-*\"\n    }}]\n  }})\n"
+             Resource = [\"arn:aws:s3:::{name}/*\", \"arn:aws:kms:${{var.region}}:${{local.account_id}}:key/*\"]\n    \
+             }}]\n  }})\n"
         );
+    }
+    if !kind.list.is_empty() {
+        let _ = write!(block, "\n  {}\n", kind.list);
     }
     if let Some(tags) = tags {
         let _ = write!(block, "\n  tags = {tags}\n");
@@ -108,21 +113,21 @@ pub fn bare_resource(
     block + "}\n\n"
 }
 
-/// The own tags of a block. `name` is an expression.
+/// The own tags of a block. `name` is a template.
 fn own_tags(name: &str, declares: Declares<'_>) -> String {
     let tag = declares.written().map(|it| format!("\n    {it}\n"));
     let tag = tag.unwrap_or_default();
-    format!("merge(local.labels, {{\n    Name = {name}\n{tag}  }})")
+    format!("merge(local.labels, {{\n    Name = \"{name}\"\n{tag}  }})")
 }
 
 /// A call of a local module.
 pub fn call(stack: &Stack, label: &str, module: &str, name: &str, repeat: Repeat) -> String {
     let (modules, repeated) = (stack.modules(), repeat.argument());
-    let name = repeat.name(name);
+    let name = repeat.name(&stack.template(name));
     let tags = own_tags(&name, Declares::Nothing);
     format!(
         "module \"{label}\" {{\n{repeated}  source = \"../../../{modules}/{module}\"\n\n  \
-         name = {name}\n  tags = {tags}\n}}\n\n"
+         name = \"{name}\"\n  tags = {tags}\n\n  region     = var.region\n  account_id = local.account_id\n}}\n\n"
     )
 }
 
@@ -158,7 +163,7 @@ pub fn providers(stack: &Stack) -> String {
         Some(_) => "\n  endpoints {\n    sqs = \"http://localhost:4566\"\n  }\n",
     };
     format!(
-        "provider \"aws\" {{\n  region = \"eu-west-1\"\n{endpoints}\n  default_tags {{\n    \
+        "provider \"aws\" {{\n  region = var.region\n{endpoints}\n  default_tags {{\n    \
          tags = local.default_tags\n  }}\n}}\n"
     )
 }
@@ -168,9 +173,21 @@ pub fn locals(stack: &Stack) -> String {
         format!("\n    \"{REALM}\" = \"{realm}\"\n")
     });
     format!(
-        "locals {{\n  team = \"{}\"\n\n  labels = {{\n    Owner = local.team\n  }}\n\n  \
-         default_tags = {{\n    Environment = \"{}\"\n    Team        = local.team\n{realm}  }}\n}}\n",
+        "locals {{\n  name       = \"{}\"\n  account_id = \"{}\"\n  team       = \"{}\"\n\n  \
+         labels = merge(var.extra_tags, {{\n    Owner = local.team\n  }})\n\n  \
+         default_tags = {{\n    Environment = var.environment\n    Team        = local.team\n{realm}  }}\n}}\n\n\
+         variable \"region\" {{\n  type    = string\n  default = \"eu-west-1\"\n}}\n\n\
+         variable \"environment\" {{\n  type    = string\n  default = \"{}\"\n}}\n\n\
+         variable \"extra_tags\" {{\n  type    = map(string)\n  default = {{}}\n}}\n",
+        stack.prefix,
+        stack.account,
         stack.team,
         stack.environment()
     )
 }
+
+pub const MODULE_INPUTS: &str = "variable \"name\" {\n  type = string\n}\n\n\
+    variable \"region\" {\n  type = string\n}\n\n\
+    variable \"account_id\" {\n  type = string\n}\n\n\
+    variable \"tags\" {\n  type    = map(string)\n  default = {}\n}\n\n\
+    locals {\n  account_id = var.account_id\n}\n";

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::blocks::Repeat;
-use super::kinds::{ALIAS, QUEUE, ROLE, USER_POLICY};
+use super::kinds::{ALIAS, BUCKET, QUEUE, ROLE, USER_POLICY};
 use super::stack::{Declares, Stack, developer, is_emulator};
 use super::state::{self, Resource};
 use super::writer::{Block, Writer};
@@ -88,6 +88,24 @@ impl Writer {
             // the realm does not apply to this type, so three developers have the same object
             let name = format!("mail-{}", developer(index) / 3);
             self.known(ALIAS, "mail", &name, Repeat::Once, Declares::Nothing);
+        }
+        if is_emulator(index) {
+            // and all developers have these
+            for number in 0..self.wanted_rows / 10 {
+                let name = format!("{}-key-{number}", self.stack.prefix);
+                self.known(
+                    ALIAS,
+                    &format!("key_{number}"),
+                    &name,
+                    Repeat::Once,
+                    Declares::Nothing,
+                );
+            }
+        }
+        if index % 200 == 5 {
+            let name = format!("{}-replaced", self.stack.prefix);
+            self.known(BUCKET, "replaced", &name, Repeat::Once, Declares::Nothing);
+            self.add_deposed(BUCKET, &format!("{name}-old"));
         }
     }
 

@@ -6,6 +6,9 @@
 //! Of twenty stacks, eighteen belong to live accounts and two to a developer's emulator. All emulators
 //! have the same ARNs, each in its own realm. The number of dependencies and duplicates of one stack
 //! does not grow with the number of stacks.
+//!
+//! As in real code, names and tags come from locals and from variables with defaults. Policies build
+//! ARNs from them, and a few states have a deposed object that the next apply destroys.
 
 #![allow(dead_code)] // each benchmark uses a part of it
 
@@ -39,7 +42,7 @@ pub struct Shape {
     pub stacks: usize,
     /// The number of `.tf` files in each stack, at least 4. Local modules have their own files.
     pub files_per_stack: usize,
-    /// The number of rows in each state, at least 16.
+    /// The average number of rows in a state, at least 16.
     pub rows_per_stack: usize,
     /// The average size of a state in bytes, at least 2.3 kB for each row.
     pub state_bytes: usize,
@@ -157,12 +160,15 @@ pub fn generate(root: &Path, shape: Shape) -> io::Result<Answers> {
 
 const WORKSPACE_FILE: &str = "checks {\n  lonely-realm = \"hint\"\n}\n";
 
-/// The stacks that manage each of the shared queues.
+/// The stacks that manage each of the shared queues. They are among the same hundred, so the first
+/// hundred stacks are equal in all larger workspaces.
 fn shared_queues(shape: Shape) -> Vec<BTreeSet<usize>> {
     let mut random = Random::new(shape.seed);
-    let live: Vec<_> = (0..shape.stacks).filter(|it| !is_emulator(*it)).collect();
     let mut shared = vec![BTreeSet::new(); shape.shared_queues];
-    for stacks in &mut shared {
+    for (queue, stacks) in shared.iter_mut().enumerate() {
+        let hundred = queue * shape.stacks / shape.shared_queues / 100;
+        let end = shape.stacks.min(100 * (hundred + 1));
+        let live = Vec::from_iter((end.saturating_sub(100)..end).filter(|it| !is_emulator(*it)));
         let members = 2 + random.below(2);
         while stacks.len() < members {
             stacks.insert(live[random.below(live.len())]);
@@ -179,14 +185,17 @@ fn modules(root: &Path, shape: Shape, answers: &mut Answers) -> io::Result<()> {
             let mut main = String::new();
             for kind in kinds {
                 let kind = &KINDS[*kind];
-                let tags = kind.taggable.then(|| "var.tags".to_owned());
-                main += &blocks::bare_resource(&mut random, kind, "this", "", "var.name", tags);
+                let tags = kind
+                    .taggable
+                    .then(|| "merge(var.tags, { Name = var.name })".to_owned());
+                main += &blocks::bare_resource(&mut random, kind, "this", "", "${var.name}", tags);
             }
-            let variables = "variable \"name\" {\n  type = string\n}\n\n\
-                variable \"tags\" {\n  type    = map(string)\n  default = {}\n}\n";
             let directory = root.join(format!("modules/v{version}/{module}"));
             fs::create_dir_all(&directory)?;
-            for (name, text) in [("main.tf", main.trim_end()), ("variables.tf", variables)] {
+            for (name, text) in [
+                ("main.tf", main.trim_end()),
+                ("variables.tf", blocks::MODULE_INPUTS),
+            ] {
                 answers.files += 1;
                 answers.file_bytes += text.len();
                 fs::write(directory.join(name), text)?;

@@ -41,6 +41,13 @@ impl Random {
         (small * (large / small).powf(within)) as usize
     }
 
+    /// A number from a log-normal distribution with this mean. One in twelve is above twice the mean.
+    pub fn around(&mut self, mean: usize) -> usize {
+        const SIGMA: f64 = 0.65;
+        let normal = (0..12).map(|_| self.share()).sum::<f64>() - 6.0;
+        (mean as f64 * (SIGMA * normal - SIGMA * SIGMA / 2.0).exp()) as usize
+    }
+
     fn text(&mut self, alphabet: &[u8], length: usize) -> String {
         let mut letter = || char::from(alphabet[self.below(alphabet.len())]);
         (0..length).map(|_| letter()).collect()

@@ -59,6 +59,14 @@ impl Stack {
         format!("{}-{number}", self.prefix)
     }
 
+    /// The template with which the configuration writes a name.
+    pub fn template(&self, name: &str) -> String {
+        match name.strip_prefix(&self.prefix) {
+            Some(rest) => format!("${{local.name}}{rest}"),
+            None => name.to_owned(),
+        }
+    }
+
     /// The role that other stacks read.
     pub fn exported_role(&self) -> String {
         format!("{}-exported", self.prefix)

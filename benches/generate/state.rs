@@ -102,7 +102,10 @@ pub fn instance(
         row.insert(attribute.into(), value);
     }
     row.insert("id".into(), json!(name));
-    row.insert("name".into(), json!(name));
+    row.extend(
+        kind.names(&stack.account, name)
+            .map(|(argument, text)| (argument.into(), text.into())),
+    );
     row.insert("role_arn".into(), json!(used_role(random, stack)));
     if let Some(long) = kind.long {
         let wanted = shape.state_bytes / shape.rows_per_stack;

@@ -46,9 +46,11 @@ pub fn write(
     index: usize,
 ) -> io::Result<Notes> {
     let files = shape.files_per_stack.saturating_sub(SMALL_FILES).max(1);
+    let mut random = Random::part(shape.seed, index);
     let mut writer = Writer {
         shape,
-        random: Random::part(shape.seed, index),
+        wanted_rows: random.around(shape.rows_per_stack),
+        random,
         stack: Stack::new(index),
         files: (0..files).map(|_| Vec::new()).collect(),
         resources: Vec::new(),
@@ -67,6 +69,7 @@ pub fn write(
 
 pub(super) struct Writer {
     shape: Shape,
+    pub(super) wanted_rows: usize,
     pub(super) random: Random,
     pub(super) stack: Stack,
     files: Vec<Vec<Block>>,
@@ -108,6 +111,18 @@ impl Writer {
         self.place(block);
     }
 
+    /// Adds a deposed object with another name to the last resource.
+    pub(super) fn add_deposed(&mut self, kind: &'static Kind, name: &str) {
+        let (mut row, _) = self.instance(kind, name, Declares::Nothing);
+        row["deposed"] = self.random.hex(8).into();
+        self.notes.rows += 1;
+        self.resources
+            .last_mut()
+            .expect("a resource was written")
+            .instances
+            .push(row);
+    }
+
     pub(super) fn place(&mut self, block: Block) {
         let at = self.random.below(self.files.len());
         self.files[at].push(block);
@@ -125,7 +140,7 @@ impl Writer {
                 if (self.stack.index, number) == LARGEST {
                     self.shape.largest_file
                 } else {
-                    self.random.file_size(0.7)
+                    self.random.file_size(0.7) * self.wanted_rows / self.shape.rows_per_stack
                 }
             })
             .collect();
@@ -151,7 +166,7 @@ impl Writer {
     }
 
     fn rows_left(&self) -> usize {
-        self.shape.rows_per_stack.saturating_sub(self.notes.rows)
+        self.wanted_rows.saturating_sub(self.notes.rows)
     }
 
     /// Writes a module call, a block with `for_each` or `count`, a plain block, or one without rows.
@@ -254,6 +269,7 @@ impl Writer {
             claims.extend(claim);
         }
         self.row(Resource::managed(None, kind, label, rows));
+        let name = &self.stack.template(name);
         let text = blocks::resource(&mut self.random, kind, label, name, repeat, declares);
         let line = |needle: &str| text.lines().position(|it| it.contains(needle));
         let header = line("resource \"").unwrap_or_default();

@@ -10,6 +10,7 @@
 mod client;
 #[path = "../../tests/support/large_inputs.rs"]
 mod large_inputs;
+mod layouts;
 mod meter;
 mod shapes;
 
@@ -28,9 +29,6 @@ use shapes::{GrowingShape, SHAPES, Usage};
 
 /// Ten times the input may take this many times the time and the memory.
 const MAX_RATIO: f64 = 15.0;
-
-/// Each of its findings examines all stacks, so its ratios are only printed.
-const QUADRATIC_SHAPE: &str = "stacks with one bucket";
 
 /// The most that an input near or beyond a limit may cost.
 const MAX_COST: Cost = Cost {
@@ -87,7 +85,11 @@ fn main() -> io::Result<ExitCode> {
         options.size,
         10 * options.size
     );
-    for shape in SHAPES.iter().filter(|it| it.name.contains(&options.word)) {
+    for shape in SHAPES
+        .iter()
+        .chain(layouts::LAYOUTS)
+        .filter(|it| it.name.contains(&options.word))
+    {
         for usage in shape.usages {
             let cost = |size| options.cheapest(|| run_shape(&options.program, shape, *usage, size));
             let (small, large) = (cost(options.size)?, cost(10 * options.size)?);
@@ -103,7 +105,7 @@ fn main() -> io::Result<ExitCode> {
                 large.seconds,
                 small.megabytes,
                 large.megabytes,
-                mark(time.max(memory) <= MAX_RATIO || shape.name == QUADRATIC_SHAPE)
+                mark(time.max(memory) <= MAX_RATIO)
             );
         }
     }
@@ -170,6 +172,7 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         Usage::Json => &["--format", "json"],
         Usage::Sarif => &["--format", "sarif"],
         Usage::Fix => &["--fix"],
+        Usage::Init => return run_init(program, root.path(), size),
         Usage::Actions => return request_actions(program, root.path()),
     };
     let (output, cost) = check(program, root.path(), options)?;
@@ -189,6 +192,20 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         }
     };
     assert_eq!(found, expected, "{code} in {} as {usage:?}", shape.name);
+    Ok(cost)
+}
+
+fn run_init(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
+    let (output, cost) = measure(program, |command| {
+        command.arg("init").current_dir(root).output()
+    })?;
+    assert!(output?.status.success(), "init fails");
+    let (output, _) = check(program, root, &["--format", "json"])?;
+    let report: Value = serde_json::from_str(&output)?;
+    assert_eq!(
+        report["summary"]["stacks"],
+        size * layouts::ENVIRONMENTS.len()
+    );
     Ok(cost)
 }
 

@@ -11,6 +11,8 @@ pub enum Usage {
     Json,
     Sarif,
     Fix,
+    /// The command `init`.
+    Init,
     /// Requests for the code actions in the first line of `a/main.tf`.
     Actions,
 }
@@ -36,7 +38,7 @@ const ALL: &[Usage] = &[
 const JSON: &[Usage] = &[Usage::Json];
 const DUPLICATE: &str = "duplicate-identity";
 
-const fn shape(
+pub const fn shape(
     name: &'static str,
     usages: &'static [Usage],
     (code, findings): (&'static str, fn(usize) -> usize),
@@ -365,7 +367,7 @@ fn instance(number: usize) -> Value {
     json!({ "attributes": { "arn": arn, "id": name, "bucket": name, "tags": {}, "tags_all": {} } })
 }
 
-fn resource(name: &str, instances: Vec<Value>) -> Value {
+pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": name, "instances": instances,
         "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
@@ -387,12 +389,12 @@ fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
     vec![resource(name, (0..count).map(keyed).collect())]
 }
 
-fn state(resources: Vec<Value>) -> String {
+pub fn state(resources: Vec<Value>) -> String {
     let state = json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": {}, "resources": resources });
     state.to_string()
 }
 
-fn stack(name: &str, (configuration, state): (String, String)) -> [(String, String); 2] {
+pub fn stack(name: &str, (configuration, state): (String, String)) -> [(String, String); 2] {
     [
         file(format!("{name}/main.tf"), configuration),
         file(
@@ -403,7 +405,7 @@ fn stack(name: &str, (configuration, state): (String, String)) -> [(String, Stri
 }
 
 /// The stacks `s0`, `s1`, … with their configuration and state.
-fn stacks(count: usize, content: impl Fn(usize) -> (String, String)) -> Files {
+pub fn stacks(count: usize, content: impl Fn(usize) -> (String, String)) -> Files {
     (0..count)
         .flat_map(|it| stack(&format!("s{it}"), content(it)))
         .collect()

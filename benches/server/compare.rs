@@ -1,49 +1,63 @@
-//! Compares the key presses of two builds. They take turns, so a busy machine slows both alike.
+//! Compares the key presses in two servers. They take turns, so a busy machine slows both alike.
 
 use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::editor::Editor;
 use crate::generate::saved_workspace::SavedWorkspace;
-use crate::keys::Typed;
-use crate::start::connect;
+use crate::keys::{Keys, Typed};
+use crate::start::Start;
 use crate::table::{Column, Times};
-use crate::{BLOCK, SHARED_MODULE, location_with, process};
+use crate::{BLOCK, OPEN_LIST, SHARED_MODULE, location_with, process};
 
 const KEYS: usize = 200;
 
-pub fn measure(
-    workspace: &SavedWorkspace,
-    programs: [&Path; 2],
-    column: &mut Column,
-) -> io::Result<()> {
-    let caches = [
-        workspace.beside("own-cache")?,
-        workspace.beside("other-cache")?,
-    ];
-    let mut editors = [0, 1].map(|side| connect(workspace.root(), programs[side], &caches[side]));
+/// A workspace and a build.
+type Side<'a> = (&'a SavedWorkspace, &'a Path);
+
+const TEXTS: [(&str, &str, Keys); 2] = [
+    ("key in a string", BLOCK, Keys::IN_STRING),
+    ("key in the syntax", OPEN_LIST, Keys::BRACKET),
+];
+
+/// Compares the same stacks in two workspaces.
+pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
+    let mut editors = start(sides)?;
+    let smaller = &sides[1].0.answers;
+    for (what, code) in [
+        ("a stack's file", "malformed-realm"),
+        (
+            "a file whose objects all emulators have",
+            "declaration-does-not-reach",
+        ),
+    ] {
+        for (name, text, keys) in TEXTS {
+            let ratio = type_in_turns(&mut editors, &location_with(code, smaller).path, text, keys);
+            column.add(format!("{name} ÷ first workspace, {what}"), "≤ 1.2", ratio);
+        }
+    }
+    editors.into_iter().for_each(|editor| _ = editor.finish());
+    Ok(())
+}
+
+/// Compares two builds in one workspace.
+pub fn builds(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
+    let (mut editors, answers) = (start(sides)?, &sides[0].0.answers);
     for (what, file) in [
         (
             "a stack's file",
-            &*location_with("malformed-realm", &workspace.answers).path,
+            &*location_with("malformed-realm", answers).path,
         ),
         ("a shared module", SHARED_MODULE),
-        ("the largest file", &workspace.answers.largest),
+        ("the largest file", &answers.largest),
     ] {
-        let mut texts = editors.each_mut().map(|editor| {
-            editor.open_from_disk(file);
-            let typed = Typed::begin(editor, file, editor.text(file).len(), BLOCK);
-            editor.read_until_silent(Duration::from_secs(2));
-            typed
-        });
-        let ratio = take_turns(KEYS, |side| {
-            let time = texts[side].time_key(&mut editors[side]);
-            editors[side].read_until_silent(Duration::from_millis(10));
-            time
-        });
-        column.add(format!("key to its list, {what}"), "≤ 1", ratio);
-        for (typed, editor) in texts.into_iter().zip(&mut editors) {
-            typed.undo(editor);
+        for (name, text, keys) in TEXTS {
+            column.add(
+                format!("{name}, {what}"),
+                "≤ 1",
+                type_in_turns(&mut editors, file, text, keys),
+            );
         }
     }
     let [own, other] = editors.map(|editor| {
@@ -59,7 +73,36 @@ pub fn measure(
     Ok(())
 }
 
-/// Measures this build (0) and the other one (1) in turns. Describes the ratio of their medians.
+fn start([own, other]: [Side; 2]) -> io::Result<[Editor; 2]> {
+    let start = |(workspace, program): Side, cache| {
+        let opened = location_with("malformed-realm", &workspace.answers);
+        let mut editor = Start::new(workspace, program, &workspace.beside(cache)?, opened).editor;
+        editor.close(&opened.path);
+        io::Result::Ok(editor)
+    };
+    Ok([start(own, "own-cache")?, start(other, "other-cache")?])
+}
+
+fn type_in_turns(editors: &mut [Editor; 2], file: &str, text: &str, keys: Keys) -> String {
+    let mut texts = editors.each_mut().map(|editor| {
+        editor.open_from_disk(file);
+        let typed = Typed::begin(editor, file, editor.text(file).len(), text);
+        editor.read_until_silent(Duration::from_secs(2));
+        typed.with_keys(keys)
+    });
+    let ratio = take_turns(KEYS, |side| {
+        let time = texts[side].time_key(&mut editors[side]);
+        editors[side].read_until_silent(Duration::from_millis(10));
+        time
+    });
+    for (typed, editor) in texts.into_iter().zip(editors) {
+        typed.undo(editor);
+        editor.close(file);
+    }
+    ratio
+}
+
+/// Measures the first server (0) and the other one (1) in turns. Describes the ratio of their medians.
 fn take_turns(rounds: usize, mut measure: impl FnMut(usize) -> Duration) -> String {
     let mut times = [Times::default(), Times::default()];
     for side in [0, 1].repeat(rounds) {

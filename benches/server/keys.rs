@@ -12,9 +12,6 @@ use crate::table::Times;
 const BUDGET: Duration = Duration::from_secs(12);
 const ENOUGH: usize = 300;
 
-/// The number of letters that are typed before they are removed.
-const WORD: usize = 20;
-
 /// A text that the benchmark types into a file.
 pub struct Typed {
     file: String,
@@ -23,6 +20,27 @@ pub struct Typed {
     end: usize,
     cursor: usize,
     letters: usize,
+    keys: Keys,
+}
+
+/// The keys that are pressed again and again.
+#[derive(Clone, Copy)]
+pub struct Keys {
+    letter: &'static str,
+    /// The number of letters that are typed before they are removed.
+    word: usize,
+}
+
+impl Keys {
+    pub const IN_STRING: Self = Self {
+        letter: "x",
+        word: 20,
+    };
+    /// Each key mends or breaks the syntax.
+    pub const BRACKET: Self = Self {
+        letter: "]",
+        word: 1,
+    };
 }
 
 impl Typed {
@@ -37,7 +55,12 @@ impl Typed {
             end: at + before.len() + after.len(),
             cursor: at + before.len(),
             letters: 0,
+            keys: Keys::IN_STRING,
         }
+    }
+
+    pub fn with_keys(self, keys: Keys) -> Self {
+        Self { keys, ..self }
     }
 
     /// Times from a key press to the diagnostics of the new text.
@@ -112,7 +135,7 @@ impl Typed {
 
     /// Types a letter, or removes the typed word. Returns the new version.
     fn key(&mut self, editor: &mut Editor) -> i64 {
-        if self.letters == WORD {
+        if self.letters == self.keys.word {
             let word = self.cursor - self.letters..self.cursor;
             self.cursor -= self.letters;
             self.end -= self.letters;
@@ -123,13 +146,15 @@ impl Typed {
         self.cursor += 1;
         self.end += 1;
         self.letters += 1;
-        editor.replace(&self.file, at..at, "x")
+        editor.replace(&self.file, at..at, self.keys.letter)
     }
 
     /// Removes the typed text.
     pub fn undo(self, editor: &mut Editor) {
-        let version = editor.replace(&self.file, self.start..self.end, "");
-        wait_for(editor, &self.file, version);
+        editor.replace(&self.file, self.start..self.end, "");
+        // The diagnostics may stay the same, so only an answer shows the end of the analysis.
+        let id = editor.send_request_at("textDocument/hover", &self.file, 0);
+        editor.answer(id, MAX_WAIT);
     }
 }
 

@@ -33,7 +33,7 @@ use std::time::Duration;
 
 use generate::saved_workspace::{Restored, SavedWorkspace};
 use generate::{Answers, FileLine, Shape};
-use keys::Typed;
+use keys::{Keys, Typed};
 use options::Options;
 use peer::Peer;
 use start::Start;
@@ -45,19 +45,19 @@ const MAX_WAIT: Duration = Duration::from_secs(600);
 fn main() -> std::io::Result<()> {
     let options = Options::read();
     let mut table = Table::default();
-    let mut smallest = None;
     if options.against.is_none() {
         names::measure(&options.binary)?;
     }
-    for stacks in &options.stacks {
-        let workspace = SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep)?;
+    let write = |stacks: &usize| SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep);
+    let workspaces: Vec<_> = options.stacks.iter().map(write).collect::<Result<_, _>>()?;
+    for (stacks, workspace) in options.stacks.iter().zip(&workspaces) {
         let mut column = Column::new(*stacks);
+        let own = (workspace, &*options.binary);
         match &options.against {
-            Some(other) => compare::measure(&workspace, [&options.binary, other], &mut column)?,
+            Some(other) => compare::builds([own, (workspace, other)], &mut column)?,
             None => {
-                let key = measure(&workspace, &options, &mut column)?;
-                let name = "key, 99th percentile ÷ that in the first workspace";
-                column.add_ratio(name, "≤ 1.2", key, Some(*smallest.get_or_insert(key)));
+                measure(workspace, &options, &mut column)?;
+                compare::sizes([own, (&workspaces[0], &options.binary)], &mut column)?;
             }
         }
         table.columns.push(column);
@@ -72,12 +72,14 @@ const SHARED_MODULE: &str = "modules/v0/queue/main.tf";
 const BLOCK: &str = "\n\nresource \"aws_sqs_queue\" \"typed\" {\n  name = \"typed\"\n\n  tags = {\n    \
     \"gantrycd:resource-identity-realm\" = \"a b|\"\n  }\n}\n";
 
-/// Returns the 99th percentile of a key in a stack's file.
+/// A block that has a syntax error until a bracket is typed at `|`.
+const OPEN_LIST: &str = "\nlocals {\n  peer = [1,|\n}\n";
+
 fn measure(
     workspace: &SavedWorkspace,
     options: &Options,
     column: &mut Column,
-) -> std::io::Result<Duration> {
+) -> std::io::Result<()> {
     let answers = &workspace.answers;
     let opened = location_with("malformed-realm", answers);
     let cache = workspace.beside("cache")?;
@@ -148,9 +150,18 @@ fn measure(
         }
     }
 
-    let key = key_times[0].percentile(99);
-    let name = "key, 99th percentile ÷ terraform-ls";
-    column.add_ratio(name, "≤ 0.1", key, peer.map(|it| it.key));
+    let end = editor.text(&opened.path).len();
+    let mut typed =
+        Typed::begin(&mut editor, &opened.path, end, OPEN_LIST).with_keys(Keys::BRACKET);
+    let brackets = typed.keys(&mut editor);
+    typed.undo(&mut editor);
+    column.add("key that breaks or mends the syntax", "", &brackets);
+    for (name, keys) in [
+        ("that key ÷ terraform-ls", &brackets),
+        ("key in a string ÷ terraform-ls", &key_times[0]),
+    ] {
+        column.add_ratio(name, "≤ 0.1", keys.percentile(50), peer.map(|it| it.key));
+    }
     let [ordinary, in_module] = [0, 1].map(|file| key_times[file].percentile(50));
     let name = "key in a shared module ÷ in a stack's file";
     column.add_ratio(name, "≤ 2", in_module, Some(ordinary));
@@ -187,7 +198,7 @@ fn measure(
     column.add("memory at the end", "", megabytes(process::memory(server)));
     column.add("peak memory", "", megabytes(process::peak_memory(server)));
     editor.finish();
-    Ok(key)
+    Ok(())
 }
 
 fn megabytes(bytes: u64) -> String {

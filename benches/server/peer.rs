@@ -8,17 +8,18 @@ use std::{env, fs, io};
 use serde_json::{Value, json};
 
 use crate::MAX_WAIT;
+use crate::OPEN_LIST;
 use crate::client::{Client, uri};
 use crate::table::Times;
 
 const PROGRAM: &str = "terraform-ls";
-const KEYS: i64 = 200;
+const KEYS: i64 = 100;
 
 #[derive(Clone, Copy)]
 pub struct Peer {
     /// From the start to the first diagnostics of the opened file.
     pub start: Duration,
-    /// The 99th percentile from a key to the diagnostics of the new text.
+    /// The median from a key that breaks or mends the syntax to the diagnostics of the new text.
     pub key: Duration,
 }
 
@@ -29,8 +30,14 @@ impl Peer {
         if !env::split_paths(&directories).any(|it| it.join(PROGRAM).is_file()) {
             return Ok(None);
         }
-        // It reports syntax errors, so the file gets one in its first line.
-        let text = format!("!\n{}", fs::read_to_string(root.join(file))?);
+        let saved = fs::read_to_string(root.join(file))?;
+        let text =
+            |is_broken| saved.clone() + &OPEN_LIST.replace('|', if is_broken { "" } else { "]" });
+        let has_error = |diagnostic: &Value| {
+            diagnostic["severity"] == 1
+                && diagnostic["range"]["start"]["line"].as_u64()
+                    >= Some(saved.lines().count() as u64)
+        };
         let document = uri(&root.join(file));
         let begin = Instant::now();
         let mut server = Command::new(PROGRAM);
@@ -38,24 +45,33 @@ impl Peer {
         client.initialize_with(&[""], json!({}), json!({}));
         client.notify("initialized", json!({}));
         let item =
-            json!({ "uri": document, "languageId": "terraform", "version": 0, "text": text });
+            json!({ "uri": document, "languageId": "terraform", "version": 0, "text": text(true) });
         client.notify("textDocument/didOpen", json!({ "textDocument": item }));
-        wait_for_error(&mut client, &document, 0);
+        wait_for(&mut client, &document, |list| list.iter().any(has_error));
         let start = begin.elapsed();
         let mut keys = Times::default();
         for version in 1..=KEYS {
+            let is_broken = version % 2 == 0;
+            let change = json!({
+                "textDocument": { "uri": document, "version": version },
+                "contentChanges": [{ "text": text(is_broken) }],
+            });
+            // Its work for the last key must not delay this one.
+            std::thread::sleep(Duration::from_millis(200));
             let pressed = Instant::now();
-            client.edit(file, version, &[([0, 0, 0, 0], "\n")]);
-            wait_for_error(&mut client, &document, version);
+            client.notify("textDocument/didChange", change);
+            wait_for(&mut client, &document, |list| {
+                list.iter().any(has_error) == is_broken
+            });
             keys.add(pressed.elapsed());
         }
-        let key = keys.percentile(99);
+        let key = keys.percentile(50);
         Ok(Some(Self { start, key }))
     }
 }
 
-/// Its diagnostics have no version, so the line of the error shows which text they are about.
-fn wait_for_error(client: &mut Client, document: &str, line: i64) {
+/// Its diagnostics have no version, so the syntax error shows which text they are about.
+fn wait_for(client: &mut Client, document: &str, is_wanted: impl Fn(&[Value]) -> bool) {
     loop {
         let message = client
             .next(MAX_WAIT)
@@ -65,8 +81,11 @@ fn wait_for_error(client: &mut Client, document: &str, line: i64) {
             client.send(answer.to_string().as_bytes());
         }
         let params = &message["params"];
-        let mut diagnostics = params["diagnostics"].as_array().into_iter().flatten();
-        if params["uri"] == document && diagnostics.any(|it| it["range"]["start"]["line"] == line) {
+        if params["uri"] == document
+            && params["diagnostics"]
+                .as_array()
+                .is_some_and(|list| is_wanted(list))
+        {
             return;
         }
     }

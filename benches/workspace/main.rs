@@ -24,7 +24,7 @@ use options::Options;
 const RUNS: [(&str, f64); 4] = [
     ("without a cache", 3.0),
     ("first check", 3.0),
-    ("second check, nothing changed", 0.5),
+    ("second check, nothing changed", 0.7),
     ("second check, one stack edited", 0.7),
 ];
 

@@ -1,0 +1,181 @@
+//! Workspaces in which all stacks share one folder, file, output or object.
+
+use serde_json::{Value, json};
+
+use crate::large_inputs::{Files, file, repeat};
+use crate::shapes::{GrowingShape, Usage, resource, shape, stack, stacks, state};
+
+pub const ENVIRONMENTS: [&str; 3] = ["dev", "prod", "stage"];
+
+const REPORTS: &[Usage] = &[Usage::Json, Usage::Sarif];
+const DUPLICATE: &str = "duplicate-identity";
+const PROVIDER: &str =
+    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+
+pub const LAYOUTS: &[GrowingShape] = &[
+    shape(
+        "backend files in one folder",
+        &[Usage::Json, Usage::Init],
+        (DUPLICATE, |_| 0),
+        with_backend_files,
+    ),
+    shape(
+        "units with one YAML file",
+        &[Usage::Json],
+        (DUPLICATE, |_| 1),
+        units_with_yaml,
+    ),
+    shape(
+        "stacks with one YAML file",
+        &[Usage::Json],
+        (DUPLICATE, |_| 2),
+        stacks_with_yaml,
+    ),
+    shape(
+        "readers of a renamed output",
+        REPORTS,
+        ("missing-output", |n| n),
+        with_renamed_output,
+    ),
+    shape(
+        "attachments of one policy",
+        REPORTS,
+        (DUPLICATE, |n| n),
+        |n| {
+            let policy = "arn:aws:iam::111122223333:policy/read";
+            stacks(n, |it| {
+                applied(
+                    "aws_iam_policy_attachment",
+                    json!({ "name": format!("a{it}"), "roles": [format!("r{it}")], "policy_arn": policy }),
+                )
+            })
+        },
+    ),
+    shape(
+        "notifications of one bucket",
+        REPORTS,
+        ("same-slot", |n| n),
+        |n| stacks(n, |_| notification()),
+    ),
+    shape(
+        "new notifications of one bucket",
+        &[Usage::Json],
+        ("same-slot", |n| n),
+        |n| stacks(n, |_| (notification().0, state(Vec::new()))),
+    ),
+    shape(
+        "stacks that create one bucket",
+        &[Usage::Json],
+        (DUPLICATE, |n| n),
+        |n| stacks(n, |_| (bucket("\"files\""), state(Vec::new()))),
+    ),
+];
+
+/// The configuration and the state of one resource.
+fn applied(resource_type: &str, attributes: Value) -> (String, String) {
+    let arguments = attributes.as_object().into_iter().flatten();
+    let arguments =
+        Vec::from_iter(arguments.map(|(name, value)| format!("  {name} = {value}\n"))).concat();
+    let mut recorded = resource("a", vec![json!({ "attributes": attributes })]);
+    recorded["type"] = resource_type.into();
+    (
+        format!("{PROVIDER}resource \"{resource_type}\" \"a\" {{\n{arguments}}}\n"),
+        state(vec![recorded]),
+    )
+}
+
+fn notification() -> (String, String) {
+    applied("aws_s3_bucket_notification", json!({ "bucket": "uploads" }))
+}
+
+/// `name` is an expression.
+fn bucket(name: &str) -> String {
+    format!("{PROVIDER}resource \"aws_s3_bucket\" \"b\" {{\n  bucket = {name}\n}}\n")
+}
+
+fn module_with_name() -> String {
+    bucket("var.name") + "variable \"name\" {}\nterraform {\n  backend \"s3\" {}\n}\n"
+}
+
+fn with_backend_files(count: usize) -> Files {
+    let mut files = Files::new();
+    for number in 0..count {
+        files.push(file(
+            format!("stacks/s{number}/main.tf"),
+            module_with_name(),
+        ));
+        for environment in ENVIRONMENTS {
+            let path = format!("config/{environment}/s{number}");
+            let backend =
+                format!("bucket = \"states\"\nkey = \"{path}\"\nregion = \"eu-west-1\"\n");
+            files.push(file(format!("{path}.backend.hcl"), backend));
+            files.push(file(
+                format!("{path}.tfvars"),
+                format!("name = \"{environment}-{number}\"\n"),
+            ));
+        }
+    }
+    files
+}
+
+/// An entry for each stack. The first two have the same name.
+fn yaml_file(count: usize) -> (String, String) {
+    file(
+        "stacks.yaml",
+        repeat(count, |it| {
+            format!("s{it}:\n  name: files-{}\n  team: t{it}\n", it.max(1))
+        }),
+    )
+}
+
+fn units_with_yaml(count: usize) -> Files {
+    let root = r#"locals {
+  all = yamldecode(file("${get_parent_terragrunt_dir()}/stacks.yaml"))
+}
+remote_state {
+  backend = "s3"
+  config  = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
+}
+inputs = { name = local.all[basename(get_terragrunt_dir())].name }
+"#;
+    let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\nterraform {\n  source = \"../module\"\n}\n";
+    let units = (0..count).map(|it| file(format!("s{it}/terragrunt.hcl"), unit));
+    units
+        .chain([
+            file("root.hcl", root),
+            file("module/main.tf", module_with_name()),
+            yaml_file(count),
+        ])
+        .collect()
+}
+
+fn stacks_with_yaml(count: usize) -> Files {
+    let locals = "locals {\n  all = yamldecode(file(\"../stacks.yaml\"))\n}\n";
+    let mut files = stacks(count, |it| {
+        (
+            bucket(&format!("local.all.s{it}.name")) + locals,
+            state(Vec::new()),
+        )
+    });
+    files.push(yaml_file(count));
+    files
+}
+
+fn with_renamed_output(count: usize) -> Files {
+    let with_output = |name: &str| {
+        let outputs = json!({ name: { "value": "x", "type": "string" } });
+        json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": outputs, "resources": [] }).to_string()
+    };
+    let reader = r#"data "terraform_remote_state" "network" {
+  backend = "local"
+  config  = { path = "../network/terraform.tfstate" }
+}
+output "vpc" {
+  value = data.terraform_remote_state.network.outputs.vpc_id
+}
+"#;
+    let owner = "output \"main_vpc_id\" {\n  value = \"x\"\n}\n";
+    let mut files = stacks(count, |_| (reader.to_owned(), with_output("vpc")));
+    files.extend(stack("network", (owner.to_owned(), with_output("vpc_id"))));
+    files
+}
