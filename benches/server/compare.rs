@@ -37,7 +37,7 @@ pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
             column.add(format!("{name} ÷ first workspace, {what}"), "≤ 1.2", ratio);
         }
     }
-    editors.into_iter().for_each(|editor| _ = editor.finish());
+    editors.into_iter().for_each(Editor::finish);
     Ok(())
 }
 
@@ -97,6 +97,8 @@ fn type_in_turns(editors: &mut [Editor; 2], file: &str, text: &str, keys: Keys) 
     });
     for (typed, editor) in texts.into_iter().zip(editors) {
         typed.undo(editor);
+        // Otherwise the answer to the undo arrives when the file is open again.
+        editor.read_until_silent(Duration::from_secs(2));
         editor.close(file);
     }
     ratio
