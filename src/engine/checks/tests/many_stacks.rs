@@ -202,7 +202,10 @@ fn a_large_data_file_has_its_own_locations_and_its_current_text() {
 #[test]
 fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
     let stack = r#"terraform {
-  backend "s3" {}
+  backend "s3" {
+    bucket = "states"
+    key    = "NAME"
+  }
 }
 variable "name" {
   default = "files"
@@ -214,8 +217,9 @@ provider "aws" {
   region = "eu-west-1"
 }
 "#;
+    let [a, b] = ["a", "b"].map(|name| stack.replace("NAME", name));
     let mut typing = Typing::new(&format!(
-        "#- a/main.tf\n{stack}#- a/terraform.tfvars\n#- b/main.tf\n{stack}#- values/prod.tfvars\n"
+        "#- a/main.tf\n{a}#- a/terraform.tfvars\n#- b/main.tf\n{b}#- values/prod.tfvars\n"
     ));
 
     for (file, text, duplicates) in [
