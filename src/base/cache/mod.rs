@@ -38,7 +38,7 @@ const MAX_AGE: Duration = DAY.saturating_mul(30);
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Stands for this build. Two builds with one version can have other results.
+/// Stands for this build. Two builds with the same version can give different results.
 pub(crate) fn program_digest() -> Digest {
     Digest::new((
         env!("SOURCE_ID"),
@@ -57,7 +57,7 @@ pub(crate) struct Cache {
     small: Option<Pack>,
     new_entries: Mutex<NewEntries>,
     opened_at: SystemTime,
-    /// Many stacks can read one file.
+    /// The results of [`Self::content_digest`], because many stacks can read one file.
     contents: DashMap<(PathBuf, FileStamp), Option<Digest>>,
 }
 

@@ -17,8 +17,8 @@ use crate::inputs::project::StackId;
 
 use super::{MAX_ACTIVE_STACKS, Snapshot};
 
-/// Up to this many losses are all checked again when the user stops typing. That costs less than a
-/// search of the edited stack after each key.
+/// With at most this many removed objects, each is checked again when the user stops typing. That costs
+/// less than a search of the edited stack after each key press.
 const FEW_LOSSES: usize = 16;
 
 impl Snapshot {

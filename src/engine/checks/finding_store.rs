@@ -146,7 +146,7 @@ impl FindingStore {
         }
     }
 
-    /// About the number of rows and stacks behind the findings of a source.
+    /// Estimates how many rows and stacks the findings of a source concern.
     pub(super) fn party_count(&self, source: &FindingSource) -> usize {
         let files = self
             .files_of_source

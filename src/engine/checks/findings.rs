@@ -30,7 +30,7 @@ use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
 
 /// A finding that needs more stacks than this is not recomputed before the user stops typing.
-const MAX_STACKS_PER_KEY: usize = 32;
+const MAX_STACKS_WHILE_TYPING: usize = 32;
 
 /// All findings of a workspace.
 #[derive(Clone)]
@@ -132,7 +132,7 @@ impl Findings {
             self.check_files(snapshot, diff.files.iter().cloned());
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
             self.pending_keys.extend(diff.shared.clone());
-            self.update_shown(snapshot, diff);
+            self.update_edited_files(snapshot, diff);
             commit_with_shared_files(&mut self.store, snapshot, &diff.files);
             if diff.stack_list_changed {
                 self.update_cross_stack(snapshot);
@@ -144,9 +144,9 @@ impl Findings {
         self.snapshot = snapshot.clone();
     }
 
-    /// Updates the findings that need several stacks, and are shown in an edited file. Those that
-    /// need many stacks only move with the text, so that a key costs the same in any workspace.
-    fn update_shown(&mut self, snapshot: &Snapshot, diff: &SnapshotDiff) {
+    /// Updates the findings between stacks that an edited file shows. A finding that needs many stacks
+    /// only moves with the text. So a key press costs the same in any workspace.
+    fn update_edited_files(&mut self, snapshot: &Snapshot, diff: &SnapshotDiff) {
         let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
         let sources: HashSet<_> = sources.cloned().collect();
         let edit = LazyCell::new(|| find_text_edit(&self.snapshot, snapshot, diff));
@@ -159,7 +159,7 @@ impl Findings {
                 FindingSource::Workspace => snapshot.stacks.len(),
                 _ => continue,
             };
-            if stack_count > MAX_STACKS_PER_KEY
+            if stack_count > MAX_STACKS_WHILE_TYPING
                 && let Some((path, change)) = &*edit
             {
                 self.store
@@ -388,9 +388,9 @@ fn find_text_edit(
         let [old, new] = [old, new].map(|it| it.stacks[*stack].rows.iter().map(|row| &row.address));
         old.len() <= new.len() && old.zip(new).all(|(old, new)| old == new)
     };
-    let change = TextChange::new(old.source(path)?.text(), new.source(path)?.text());
-    (diff.stacks.len() <= MAX_STACKS_PER_KEY && diff.stacks.iter().all(keeps_rows))
-        .then(|| (path.clone(), change))
+    let (before, after) = (old.source(path)?.text(), new.source(path)?.text());
+    (diff.stacks.len() <= MAX_STACKS_WHILE_TYPING && diff.stacks.iter().all(keeps_rows))
+        .then(|| (path.clone(), TextChange::new(before, after)))
 }
 
 /// Text in a Terragrunt file counts only if it reaches a unit. No apply reads a test file.

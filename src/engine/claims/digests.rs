@@ -14,7 +14,7 @@ impl ClaimIndex {
             let stacks = group.all_rows().map(|row| row.stack).collect();
             (SharedKey::Object(key.clone()), Digest::new(group), stacks)
         });
-        // The users of a key decide its overlaps, which can be far larger.
+        // The overlaps of a key follow from its users, and can be far slower to hash.
         let overlaps = self.overlaps.keys().map(|key| {
             let stacks = self.key_users(*key).map(|user| user.stack.id).collect();
             (SharedKey::Overlap(*key), Digest::new(key), stacks)

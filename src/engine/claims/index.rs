@@ -198,6 +198,7 @@ impl ClaimIndex {
         self.update_short_ids(changes);
         diff.dependencies_changed = self.update_dependencies(&readers);
         diff.dependencies_changed |= self.update_mentions(changes);
+        // If all stacks change, listing all losses is faster than a search for each stack.
         if changes.len() == self.stacks.len() {
             diff.shared
                 .extend(self.losses().map(|(owner, _)| self.loss_key(owner)));

@@ -72,13 +72,13 @@ impl ScopedNames {
     pub(super) fn new(objects: &[ObjectUse], uses: &[OverlapUse]) -> Self {
         let ids = objects
             .iter()
-            .map(|object| hash_name(last_name(&object.id)));
+            .map(|object| short_hash(last_name(&object.id)));
         let slots = uses.iter().filter_map(|used| used.scope()?.unscoped_key);
-        Self(ids.chain(slots.map(hash_name)).collect())
+        Self(ids.chain(slots.map(short_hash)).collect())
     }
 }
 
-fn hash_name(name: impl Hash) -> u32 {
+fn short_hash(name: impl Hash) -> u32 {
     FxBuildHasher.hash_one(name) as u32
 }
 
@@ -150,8 +150,8 @@ impl ClaimIndex {
             }
         }
         let hashes = FxHashSet::from_iter(users.keys().map(|name| match name {
-            UniqueName::Id { id, .. } => hash_name(last_name(id)),
-            UniqueName::Slot(key) => hash_name(key),
+            UniqueName::Id { id, .. } => short_hash(last_name(id)),
+            UniqueName::Slot(key) => short_hash(key),
         }));
         let known = self
             .all_facts()

@@ -64,18 +64,8 @@ impl LazyStack {
         registry: &IdentityRegistry,
         digest: Option<Digest>,
     ) -> Self {
-        Self {
-            input: stack.input.clone(),
-            outline: StackOutline::new(&stack, registry),
-            digest,
-            output_changes: OnceLock::new(),
-            configured_ids: OnceLock::new(),
-            planning: Planning::Done(stack.into()),
-            possible_ids: OnceLock::new(),
-            written_ids: OnceLock::new(),
-            absent_ids: OnceLock::new(),
-            logins: OnceLock::new(),
-        }
+        let (input, outline) = (stack.input.clone(), StackOutline::new(&stack, registry));
+        Self::new(input, outline, digest, Planning::Done(stack.into()))
     }
 
     pub(crate) fn deferred(
@@ -84,17 +74,27 @@ impl LazyStack {
         registry: &Arc<IdentityRegistry>,
         tool: Option<StackTool>,
     ) -> Self {
+        let planning = Planning::Deferred {
+            registry: registry.clone(),
+            tool,
+            stack: OnceLock::new(),
+        };
+        Self::new(input, outline, Some(digest), planning)
+    }
+
+    fn new(
+        input: StackInput,
+        outline: StackOutline,
+        digest: Option<Digest>,
+        planning: Planning,
+    ) -> Self {
         Self {
             input,
             outline,
-            digest: Some(digest),
+            digest,
+            planning,
             output_changes: OnceLock::new(),
             configured_ids: OnceLock::new(),
-            planning: Planning::Deferred {
-                registry: registry.clone(),
-                tool,
-                stack: OnceLock::new(),
-            },
             possible_ids: OnceLock::new(),
             written_ids: OnceLock::new(),
             absent_ids: OnceLock::new(),

@@ -88,7 +88,8 @@ pub struct State {
     pub outputs: Option<Box<[ArcStr]>>,
     /// The shapes of those outputs that are not sensitive.
     pub(crate) output_shapes: OutputShapes,
-    /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and for a new file.
+    /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
+    /// the stamp is too new to trust.
     pub(crate) digest: Option<Digest>,
 }
 

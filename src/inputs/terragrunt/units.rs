@@ -72,7 +72,7 @@ impl EntryFile {
         }
     }
 
-    /// The only unit of the file, if it can take the place of that of an older version in the index.
+    /// The only unit of the file, if it can replace the unit of `old` without a new index.
     fn replacement_for(&self, old: &Self) -> Option<&Arc<Unit>> {
         let ([new], [old]) = (&self.units[..], &old.units[..]) else {
             return None;

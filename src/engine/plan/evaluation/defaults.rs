@@ -80,7 +80,7 @@ impl<'a> Evaluations<'a> {
         self.choose(evaluate(with_defaults), certain)
     }
 
-    /// The result with defaults if it counts, and otherwise that without.
+    /// Returns `likely` if the defaults count, and otherwise `certain`.
     pub(crate) fn choose<T: PartialEq>(&self, likely: T, certain: T) -> T {
         if self.accepts(likely == certain) {
             likely

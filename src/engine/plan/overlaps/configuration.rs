@@ -29,7 +29,7 @@ pub(in crate::engine::plan) struct StackConfiguration<'a> {
     pub(super) mentions_gantrycd: bool,
     /// Both evaluations again, with references to objects. Created when they are first needed.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
-    /// The lists of the last block that all its instances have.
+    /// The lists of the block that was read last, if they are equal in all its instances.
     common_lists: RefCell<Vec<CommonList>>,
 }
 

@@ -55,7 +55,6 @@ impl<'a> Planner<'a> {
     pub(super) fn plan_new_instances(
         &mut self,
         imported: &FxHashSet<Address>,
-
         plan: &mut StackPlan,
     ) -> Vec<ResolvedRow> {
         let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows));

@@ -16,7 +16,6 @@ impl Planner<'_> {
     pub(super) fn plan_overlaps(
         &self,
         mut without_identity: Vec<ResolvedRow>,
-
         plan: &mut StackPlan,
     ) {
         let (stack, uses) = (self.stack, &mut plan.overlap_uses);

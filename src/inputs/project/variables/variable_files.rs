@@ -55,8 +55,8 @@ impl VariableFiles {
         files
     }
 
-    /// Sets another text for a known file. Returns the variables that only the old or only the new
-    /// files for `-var-file` set.
+    /// Replaces the text of a known file. Returns the variables that the files for `-var-file` start or
+    /// stop setting.
     pub(super) fn replace(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
         if self.manual.contains_key(&file.path) {
             return self.insert_manual(file);

@@ -156,9 +156,7 @@ impl<'a> OverlapWording<'a> {
 
     /// The number and the list of the names of the other stacks.
     pub(super) fn stack_names(&self) -> (usize, String) {
-        // The victims of an overlap are sorted.
-        let mut stacks = Vec::from_iter(self.conflict.victims.iter().map(|it| it.party.stack));
-        stacks.dedup();
+        let stacks = self.conflict.victim_stacks();
         (stacks.len(), join_briefly(stacks.len(), stacks))
     }
 
