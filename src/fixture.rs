@@ -8,7 +8,7 @@
 //! (own tags), `all-id=…` and `all-realm=…` (only in `tags_all`), `catalog=…`, `provider=…`,
 //! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
 //! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
-//! in a value.
+//! in a value. `.BLOCK.NAME=…` is in a nested block, and `alias=…` names the provider configuration.
 //! `tag:KEY=…` and `all-tag:KEY=…` set any tag, and `filter:NAME=A,B` is a filter of a search.
 //! A line `output.NAME` is an output, and `output.NAME=JSON` one with this value.
 //!
@@ -34,7 +34,7 @@ use crate::base::text::{FileEncoding, Span};
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::checks::{self, Finding};
 use crate::engine::plan::is_needed_argument;
-use crate::identity::{Address, CLOUDS, IdentityRegistry, Mode, TagScheme};
+use crate::identity::{Address, ProviderRules, IdentityRegistry, Mode, TagScheme};
 use crate::inputs::project::{GivenPlan, Workspace};
 use crate::inputs::settings::Settings;
 use crate::inputs::state::saved_plan::read_plan;
@@ -295,11 +295,9 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
             let address = words.next().unwrap();
             let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
             let scheme = TagScheme::for_type(&address.resource_type);
-            let name = CLOUDS
-                .iter()
-                .map(|it| it.name)
-                .find(|name| address.resource_type.starts_with(name));
-            let mut provider = format!("registry.terraform.io/hashicorp/{}", name.unwrap_or("aws"));
+            let source = ProviderRules::for_type(&address.resource_type).public_source();
+            let mut provider = source.unwrap_or_else(|| "registry.terraform.io/hashicorp/aws".into());
+            let mut alias = String::new();
             let mut instance = Map::new();
             let mut attributes = Map::from_iter([("timeouts".to_owned(), Value::Null)]);
             let (mut own, mut all, mut taggable) = (Map::new(), Map::new(), true);
@@ -314,6 +312,7 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                     "all-id" => _ = all.insert(scheme.identity_key.into(), json!(value)),
                     "all-realm" => _ = all.insert(scheme.realm_key.into(), json!(value)),
                     "provider" => provider = value.to_owned(),
+                    "alias" => alias = format!(".{value}"),
                     "deposed" => _ = instance.insert("deposed".into(), json!(value)),
                     "tainted" => _ = instance.insert("status".into(), json!("tainted")),
                     "skip_destroy" => _ = instance.insert("skip_destroy".into(), json!(true)),
@@ -336,7 +335,10 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                         } else {
                             json!(value)
                         };
-                        attributes.insert(name.into(), value);
+                        match name.split_once('.') {
+                            Some((block, name)) => attributes.entry(block).or_insert(json!([{}]))[0][name] = value,
+                            None => _ = attributes.insert(name.into(), value),
+                        }
                     }
                     _ if key.starts_with('@') => {
                         instance.entry("identity").or_insert(json!({}))[&key[1..]] = json!(value)
@@ -366,7 +368,7 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                 "mode": address.mode.as_str(),
                 "type": &*address.resource_type,
                 "name": &*address.name,
-                "provider": format!("provider[\"{provider}\"]"),
+                "provider": format!("provider[\"{provider}\"]{alias}"),
                 "instances": [instance],
             })
         })

@@ -9,6 +9,7 @@ mod fuzz;
 mod github;
 mod layers;
 mod parser;
+mod real_servers;
 mod server;
 mod settings_reference;
 mod soak;

@@ -15,9 +15,9 @@ pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 use super::LoadedWorkspace;
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{GivenPlan, Workspace, normalize};
 
 use crate::engine::plan::is_needed_argument;
-use crate::inputs::project::{GivenPlan, normalize};
 use crate::inputs::settings::ScopeValues;
 use crate::inputs::state::saved_plan::{PlanFileError, read_plan};
 use crate::views::report::suggest_stacks_in;
@@ -81,6 +81,9 @@ impl PlanOptions {
         }
         let root = super::workspace_root(&super::resolve(path)?);
         let scopes = scopes::collect(&self.scope).map_err(|error| format!("--scope: {error}"))?;
+        if !self.is_empty() {
+            Workspace::preload_provider_files(&root);
+        }
         let plans = self.plan.iter().map(|option| {
             option
                 .read(&root, &scopes)

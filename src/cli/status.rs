@@ -10,7 +10,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{GapReason, Stack};
 use crate::inputs::project::WORKSPACE_FILE;
 use crate::inputs::settings::{Settings, StateSettings};
-use crate::inputs::state::merge_objects;
+use crate::inputs::state::{InventoryFact, merge_objects};
 use crate::network::fetch::stack_states_json;
 use crate::views::report::describe_state;
 use crate::views::report::json::FORMAT_VERSION;
@@ -83,7 +83,9 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
     match (&stack.state, stack.unreadable.first()) {
         (Some(state), _) => {
             let details = describe_state(stack, Some(settings));
-            let origin = if state.file.is_from_older_release() {
+            let origin = if *state.file.missing_facts == [InventoryFact::ProviderKeys] {
+                ", stored with other rules for providers"
+            } else if state.file.is_from_older_release() {
                 ", stored by an older gantrycd-ls"
             } else {
                 ""

@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 
 use crate::language::eval::Value;
 
-use super::{EndpointRules, ResourceType, RowAttributes, StateRow};
+use super::{EndpointRules, EndpointSource, ResourceType, RowAttributes, StateRow};
 
 /// Finds an argument of a block, or its nested blocks, by name. An argument that is not set is null.
 pub(crate) type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
@@ -24,9 +24,11 @@ pub(crate) type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<st
 pub(crate) enum PlacementPart {
     Partition,
     Region,
-    /// An account, a project or a subscription.
+    /// The scope: an account, a project, a subscription or an endpoint.
     Account,
     Zone,
+    /// The value of the setting `scopes`, as the user wrote it.
+    Declared,
     /// A part that only its provider knows, such as a cluster.
     Other(&'static str),
 }
@@ -36,7 +38,8 @@ impl From<&'static str> for PlacementPart {
         match name {
             "partition" => Self::Partition,
             "region" => Self::Region,
-            "account" => Self::Account,
+            "account" | "endpoint" => Self::Account,
+            "declared" => Self::Declared,
             "zone" => Self::Zone,
             _ => Self::Other(name),
         }
@@ -129,6 +132,11 @@ pub(crate) trait ProviderBehavior: Sync {
 
     /// `None` if a provider block cannot choose its servers.
     fn endpoints(&self) -> Option<&'static EndpointRules> {
+        None
+    }
+
+    /// `None` unless its scope is a cluster or a server.
+    fn endpoint_source(&self) -> Option<&EndpointSource> {
         None
     }
 

@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::language::eval::Value;
 
 /// Each network has its own servers below these domains.
-const PRIVATE_DOMAINS: [&str; 9] = [
+const PRIVATE_DOMAINS: [&str; 10] = [
     "consul",
+    "default",
     "home.arpa",
     "internal",
     "lan",
@@ -117,7 +118,7 @@ impl EndpointRules {
 }
 
 /// The host, the port and the path of a URL, in one spelling. `None` if the host is not public.
-fn public_address(url: &str) -> Option<String> {
+pub(super) fn public_address(url: &str) -> Option<String> {
     let host = host(url);
     if !host.contains('.')
         || host.parse::<IpAddr>().is_ok()

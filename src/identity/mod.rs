@@ -10,6 +10,7 @@
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `mention` finds the ids by which a resource uses other objects.
 //! - `stand_in` has the texts for the unknown parts of an id, such as the label of a scope.
+//! - `provider_file` reads the providers without identities, and `endpoint_source` names their servers.
 //! - `endpoint` tells a cloud from an emulator.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
@@ -23,6 +24,7 @@ mod data_source_type;
 mod declaration;
 mod deletion;
 mod endpoint;
+mod endpoint_source;
 mod google;
 mod id_form;
 mod id_source;
@@ -30,6 +32,7 @@ pub(crate) mod mention;
 pub(crate) mod naming;
 pub(crate) mod overlap;
 mod provider;
+mod provider_file;
 mod realm;
 mod resource_type;
 mod row;
@@ -52,13 +55,15 @@ pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub(crate) use declaration::{Declaration, LookalikeKey, Section, opts_out};
 pub use declaration::{IDENTITY_TAG, REALM_TAG};
 pub(crate) use endpoint::{EndpointKind, EndpointRules, Server};
+pub(crate) use endpoint_source::{EndpointObject, EndpointSource};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
 pub(crate) use mention::is_kept_if_unset;
 pub use mention::{IdHash, Mention, MentionKind};
 pub use mention::{can_mention, find_ids, is_echo};
 use provider::TagRules;
-pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules, Support};
+pub(crate) use provider::{CLOUDS, ProviderRules, Support};
+pub(crate) use provider_file::UserFile;
 pub use realm::Realm;
 #[cfg(test)]
 pub(crate) use resource_type::schema_names::schema_names;
@@ -267,10 +272,12 @@ impl std::fmt::Display for NoIdentity {
     }
 }
 
-/// The providers whose identity rules are on.
-#[derive(PartialEq, Eq)]
+/// The providers whose rules count in a workspace.
+#[derive(PartialEq, Eq, Hash)]
 pub struct IdentityRegistry {
     names: Vec<&'static str>,
+    /// The digests of the workspace's own provider files.
+    user_files: Vec<u64>,
 }
 
 impl IdentityRegistry {
@@ -278,6 +285,15 @@ impl IdentityRegistry {
     pub fn built_in() -> Self {
         Self {
             names: CLOUDS.iter().map(|it| it.name).collect(),
+            user_files: Vec::new(),
+        }
+    }
+
+    /// A copy with the results of [`UserFile::add_all`].
+    pub(crate) fn with_user_files(&self, user_files: Vec<u64>) -> Self {
+        Self {
+            names: self.names.clone(),
+            user_files,
         }
     }
 
@@ -290,6 +306,7 @@ impl IdentityRegistry {
                 .copied()
                 .filter(|it| !is_off(it))
                 .collect(),
+            user_files: self.user_files.clone(),
         }
     }
 
@@ -313,7 +330,13 @@ impl IdentityRegistry {
     /// Whether the keys of a type count for a resource of the provider with this full source.
     pub(crate) fn has_keys(&self, resource_type: &str, source: &str) -> bool {
         let provider = ProviderRules::for_type(resource_type);
-        provider.has_source(source) && (!provider.has_identities() || self.supports(source))
+        provider.has_source(source)
+            && if provider.has_identities() {
+                self.supports(source)
+            } else {
+                UserFile::for_type(resource_type)
+                    .is_none_or(|it| self.user_files.contains(&it.digest))
+            }
     }
 
     /// Whether a resource of the provider with this full source can be compared.

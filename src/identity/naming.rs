@@ -64,7 +64,7 @@ impl NamedObjects {
 
 /// The start of a full id in each provider.
 pub(crate) fn id_prefixes() -> impl Iterator<Item = &'static str> {
-    super::PROVIDERS
+    super::CLOUDS
         .iter()
         .filter_map(|provider| provider.id_prefix)
 }

@@ -1,32 +1,19 @@
-//! The list of providers, and the description of one.
+//! Describes a provider, and finds the one of a type or a source.
 
 use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
-use super::{IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, aws, azurerm, google};
+use super::{
+    EndpointSource, IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, UserFile, aws,
+    azurerm, google,
+};
 use crate::base::text::split_at_byte;
 
-/// All known providers. Those with identity rules come first.
-pub(crate) const PROVIDERS: &[ProviderRules] = &[
-    aws::PROVIDER,
-    google::PROVIDER,
-    azurerm::PROVIDER,
-    ProviderRules::with_only_keys("cloudflare", &["cloudflare/cloudflare"], || {
-        include_str!("cloudflare/types.json")
-    }),
-];
+/// The providers with identity rules. Each other provider is a [file](super::provider_file).
+pub(crate) const CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
 
-/// The providers with identity rules.
-pub(crate) const CLOUDS: &[ProviderRules] = {
-    let mut count = 0;
-    while count < PROVIDERS.len() && PROVIDERS[count].has_identities() {
-        count += 1;
-    }
-    PROVIDERS.split_at(count).0
-};
-
-/// Stands for each provider that is not in the list.
-const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[], || "{}");
+/// Stands for each provider without rules.
+const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[]);
 
 /// The providers whose resources exist only in a state or on the machine of the apply.
 const WITHOUT_OBJECTS: &[&str] = &[
@@ -68,7 +55,7 @@ pub(super) fn is_type_without_objects(resource_type: &str) -> bool {
 pub struct ProviderRules {
     /// The first word of its resource types, and its key in `gantrycd.hcl`.
     pub name: &'static str,
-    /// Its sources in the public registries, as `namespace/type`.
+    /// Its sources: `namespace/type` in any registry, or with the host of one registry.
     pub(super) sources: &'static [&'static str],
     /// The text of its `types.json`.
     pub(super) types: fn() -> &'static str,
@@ -95,15 +82,14 @@ pub(crate) struct TagRules {
 
 impl ProviderRules {
     /// A provider without identities, tags and hooks.
-    const fn with_only_keys(
+    pub(super) const fn with_only_keys(
         name: &'static str,
         sources: &'static [&'static str],
-        types: fn() -> &'static str,
     ) -> Self {
         Self {
             name,
             sources,
-            types,
+            types: || "{}",
             rules: &[],
             id_prefix: None,
             ids: None,
@@ -113,6 +99,31 @@ impl ProviderRules {
         }
     }
 
+    /// The providers that ship with the program.
+    pub(crate) fn built_in() -> impl Iterator<Item = &'static Self> {
+        CLOUDS.iter().chain(&TABLES.file_providers)
+    }
+
+    fn find(is_wanted: impl Fn(&Self) -> bool) -> Option<&'static Self> {
+        let built_in = Self::built_in().find(|it| is_wanted(it));
+        built_in.or_else(|| Some(UserFile::find(&is_wanted)?.provider()))
+    }
+
+    /// `None` for a cloud, and for a provider whose keys are unique in the world.
+    pub(crate) fn endpoint(&self) -> Option<&'static EndpointSource> {
+        self.behavior.endpoint_source()
+    }
+
+    /// Its usual key in the setting `scopes`. Providers for one kind of server share it.
+    pub(crate) fn scope_name(&self) -> &'static str {
+        self.endpoint().map_or(self.name, |endpoint| endpoint.kind)
+    }
+
+    pub(super) fn has_type(&self, resource_type: &str) -> bool {
+        let rest = resource_type.strip_prefix(self.name);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
+    }
+
     pub(crate) const fn has_identities(&self) -> bool {
         !self.rules.is_empty()
     }
@@ -120,16 +131,23 @@ impl ProviderRules {
     /// Whether a full source names this provider, or a mirror of it.
     pub(crate) fn has_source(&self, source: &str) -> bool {
         split_at_byte(source, b'/').is_some_and(|(_, name)| self.sources.contains(&name))
+            || self.sources.contains(&source)
     }
 
-    /// Its full source in Terraform's registry. `None` for an unknown provider.
+    /// Its first source in full. `None` for an unknown provider.
     pub(crate) fn public_source(&self) -> Option<String> {
-        Some(format!("registry.terraform.io/{}", self.sources.first()?))
+        let source = self.sources.first()?;
+        let host = if source.split('/').count() == 2 {
+            "registry.terraform.io/"
+        } else {
+            ""
+        };
+        Some(format!("{host}{source}"))
     }
 
     /// The provider with this full source. A mirror behaves like its original.
     pub(crate) fn in_any_registry(source: &str) -> Option<&'static Self> {
-        PROVIDERS.iter().find(|it| it.has_source(source))
+        Self::find(|it| it.has_source(source))
     }
 
     /// The hooks of the provider with this full source.
@@ -146,11 +164,7 @@ impl ProviderRules {
 
     /// The provider that a resource type is named after, or else one that knows nothing.
     pub(crate) fn for_type(resource_type: &str) -> &'static Self {
-        let named = PROVIDERS.iter().find(|provider| {
-            let rest = resource_type.strip_prefix(provider.name);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
-        });
-        named.unwrap_or(&UNKNOWN)
+        Self::find(|it| it.has_type(resource_type)).unwrap_or(&UNKNOWN)
     }
 
     /// The attributes with further ids of any type.
@@ -173,15 +187,6 @@ mod tests {
     use super::*;
     use crate::identity::{PlacementPart, ResourceType};
     use crate::language::eval::Value;
-
-    #[test]
-    fn the_providers_with_identities_come_first() {
-        assert!(
-            !PROVIDERS[CLOUDS.len()..]
-                .iter()
-                .any(ProviderRules::has_identities)
-        );
-    }
 
     #[test]
     fn an_unknown_type_has_no_provider() {

@@ -11,7 +11,7 @@ use super::id_form::{FormMiss, IdForm};
 use super::mention::{FurtherId, IdHash, find_ids};
 use super::overlap::{OverlapRule, OverlapType};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
-use super::tables::TABLES;
+use super::tables::TypeTables;
 use super::template::{KeyInput, KeySource, KeyValues, as_flag, at_path, known, split_path};
 use super::{
     ArgumentLookup, DataSourceType, IdSource, IdentityKeys, Mode, OnConflict, PlacementPart,
@@ -48,7 +48,7 @@ pub(crate) struct ResourceType {
     /// The result of creating an object whose id exists. `None` if it is not known.
     on_conflict: Option<OnConflict>,
     /// If this argument is true, the provider adopts an object or takes a slot that exists.
-    adopts_with: Option<&'static str>,
+    pub(super) adopts_with: Option<&'static str>,
     /// The arguments in the id whose change renames the object. A change of the others replaces it.
     pub renames: Vec<&'static str>,
     /// The arguments in the id for which the provider plans an update that is no such renaming.
@@ -86,7 +86,7 @@ pub(crate) struct ResourceType {
     pub(super) search: Option<Box<SearchType>>,
     /// The computed attributes through which blocks refer to an object. The value is the argument
     /// that the attribute repeats, or null if only a state has it.
-    references: BTreeMap<&'static str, Option<&'static str>>,
+    pub(super) references: BTreeMap<&'static str, Option<&'static str>>,
     /// Its slots, lists and parents. The loader moves them and the references to `keys`.
     pub(super) overlaps: Vec<OverlapRule>,
 
@@ -113,7 +113,7 @@ pub(crate) fn object_noun(resource_type: &str) -> &str {
 impl ResourceType {
     /// An unknown type has an empty row.
     pub(crate) fn find(resource_type: &str) -> &'static Self {
-        TABLES.find(resource_type)
+        TypeTables::find(resource_type)
     }
 
     /// Fills in the values from the provider, and from the `general` row for the ending of the type.
@@ -235,7 +235,7 @@ impl ResourceType {
     }
 
     /// The attributes of a new object with this id.
-    pub(super) fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
+    pub(crate) fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
         let source = self.id_source(Mode::Managed);
         RowAttributes::with_id(
             source,
@@ -352,7 +352,7 @@ fn read_input<'a>(
     placement: PlacementLookup,
 ) -> KeyValues<'a> {
     match input {
-        KeyInput::Attribute(path) => {
+        KeyInput::Attribute(path) | KeyInput::Written(path) => {
             let (name, rest) = split_path(path);
             at_path(&arguments(name), rest)
         }
@@ -367,6 +367,7 @@ pub(crate) mod schema_names;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::identity::tables::TABLES;
 
     #[test]
     fn each_type_has_a_singular_noun() {
@@ -392,8 +393,11 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_has_a_noun_only_for_a_part_of_its_object() {
-        let rules = TABLES.rules.iter().filter(|rule| rule.list.is_none());
+    fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
+        let rules = TABLES
+            .rules
+            .iter()
+            .filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
         let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
         nouns.sort_unstable();
         assert_eq!(nouns, ["alias", "rule priority", "rule priority"]);

@@ -172,8 +172,11 @@ impl NamedTexts {
         Some(text)
     }
 
-    /// Adds a text whose name is new.
     pub(crate) fn insert(&mut self, name: &str, text: &str) {
+        if let Some((_, old)) = self.0.iter_mut().find(|(other, _)| other == name) {
+            *old = text.into();
+            return;
+        }
         let mut texts = std::mem::take(&mut self.0).into_vec();
         let position = texts.partition_point(|(other, _)| other.as_str() < name);
         texts.reserve_exact(1);

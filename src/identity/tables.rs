@@ -1,4 +1,4 @@
-//! Loads `types.json` of each provider.
+//! Loads `types.json` of each cloud, and the files of the other providers.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -8,20 +8,25 @@ use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
 use super::mention::IdSuffix;
-use super::overlap::{OverlapRule, RuleId, Scopes};
+use super::overlap::{OverlapRule, PROVIDER_ATTRIBUTE, RuleId, Scopes};
+use super::provider_file::ProviderFile;
 use super::template::ValueTemplate;
-use super::{PROVIDERS, ProviderRules, ResourceType};
+use super::{CLOUDS, EndpointObject, Mode, ProviderRules, ResourceType, UserFile};
 
 pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
     let mut tables = TypeTables::default();
-    PROVIDERS.iter().for_each(|it| tables.add_provider(it));
+    for cloud in CLOUDS {
+        let file = serde_json::from_str((cloud.types)()).expect("the table ships with the build");
+        tables.add_provider(cloud, file);
+    }
+    ProviderFile::built_in().for_each(|file| tables.add_file(file));
     tables
 });
 
 /// The content of one `types.json`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-struct TypesFile {
+pub(super) struct TypesFile {
     scopes: Scopes,
     /// If several suffixes fit an id, the first one counts.
     id_suffixes: Vec<IdSuffix>,
@@ -33,7 +38,7 @@ struct TypesFile {
     families: BTreeMap<&'static str, Vec<ValueTemplate>>,
 }
 
-/// The rows of all providers.
+/// The rows of all built-in providers, or of one [`UserFile`].
 #[derive(Default)]
 pub(super) struct TypeTables {
     types: FxHashMap<Box<str>, Box<ResourceType>>,
@@ -41,10 +46,22 @@ pub(super) struct TypeTables {
     endings: Vec<(&'static str, Box<str>, Box<ResourceType>)>,
     unknown: ResourceType,
     pub rules: Vec<&'static OverlapRule>,
+    /// The number of the first of its rules.
+    pub first_rule: usize,
     pub id_suffixes: Vec<IdSuffix>,
+    pub file_providers: Vec<ProviderRules>,
+    pub endpoint_objects: FxHashMap<&'static str, EndpointObject>,
 }
 
 impl TypesFile {
+    pub(super) fn new(scopes: Scopes, types: BTreeMap<Box<str>, Box<ResourceType>>) -> Self {
+        Self {
+            scopes,
+            types,
+            ..Self::default()
+        }
+    }
+
     fn add_family_types(&mut self) {
         for (family, key) in &self.families {
             for (ending, common) in &self.family_types {
@@ -62,11 +79,45 @@ impl TypesFile {
 }
 
 impl TypeTables {
-    pub(super) fn find(&self, resource_type: &str) -> &ResourceType {
-        match self.types.get(resource_type) {
-            Some(row) => row,
-            None => self.find_ending(ProviderRules::for_type(resource_type), resource_type),
+    /// `None` if its rules do not fit into the range of [`RuleId`].
+    pub(super) fn for_user_file(file: ProviderFile, first_rule: usize) -> Option<Self> {
+        let mut tables = Self {
+            first_rule,
+            ..Self::default()
+        };
+        tables.add_file(file);
+        u16::try_from(first_rule + tables.rules.len())
+            .is_ok()
+            .then_some(tables)
+    }
+
+    /// The built-in tables, then those of users.
+    pub(super) fn all() -> impl Iterator<Item = &'static Self> {
+        let of_users = std::iter::once_with(UserFile::all).flatten();
+        std::iter::once(&*TABLES).chain(of_users.map(|file| &file.tables))
+    }
+
+    pub(super) fn find(resource_type: &str) -> &'static ResourceType {
+        let of_user = || {
+            UserFile::for_type(resource_type)?
+                .tables
+                .find_row(resource_type)
+        };
+        TABLES
+            .find_row(resource_type)
+            .or_else(of_user)
+            .unwrap_or(&TABLES.unknown)
+    }
+
+    fn find_row(&self, resource_type: &str) -> Option<&ResourceType> {
+        if let Some(row) = self.types.get(resource_type) {
+            return Some(row);
         }
+        let mut providers = CLOUDS.iter().chain(&self.file_providers);
+        Some(self.find_ending(
+            providers.find(|it| it.has_type(resource_type))?,
+            resource_type,
+        ))
     }
 
     /// All rows, each with its type or ending.
@@ -85,9 +136,20 @@ impl TypeTables {
         found.map_or(&self.unknown, |(.., row)| row)
     }
 
-    fn add_provider(&mut self, provider: &ProviderRules) {
-        let mut file: TypesFile =
-            serde_json::from_str((provider.types)()).expect("the table ships with the build");
+    fn add_file(&mut self, file: ProviderFile) {
+        let (provider, rows) = file.into_parts();
+        self.add_provider(&provider, rows);
+        for (name, attributes) in provider.endpoint().into_iter().flat_map(|it| &it.objects) {
+            let object = EndpointObject(attributes);
+            self.endpoint_objects.insert(name, object);
+            if let Some((row, id)) = self.types.get_mut(*name).zip(object.data_id()) {
+                row.keys.keep(Mode::Data, id, &[]);
+            }
+        }
+        self.file_providers.push(provider);
+    }
+
+    fn add_provider(&mut self, provider: &ProviderRules, mut file: TypesFile) {
         file.add_family_types();
         for mut suffix in file.id_suffixes {
             suffix.provider = provider.name;
@@ -97,9 +159,13 @@ impl TypeTables {
         for (name, mut row) in file.types {
             row.complete(provider, self.find_ending(provider, &name));
             for rule in take(&mut row.overlaps).leak() {
-                rule.complete(provider.name, &name, &file.scopes);
-                row.keys.add_rule(RuleId(self.rules.len() as u16), rule);
+                rule.complete(provider.scope_name(), &name, &file.scopes);
+                row.keys
+                    .add_rule(RuleId((self.first_rule + self.rules.len()) as u16), rule);
                 self.rules.push(rule);
+            }
+            if provider.endpoint().is_some() {
+                row.keys.keep(Mode::Managed, PROVIDER_ATTRIBUTE, &[]);
             }
             match name.strip_prefix('*') {
                 Some(ending) => self.endings.push((provider.name, ending.into(), row)),

@@ -20,6 +20,7 @@ use crate::base::text::split_at_byte;
 use crate::language::eval::{KeyLookup, Value, ValueData};
 
 use super::PlacementPart;
+use super::overlap::is_value;
 
 pub(super) use normal_form::{NormalForm, is_clean_path, normalize};
 
@@ -32,8 +33,10 @@ pub(crate) type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
 /// The origin of a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KeyInput {
-    /// `name` or `block.name`. In an entry, `.` is the element of the list itself.
+    /// `name` or `block.name`, at any depth. In an entry, `.` is the element of the list itself.
     Attribute(&'static str),
+    /// `written.name`: the argument in the block, without a value that the provider computes for it.
+    Written(&'static str),
     /// `provider.name`: an argument of the provider block.
     Provider(&'static str),
     /// A part of the placement, such as `@account`. It is not set if it is unknown.
@@ -51,6 +54,7 @@ pub(crate) struct ValueTemplate(Vec<Vec<TemplateTerm>>);
 pub(super) enum TemplateTerm {
     Input(KeyInput, Vec<NormalForm>),
     Constant(&'static str),
+    HashedConstant(&'static str),
     InitialDefault(&'static str),
     /// Has the length, if it is fixed.
     Generated(Option<usize>),
@@ -70,9 +74,25 @@ impl ValueTemplate {
 
     pub(super) fn attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
         self.inputs().filter_map(|(input, forms)| match input {
-            KeyInput::Attribute(path) => Some((path, forms)),
+            KeyInput::Attribute(path) | KeyInput::Written(path) => Some((path, forms)),
             _ => None,
         })
+    }
+
+    /// Ends the forms of each input with `hash`. A constant is hashed too, so that it can equal an input.
+    pub(super) fn hash_attributes(&mut self) {
+        for term in self.0.iter_mut().flatten() {
+            match term {
+                TemplateTerm::Input(_, forms) => {
+                    forms.retain(|form| *form != NormalForm::Hash);
+                    forms.push(NormalForm::Hash);
+                }
+                TemplateTerm::Constant(text) | TemplateTerm::InitialDefault(text) => {
+                    *term = TemplateTerm::HashedConstant(text)
+                }
+                TemplateTerm::HashedConstant(_) | TemplateTerm::Generated(_) => {}
+            }
+        }
     }
 
     /// The values for one resource. `apply_forms` gets each known value of an input.
@@ -98,6 +118,9 @@ impl ValueTemplate {
                     }
                     TemplateTerm::Constant(text) | TemplateTerm::InitialDefault(text) => {
                         values.push(Some(Cow::Borrowed(text)));
+                    }
+                    TemplateTerm::HashedConstant(text) => {
+                        values.extend(apply_forms(Cow::Borrowed(text), &[NormalForm::Hash]))
                     }
                     TemplateTerm::Generated(_) => values.push(None),
                 }
@@ -133,7 +156,9 @@ fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
         (Some("id"), _) => KeyInput::Id,
         (Some(part), _) => KeyInput::Placement(part.into()),
         (_, Some(path)) => KeyInput::Provider(path),
-        (None, None) => KeyInput::Attribute(name),
+        (None, None) => name
+            .strip_prefix("written.")
+            .map_or(KeyInput::Attribute(name), KeyInput::Written),
     };
     let forms = words.map(NormalForm::parse).collect::<Result<_, _>>()?;
     Ok(TemplateTerm::Input(input, forms))
@@ -150,9 +175,9 @@ pub(crate) fn unknown<'a>() -> KeyValues<'a> {
 
 /// A flag that is not set is false. `None` if it is unknown.
 pub(crate) fn as_flag(values: &KeyValues) -> Option<bool> {
-    values
-        .first()
-        .map_or(Some(false), |value| Some(value.as_deref()? == "true"))
+    values.first().map_or(Some(false), |value| {
+        Some(is_value(value.as_deref()?, "true"))
+    })
 }
 
 /// Splits a path into its argument and the rest.

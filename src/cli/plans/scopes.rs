@@ -2,21 +2,24 @@
 
 use crate::base::text::join_with;
 use crate::engine::analysis::Snapshot;
-use crate::identity::{CLOUDS, ProviderRules};
+use crate::identity::ProviderRules;
 use crate::inputs::settings::{ScopeSource, ScopeValues};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ScopeOptionError {
     #[error("name the provider and its scope, as in --scope aws=111122223333")]
     Malformed,
-    #[error("`{0}` has no scope. Use {names}", names = cloud_names())]
+    #[error("`{0}` has no scope. Use {names}", names = join_with("or", provider_names()))]
     UnknownProvider(String),
     #[error("`{0}` has two values. Pass one, and run `check` again for other stacks")]
     Repeated(String),
 }
 
-fn cloud_names() -> String {
-    join_with("or", CLOUDS.iter().map(|cloud| cloud.name))
+/// The built-in providers that have a scope.
+fn provider_names() -> impl Iterator<Item = &'static str> {
+    let providers =
+        ProviderRules::built_in().filter(|it| it.has_identities() || it.endpoint().is_some());
+    providers.map(|provider| provider.name)
 }
 
 pub(super) fn parse(text: &str) -> Result<(String, String), ScopeOptionError> {
@@ -25,7 +28,7 @@ pub(super) fn parse(text: &str) -> Result<(String, String), ScopeOptionError> {
         .filter(|(key, value)| !key.is_empty() && !value.trim().is_empty())
         .ok_or(ScopeOptionError::Malformed)?;
     let provider = key.split(['.', '-']).next().unwrap_or_default();
-    if !CLOUDS.iter().any(|cloud| cloud.name == provider) {
+    if !provider_names().any(|name| name == provider) {
         return Err(ScopeOptionError::UnknownProvider(key.to_owned()));
     }
     Ok((key.to_owned(), value.trim().to_owned()))

@@ -1,8 +1,7 @@
 //! Runs all searches for conflicts, and locates their victims.
 
-use crate::engine::claims::Victims;
 use crate::engine::claims::{
-    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim,
+    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
 };
 
 use super::Snapshot;

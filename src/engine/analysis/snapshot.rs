@@ -81,6 +81,14 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
+    /// The files of the setting `provider_files` that could be read.
+    pub(crate) fn provider_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+        self.sources
+            .provider_files
+            .iter()
+            .filter_map(|it| self.file(it))
+    }
+
     /// Whether a provider with this source has identity rules.
     pub(crate) fn supports(&self, source: Option<&str>) -> bool {
         source.is_some_and(|it| self.registry.supports(it))

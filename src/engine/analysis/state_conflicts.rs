@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::claims::Victims;
 use crate::engine::claims::{
-    Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim, harm,
+    Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim,
+    Victims, harm,
 };
 use crate::engine::plan::{Action, Stack, plan_stack};
 use crate::identity::{Address, Mode};

@@ -1,16 +1,13 @@
 //! The files of Terragrunt units that are not configuration files of the workspace.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use rustc_hash::FxHashMap;
 
 use crate::base::files::file_name;
-use crate::engine::plan::LazyStack;
-use crate::engine::plan::Stacks;
+use crate::engine::plan::{LazyStack, Stacks};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::{

@@ -21,8 +21,7 @@ use crate::engine::claims::{ClaimIndex, OtherStacks, SharedKey, StackFacts};
 use crate::engine::plan::{DataFiles, LazyStack, Stacks};
 use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::github::paths::owning_directory;
-use crate::inputs::project::discover;
-use crate::inputs::project::{PendingChanges, StackId, Workspace, is_module_file};
+use crate::inputs::project::{PendingChanges, StackId, Workspace, discover, is_module_file};
 use crate::inputs::settings::LabelIds;
 
 use super::diff::SnapshotDiff;

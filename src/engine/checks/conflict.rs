@@ -6,10 +6,9 @@ use std::time::{Duration, SystemTime};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::Victims;
 use crate::engine::claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
-    WeakUse,
+    Victims, WeakUse,
 };
 use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::base::text::TextChange;
-use crate::base::text::end_sentence;
+use crate::base::text::{TextChange, end_sentence};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{Conflict, RowOrStack, RowRef};
 use crate::inputs::project::StackId;

@@ -9,16 +9,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
-use serde::Deserialize;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::Conflict;
-use crate::engine::claims::{Harm, SharedKey};
-use crate::inputs::project::StackId;
-use crate::inputs::project::is_module_file;
+use crate::engine::claims::{Conflict, Harm, SharedKey};
+use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::Settings;
 
 use super::findings::enabled_checks;

@@ -20,8 +20,7 @@ use crate::inputs::config::is_test_file;
 use crate::inputs::project::{StackId, is_editable};
 use crate::inputs::settings::Settings;
 
-use super::finding_cache::PackedFindings;
-use super::finding_cache::{FindingCache, cached};
+use super::finding_cache::{FindingCache, PackedFindings, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};

@@ -10,8 +10,7 @@ use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use super::Victims;
-use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, WaitReason};
+use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, Victims, WaitReason};
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -209,7 +208,12 @@ impl Conflict {
     }
 
     pub(crate) fn relation(&self) -> Option<OverlapRelation> {
-        Some(self.overlap_use()?.role().relation())
+        let role = self.overlap_use()?.role();
+        Some(if self.harm == Some(Harm::Breaks) {
+            OverlapRelation::Read
+        } else {
+            role.relation()
+        })
     }
 
     pub(crate) fn duplicate_key(&self) -> Option<&ObjectKey> {

@@ -15,8 +15,7 @@ use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIden
 use super::outputs::{OutputUse, output_uses, possible_reads};
 use super::searches::SearchFacts;
 use super::short_ids::ShortIds;
-use super::unknown_scopes::ScopedNames;
-use super::unknown_scopes::UnscopedName;
+use super::unknown_scopes::{ScopedNames, UnscopedName};
 use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.

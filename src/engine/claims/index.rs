@@ -6,9 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use imbl::GenericHashMap;
 use imbl::shared_ptr::DefaultSharedPtr;
-use imbl::{OrdMap, OrdSet};
+use imbl::{GenericHashMap, OrdMap, OrdSet};
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 

@@ -225,7 +225,7 @@ impl KeyUser<'_> {
             }
             OverlapRole::List => self.used.stays().then_some(OverlapRole::Child),
             OverlapRole::Slot => (self.used.action == Action::Create).then_some(OverlapRole::Slot),
-            OverlapRole::Child | OverlapRole::Content => None,
+            OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Finds the resources of different stacks that fight over a slot, a list or a parent.
 
-use std::cell::LazyCell;
-use std::cell::OnceCell;
+use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -9,16 +8,14 @@ use rayon::prelude::*;
 
 use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
-use crate::inputs::project::OtherClaim;
-use crate::inputs::project::StackId;
+use crate::inputs::project::{OtherClaim, StackId};
 
-use super::Victims;
 use super::facts::ObjectUse;
 use super::index::{FactsChange, OptionalFacts};
 use super::table::{ClaimEntry, SortedEntries};
 use super::{
     ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
-    Victim, harm,
+    Victim, Victims, harm,
 };
 
 /// One use of a key, with its stack.
@@ -35,14 +32,20 @@ struct KeyUsers<'a> {
     all: Vec<KeyUser<'a>>,
     /// The uses that a stack may have after its next apply.
     staying: Vec<usize>,
+    /// The same for data sources, which are not in `staying`.
+    readers: Vec<usize>,
     /// Each use as a victim: without its doubt, and with it.
     victims: [OnceCell<Arc<[Victim]>>; 2],
 }
 
 impl<'a> KeyUsers<'a> {
     fn new(all: Vec<KeyUser<'a>>) -> Self {
+        let staying = (0..all.len()).filter(|at| all[*at].used.stays());
+        let (readers, staying) =
+            staying.partition(|at| all[*at].used.role() == OverlapRole::Reader);
         Self {
-            staying: (0..all.len()).filter(|at| all[*at].used.stays()).collect(),
+            staying,
+            readers,
             victims: Default::default(),
             all,
         }
@@ -187,19 +190,19 @@ impl ClaimIndex {
             .iter()
             .filter(|at| !users.all[**at].keeps_unique_name());
         let unsettled = LazyCell::new(|| Vec::from_iter(unsettled.copied()));
-        let causes = users
-            .all
-            .iter()
-            .filter_map(|cause| match cause.used.role() {
+        let conflicts = users.all.iter().flat_map(|cause| {
+            let conflict = match cause.used.role() {
                 OverlapRole::Slot if cause.keeps_unique_name() => {
                     cause.slot_overlap(&users, &unsettled)
                 }
                 OverlapRole::Slot => cause.slot_overlap(&users, &users.staying),
                 OverlapRole::List => cause.list_overlap(&users),
                 OverlapRole::Parent => cause.parent_overlap(&users),
-                OverlapRole::Child | OverlapRole::Content => None,
-            });
-        causes.collect()
+                OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+            };
+            conflict.into_iter().chain(cause.read_overlap(&users))
+        });
+        conflicts.collect()
     }
 }
 
@@ -274,6 +277,49 @@ impl<'a> KeyUser<'a> {
             _ => !other.used.is_new(),
         });
         self.overlap(users, harm, others)
+    }
+
+    fn read_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        let is_emptied =
+            self.used.action == Action::Destroy && self.used.role() == OverlapRole::Slot;
+        let is_filled_again = || {
+            users
+                .staying
+                .iter()
+                .any(|at| users.all[*at].used.action == Action::Create)
+        };
+        if !is_emptied || users.readers.is_empty() || is_filled_again() {
+            return None;
+        }
+        let readers = users
+            .readers
+            .iter()
+            .map(|at| &users.all[*at])
+            .filter(|it| self.can_meet(it));
+        let doubt = |user: &Self| user.used.doubt.as_deref().cloned();
+        let victims = Vec::from_iter(readers.clone().map(|reader| {
+            Victim {
+                doubt: (reader
+                    .stack
+                    .has_empty_state
+                    .then_some(HarmDoubt::EmptyState))
+                .or_else(|| doubt(reader).map(HarmDoubt::Use))
+                .or_else(|| doubt(self).map(HarmDoubt::Successor)),
+                ..Victim::new(reader.row(), false)
+            }
+        }));
+        let effects = readers.map(|reader| reader.used.effect);
+        let effect = effects.max_by_key(|effect| *effect == OverlapEffect::Fails)?;
+        Some(Conflict {
+            subject: ConflictSubject::Overlap(OverlapUse {
+                effect,
+                ..self.used.clone()
+            }),
+            causes: [self.row().into()].into(),
+            harm: Some(Harm::Breaks),
+            victims: victims.into(),
+            timing: Timing::AfterApply,
+        })
     }
 
     fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {

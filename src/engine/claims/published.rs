@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 
 use crate::engine::plan::OverlapUse;
+use crate::identity::ProviderRules;
 use crate::identity::naming::{hash_name, id_has_name};
 use crate::identity::overlap::{OverlapKey, OverlapRole};
 use crate::identity::stand_in::has_stand_in;
@@ -99,10 +100,13 @@ fn object_key(object: &ObjectKey) -> IndexKey {
         .unwrap_or_else(|| IndexKey::for_object(&object.resource_type, realm, &object.id))
 }
 
-/// The roles of the other resources that can matter to a role.
-fn counterparts(role: OverlapRole) -> &'static [OverlapRole] {
-    match role {
+/// The roles of the other resources that can matter to a use.
+fn counterparts(used: &OverlapUse) -> &'static [OverlapRole] {
+    let may_be_read = || !ProviderRules::for_type(&used.rule().resource_type).has_identities();
+    match used.role() {
+        OverlapRole::Slot if may_be_read() => &[OverlapRole::Slot, OverlapRole::Reader],
         OverlapRole::Slot => &[OverlapRole::Slot],
+        OverlapRole::Reader => &[],
         OverlapRole::List => &[OverlapRole::List, OverlapRole::Child],
         OverlapRole::Child => &[OverlapRole::List],
         OverlapRole::Parent => &[OverlapRole::Parent, OverlapRole::Content],
@@ -117,7 +121,7 @@ impl StackFacts {
         let objects = objects.filter(|it| it.timing.is_recorded() || !has_stand_in(&it.id));
         let objects = objects.map(|it| IndexSubject::Object(it.key()));
         let overlaps = self.shared_overlap_uses().flat_map(|used| {
-            let roles = counterparts(used.role()).iter();
+            let roles = counterparts(used).iter();
             roles.map(|role| IndexSubject::Overlap(used.key, *role))
         });
         let states = self.state.address.iter().chain(self.read_states());

@@ -1,11 +1,10 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
-use super::RowOrStack;
 use super::facts::UseRole;
 use super::object_uses::Claimant;
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, StackDependency,
-    StackFacts, Timing, Usage, Victim, harm,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowOrStack, RowRef,
+    StackDependency, StackFacts, Timing, Usage, Victim, harm,
 };
 use crate::engine::plan::{Action, LookupName, Successor};
 use crate::identity::ResourceType;

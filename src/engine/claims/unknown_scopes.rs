@@ -4,18 +4,15 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash};
 
 use rayon::prelude::*;
-use rustc_hash::FxHashMap;
-use rustc_hash::{FxBuildHasher, FxHashSet};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::OverlapUse;
-use crate::engine::plan::{ScopeKey, Stack, UniqueName};
+use crate::engine::plan::{OverlapUse, ScopeKey, Stack, UniqueName};
 use crate::identity::Address;
 use crate::identity::stand_in::{find_unknown_part, last_name};
 use crate::inputs::project::{OtherClaim, StackId};
 
-use super::facts::ObjectUse;
-use super::facts::UseRole;
+use super::facts::{ObjectUse, UseRole};
 use super::{ClaimIndex, StackFacts};
 
 /// Of the stacks with one name, only this many are examined. A name can be in thousands of stacks.

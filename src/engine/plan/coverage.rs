@@ -89,9 +89,14 @@ impl StackCoverage {
                 coverage.add_resources(reason, resource_type, stack.count_without_row(instances));
             }
         }
+        let endpoints = &stack.key_gaps.missing_scopes;
         if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownScope) {
             let keys = stack.new_names.iter().flat_map(|name| &name.missing_scope);
-            keys.for_each(|key| gap.add_cause(key.as_str()));
+            keys.filter(|key| !endpoints.contains(key))
+                .for_each(|key| gap.add_cause(key.as_str()));
+        }
+        if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownEndpoint) {
+            endpoints.iter().for_each(|key| gap.add_cause(key.as_str()));
         }
         // A real plan has all modules, files and variables.
         if let Some(tree) = stack.tree.as_deref().filter(|_| stack.plan.is_none()) {
@@ -194,7 +199,11 @@ impl Stack {
                     Support::Rules,
                     Some(NoIdentity::MalformedRealm(_) | NoIdentity::IdentityInDefaultTags(_)),
                 ) => Some(GapReason::InvalidTag),
-                (Support::Rules, _) => Some(GapReason::NoRule),
+                (Support::Rules, _) => match self.key_gaps.by_row.get(&id) {
+                    Some(None) => return ResourceCoverage::LeftOut,
+                    Some(reason) => *reason,
+                    None => Some(GapReason::NoRule),
+                },
             };
         }
         let uncertain = row.is_uncertain.then_some(GapReason::UnknownValue);

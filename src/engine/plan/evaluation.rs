@@ -3,9 +3,11 @@
 //!
 //! Each value is evaluated once, when it is needed. A value that depends on itself is unknown.
 
+mod addresses;
 mod blocks;
 mod computed;
 mod defaults;
+mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
 mod failures;
@@ -87,6 +89,8 @@ pub(crate) struct Evaluation<'a> {
     lasting_objects: Option<LastingObjects<'a>>,
     /// Whether an expression has asked for such a reference.
     needs_objects: Cell<bool>,
+    /// Whether the addresses of clusters and servers are [opaque](Value::opaque), and not unknown.
+    follows_addresses: bool,
     /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
     key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
@@ -148,6 +152,7 @@ impl<'a> Evaluation<'a> {
             provider_blocks: Rc::default(),
             lasting_objects: None,
             needs_objects: Cell::new(false),
+            follows_addresses: false,
             key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),

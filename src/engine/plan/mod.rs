@@ -4,6 +4,7 @@
 //! [`plan_stack`] combines the rows of the state with the evaluated configuration, and applies the
 //! rules of [`identity`](crate::identity) to both. It returns a finished [`Stack`].
 
+mod address_outputs;
 mod config_reader;
 mod coverage;
 mod data_sources;
@@ -35,6 +36,7 @@ pub(crate) use evaluation::{
     Repetition, find_read_files,
 };
 
+pub(crate) use address_outputs::with_address_outputs;
 pub(crate) use lazy_stack::LazyStack;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
@@ -47,6 +49,7 @@ pub(crate) use model::{
 pub(crate) use model::{
     Criterion, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
 };
+pub(crate) use model::{Endpoint, EndpointProof, ResourceEndpoint};
 pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
 pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(crate) use outline::StackOutline;

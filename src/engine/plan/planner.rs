@@ -97,6 +97,7 @@ fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> Stac
         finder.add_uses(&OverlapRow::new(stack, id, &row), &mut plan.overlap_uses);
         plan.rows.push(row);
     }
+    plan.key_gaps = finder.finish(&mut plan.overlap_uses);
     plan
 }
 
@@ -196,7 +197,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
+pub(super) fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
     let modules = || tree.distinct_modules();
     if modules().any(|module| module.may_use_gantrycd_tag() || module.may_decode_data())
         || inputs.values.values().any(value_mentions_gantrycd)

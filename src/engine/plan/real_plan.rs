@@ -14,7 +14,7 @@ use index_vec::IndexVec;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
 use crate::inputs::config::BlockRef;
-use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::project::{InputVariables, ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
 use crate::language::eval::{Type, Value, json_to_value};
 
@@ -68,12 +68,7 @@ pub(super) fn resolve_rows(
         row
     }));
 
-    let mut inputs = (*stack.input_variables).clone();
-    inputs.values.extend(
-        plan.variables
-            .iter()
-            .map(|(name, value)| (name.clone(), json_to_value(value))),
-    );
+    let inputs = inputs_of_plan(stack, plan);
     let evaluation = stack
         .tree
         .as_ref()
@@ -111,6 +106,16 @@ pub(super) fn resolve_rows(
     resolved.rows = rows;
     resolver.add_overlap_uses(&mut resolved, &positions, evaluation.as_ref());
     resolved
+}
+
+pub(super) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {
+    let mut inputs = (*stack.input_variables).clone();
+    inputs.values.extend(
+        plan.variables
+            .iter()
+            .map(|(name, value)| (name.clone(), json_to_value(value))),
+    );
+    inputs
 }
 
 /// Replaces the predicted actions on outputs.

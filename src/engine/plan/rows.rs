@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
 
-use crate::identity::{Address, IdHash, IdentityRegistry, StateRow};
+use crate::identity::{Address, IdHash, IdentityRegistry, ProviderRules, StateRow};
 use crate::inputs::project::{ReadableStates, ResourceId, RowId};
 use crate::language::eval::{Location, Value};
 
-use super::evaluation::{Evaluation, LiteralEdit};
+use super::evaluation::{Evaluation, Evaluations, LiteralEdit};
 use super::model::{
     FileStamps, FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
-    RowMention, ScopeKey, Stack, StackContext,
+    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
 };
+use super::overlaps::StackConfiguration;
 use super::planner::with_planner;
+use super::real_plan::inputs_of_plan;
 
 pub(crate) use super::model::rule_input;
 
@@ -36,6 +38,22 @@ pub(crate) fn declared_config(
     address: &Address,
 ) -> Option<ResourceConfig> {
     with_planner(stack, registry, |mut it| it.declared_config(address))?
+}
+
+/// `None` unless the scope of the resource is a cluster or a server.
+pub(crate) fn find_endpoint(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    address: &Address,
+) -> Option<ResourceEndpoint> {
+    ProviderRules::for_type(&address.resource_type).endpoint()?;
+    let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {
+        return with_planner(stack, registry, |it| it.explain_endpoint(address))?;
+    };
+    let inputs = inputs_of_plan(stack, plan);
+    let evaluation = Evaluation::new(tree, &inputs, stack);
+    let evaluations = Evaluations::new([&evaluation; 2], |_, _| false);
+    StackConfiguration::new(stack, &stack.rows, &evaluations, false).explain_endpoint(address)
 }
 
 /// The rows that the state has after the first apply of some new resources.

@@ -3,7 +3,7 @@
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::identity::{PROVIDERS, ProviderRules, Server};
+use crate::identity::{CLOUDS, ProviderRules, Server};
 use crate::inputs::config::ProviderRef;
 use crate::inputs::project::{ModuleTree, RowId};
 use crate::language::eval::{Type, Value};
@@ -43,7 +43,7 @@ pub(super) fn find_servers(
 }
 
 fn may_set_endpoints(tree: &ModuleTree) -> bool {
-    let keywords = PROVIDERS
+    let keywords = CLOUDS
         .iter()
         .filter_map(|it| it.behavior.endpoints()?.block);
     let keywords = Vec::from_iter(keywords);

@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
-use crate::identity::{Mode, PROVIDERS, TagScheme};
+use crate::identity::{CLOUDS, Mode, TagScheme};
 use crate::inputs::project::{ProviderSchema, TagSupport};
 use crate::inputs::state::RecordedRow;
 
@@ -17,9 +17,9 @@ use super::model::{StackContext, TagObservation};
 
 /// The bundled table of a provider source. Each table has its provider version and its date.
 fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
-    static TABLES: [OnceLock<TagSupportTable>; PROVIDERS.len()] =
-        [const { OnceLock::new() }; PROVIDERS.len()];
-    let (provider, table) = PROVIDERS
+    static TABLES: [OnceLock<TagSupportTable>; CLOUDS.len()] =
+        [const { OnceLock::new() }; CLOUDS.len()];
+    let (provider, table) = CLOUDS
         .iter()
         .zip(&TABLES)
         .find(|(it, _)| it.has_source(source))?;
@@ -31,7 +31,7 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
 
 /// The resource types of all supported providers.
 pub(crate) fn known_resource_types() -> impl Iterator<Item = &'static str> {
-    let sources = PROVIDERS.iter().filter_map(|it| it.public_source());
+    let sources = CLOUDS.iter().filter_map(|it| it.public_source());
     let tables = sources.filter_map(|source| bundled_table(&source));
     tables.flat_map(|table| table.resources.keys().map(|name| &**name))
 }

@@ -18,11 +18,13 @@ use super::{KeyInput, KeySource, KeyValues, OverlapRelation, OverlapRule};
 /// Starts a value that is stored as a hash.
 const HASH_PREFIX: &str = "sha256:";
 
+const HASH_BYTES: usize = 16;
+
 /// A resource with more combinations of values has no key or entry.
 const MAX_COMBINATIONS: usize = 4096;
 
 /// The most parts that an entry of a list can have.
-pub(super) const MAX_ENTRY_PARTS: usize = 4;
+pub(in crate::identity) const MAX_ENTRY_PARTS: usize = 4;
 
 /// Identifies a slot, a list or a parent. It is a hash, so it is small and shows no names.
 #[derive(
@@ -34,11 +36,18 @@ pub struct OverlapKey(u64);
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct ListEntry([u32; MAX_ENTRY_PARTS]);
 
+/// The reason why a resource has no key, although a rule applies to it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum MissingPart {
+    Value,
+    Scope,
+}
+
 impl OverlapKey {
     /// The start of all keys of a group.
     pub(super) fn for_group(relation: OverlapRelation, group: &str) -> Self {
         let number = match relation {
-            OverlapRelation::Slot => 0,
+            OverlapRelation::Slot | OverlapRelation::Read => 0,
             OverlapRelation::List => 1,
             OverlapRelation::Parent => 2,
         };
@@ -49,7 +58,7 @@ impl OverlapKey {
         self.with_part(realm.as_str())
     }
 
-    fn with_part(self, value: &str) -> Self {
+    pub(super) fn with_part(self, value: &str) -> Self {
         Self(stable_hash(Some(self.0), &[value]))
     }
 }
@@ -89,7 +98,7 @@ impl From<OverlapKey> for u64 {
 ///
 /// The organization index stores the results, so they must be equal in all releases and on all
 /// machines. `std::hash::Hash` promises neither.
-pub(super) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
+pub(in crate::identity) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
     let mut hasher = SipHasher13::new();
     if let Some(start) = start {
         hasher.write(&start.to_le_bytes());
@@ -105,10 +114,7 @@ impl OverlapRule {
     /// The keys of a resource. It has several if an attribute is a list, and none if a part is
     /// missing or unknown.
     pub(crate) fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
-        let mut conditions = self.when.iter();
-        if !conditions.all(|(name, wanted)| {
-            matches!(&source(KeyInput::Attribute(name))[..], [Some(value)] if wanted.split('|').any(|it| it == value))
-        }) {
+        if !self.applies(source) {
             return SmallVec::new();
         }
         let mut keys: SmallVec<[_; 1]> = smallvec![self.group_key];
@@ -136,6 +142,33 @@ impl OverlapRule {
         keys
     }
 
+    fn applies(&self, source: KeySource) -> bool {
+        let has_value =
+            |(name, wanted): (&&'static str, &&str)| match &source(KeyInput::Attribute(name))[..] {
+                [] => Some(false),
+                [Some(value)] => Some(wanted.split('|').any(|it| is_value(value, it))),
+                _ => None,
+            };
+        self.when.iter().all(|it| has_value(it) == Some(true))
+            && self.unless.iter().all(|it| has_value(it) == Some(false))
+    }
+
+    pub(crate) fn find_missing_part(&self, source: KeySource) -> Option<MissingPart> {
+        let [key, scope] = [&self.key, &self.scope_parts]
+            .map(|parts| Vec::from_iter(parts.iter().map(|it| it.evaluate(source, key_value))));
+        if !self.applies(source) || key.iter().any(SmallVec::is_empty) {
+            None
+        } else if scope.iter().any(SmallVec::is_empty) {
+            Some(MissingPart::Scope)
+        } else {
+            key.iter()
+                .chain(&scope)
+                .flatten()
+                .any(Option::is_none)
+                .then_some(MissingPart::Value)
+        }
+    }
+
     /// Whether its key may have the scope of the provider configuration.
     pub(crate) fn has_scope(&self) -> bool {
         let parts = self.key.iter().chain(&self.scope_parts);
@@ -150,7 +183,7 @@ impl OverlapRule {
 
     /// Whether the rule applies whichever values the other attributes have.
     pub(crate) fn is_unconditional(&self) -> bool {
-        self.when.is_empty()
+        self.when.is_empty() && self.unless.is_empty()
     }
 
     /// The key of a parent for the contents whose state hides its id as sensitive.
@@ -194,19 +227,31 @@ impl OverlapRule {
     }
 
     /// The attributes that the rule reads of the resource itself, each with its normal forms.
-    pub(super) fn own_attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
+    pub(in crate::identity) fn own_attributes(
+        &self,
+    ) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
         let parts = self.key.iter().chain(own_entry).chain(&self.scope_parts);
-        let plain = self.when.keys().copied().chain(self.destroys_with);
+        let conditions = self.when.keys().chain(self.unless.keys()).copied();
+        let plain = conditions
+            .chain(self.destroys_with)
+            .chain(self.survives_with);
+        let forms: &[_] = if self.user_file.is_some() {
+            &[NormalForm::Hash]
+        } else {
+            &[]
+        };
         parts
             .flat_map(ValueTemplate::attributes)
-            .chain(plain.map(|name| (name, &[][..])))
+            .chain(plain.map(move |name| (name, forms)))
     }
 
     /// The attributes whose new value gives the resource another key or entry.
     pub(crate) fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
-        let parts = self.key.iter().chain(own_entry);
+        // The planner compares the region of a cloud's resource itself.
+        let scope = self.scope_parts.iter().filter(|_| self.replaces.is_some());
+        let parts = self.key.iter().chain(own_entry).chain(scope);
         let names = parts
             .flat_map(ValueTemplate::attributes)
             .map(|(name, _)| name);
@@ -223,7 +268,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     let name = match input {
         KeyInput::Attribute(name) | KeyInput::Provider(name) => name,
         KeyInput::Id => "id",
-        KeyInput::Placement(_) => return None,
+        KeyInput::Placement(_) | KeyInput::Written(_) => return None,
     };
     let value = source(input).into_iter().next()??;
     let is_shown = !is_hashed(&value)
@@ -250,7 +295,20 @@ pub(super) fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Co
 
 /// Whether a recorded value is only the hash of the real one.
 pub(super) fn is_hashed(text: &str) -> bool {
-    text.starts_with(HASH_PREFIX)
+    text.len() == HASH_PREFIX.len() + 2 * HASH_BYTES && text.starts_with(HASH_PREFIX)
+}
+
+/// Whether a value is a text, or the hash of that text.
+pub(crate) fn is_value(value: &str, text: &str) -> bool {
+    value == text || is_hashed(value) && value == hash_value(text)
+}
+
+fn hash_value(text: &str) -> String {
+    let mut hashed = HASH_PREFIX.to_owned();
+    for byte in &Sha256::digest(text.as_bytes())[..HASH_BYTES] {
+        _ = write!(hashed, "{byte:02x}");
+    }
+    hashed
 }
 
 /// A list removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
@@ -269,11 +327,7 @@ fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     let needs_hash = is_personal(&text, forms);
     let mut values = normalize(text, forms);
     for text in values.iter_mut().flatten().filter(|_| needs_hash) {
-        let mut hashed = HASH_PREFIX.to_owned();
-        for byte in &Sha256::digest(text.as_bytes())[..16] {
-            _ = write!(hashed, "{byte:02x}");
-        }
-        *text = hashed.into();
+        *text = hash_value(text).into();
     }
     values
 }

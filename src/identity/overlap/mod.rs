@@ -11,20 +11,22 @@ mod rule_id;
 
 use std::collections::BTreeMap;
 
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-use super::tables::TABLES;
+use super::tables::TypeTables;
 use super::template::ValueTemplate;
 
 pub(crate) use super::template::{KeyInput, KeySource, KeyValues};
-pub(crate) use key::{ListEntry, OverlapKey};
-pub(crate) use overlap_type::OverlapType;
+pub(crate) use key::{ListEntry, MissingPart, OverlapKey, is_value};
+pub(super) use key::{MAX_ENTRY_PARTS, stable_hash};
+pub(crate) use overlap_type::{OverlapType, PROVIDER_ATTRIBUTE};
 pub(crate) use rule_id::RuleId;
 
 /// The parts of the key of each scope, by its name.
 pub(super) type Scopes = BTreeMap<&'static str, Vec<ValueTemplate>>;
 
-/// The part that a resource has in one of the three relations.
+/// The part that a resource has in a slot, a list or a parent.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum OverlapRole {
@@ -38,6 +40,8 @@ pub(crate) enum OverlapRole {
     Parent,
     /// It is inside of a parent.
     Content,
+    /// It is a data source that reads a slot.
+    Reader,
 }
 
 /// The way in which two resources overlap.
@@ -46,13 +50,16 @@ pub(crate) enum OverlapRelation {
     Slot,
     List,
     Parent,
+    /// One resource empties a slot that the other one reads.
+    Read,
 }
 
 /// The result if an apply meets the resource of another stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum OverlapEffect {
-    /// The cloud refuses to fill the slot again, or to delete the parent of this content.
+    /// The cloud refuses to fill the slot again, or to delete the parent of this content. A reader
+    /// fails without its slot.
     Fails,
     /// The apply takes the slot over.
     Adopts,
@@ -65,27 +72,58 @@ pub(crate) enum OverlapEffect {
     Deletes,
     /// The apply deletes the content, or fails. The protection of the parent may decide.
     DeletesOrFails,
+    /// Without the slot, the reader gets empty values.
+    Empty,
 }
 
 /// The proof of a rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum RuleEvidence {
-    /// Two stacks were applied with the real provider and an emulator.
+    /// Two stacks were applied with the real provider, and a real server or an emulator.
     Run,
     /// It follows from the schema and the known behavior of the type.
     #[default]
     Read,
 }
 
-/// One element of the `overlaps` of a type. CONTRIBUTING.md has examples.
+/// The types of a rule in a provider file.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, expecting = "`type` must be a text or a list of texts")]
+pub(super) enum RuleTypes {
+    One(&'static str),
+    Several(Vec<&'static str>),
+}
+
+impl Default for RuleTypes {
+    fn default() -> Self {
+        Self::Several(Vec::new())
+    }
+}
+
+impl RuleTypes {
+    pub(super) fn names(&self) -> &[&'static str] {
+        match self {
+            Self::One(name) => std::slice::from_ref(name),
+            Self::Several(names) => names,
+        }
+    }
+}
+
+/// One of the `overlaps` of a cloud type, or of the `rules` of a provider file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OverlapRule {
     #[serde(skip)]
     pub resource_type: Box<str>,
+    #[serde(default, rename = "type")]
+    pub(super) types: RuleTypes,
+    /// The [scope name](super::ProviderRules::scope_name) of its provider.
     #[serde(skip)]
-    provider: &'static str,
+    service: &'static str,
+    /// The digest of its file, if that belongs to a user.
+    #[serde(skip)]
+    user_file: Option<u64>,
     pub role: OverlapRole,
     /// Only rules of one group meet. The default is the type.
     #[serde(default)]
@@ -97,10 +135,15 @@ pub(crate) struct OverlapRule {
     #[serde(skip)]
     scope_parts: Vec<ValueTemplate>,
     #[serde(default)]
-    key: Vec<ValueTemplate>,
+    pub(super) key: Vec<ValueTemplate>,
     /// The rule applies only if these attributes have one of these values, as in `A|AAAA`.
     #[serde(default)]
     when: BTreeMap<&'static str, &'static str>,
+    /// The rule applies only if these attributes certainly have none of these values.
+    #[serde(default)]
+    pub(super) unless: BTreeMap<&'static str, &'static str>,
+    /// See [`Self::replaces`].
+    replaces: Option<bool>,
     /// For a list: the argument or the nested blocks with its entries.
     pub list: Option<&'static str>,
     /// The parts that tell the entries of a list apart.
@@ -113,6 +156,8 @@ pub(crate) struct OverlapRule {
     /// For a slot: a destruction leaves it as it is.
     #[serde(default)]
     pub survives: bool,
+    /// For a slot or a parent: a destruction leaves the object if this recorded attribute is true.
+    pub survives_with: Option<&'static str>,
     /// For a list: the resource also owns it if the argument is not set.
     #[serde(default)]
     pub always: bool,
@@ -129,6 +174,9 @@ pub(crate) struct OverlapRule {
         expect(dead_code, reason = "only the generated page shows it")
     )]
     evidence: RuleEvidence,
+    /// The file of the provider that was read.
+    #[serde(default, rename = "source")]
+    _source: IgnoredAny,
 }
 
 impl OverlapRule {
@@ -141,33 +189,68 @@ impl OverlapRule {
         }
     }
 
-    /// The rules of the same provider that have this relation and group.
+    /// The rule with the defaults of a provider file.
+    pub(super) fn for_file(&self) -> Self {
+        Self {
+            group: self.group_in_file().into(),
+            replaces: self.replaces.or(Some(false)),
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn group_in_file(&self) -> &str {
+        let first = self.types.names().first().filter(|_| self.group.is_empty());
+        first.map_or(&self.group, |name| name)
+    }
+
+    /// Hashes all its values, and lets it meet only the rules of an equal file.
+    pub(super) fn restrict_to_file(&mut self, digest: u64) {
+        self.user_file = Some(digest);
+        let parts = self.key.iter_mut().chain(&mut self.entry);
+        parts.for_each(ValueTemplate::hash_attributes);
+    }
+
+    /// Whether a new value in the key destroys the recorded object. For a parent of a cloud, its id
+    /// shows that.
+    pub(crate) fn replaces(&self) -> bool {
+        self.replaces.unwrap_or(!matches!(
+            self.role,
+            OverlapRole::Parent | OverlapRole::Content
+        ))
+    }
+
+    /// Whether the keys of two rules can be equal.
+    pub(crate) fn may_meet(&self, other: &Self) -> bool {
+        let mut parts = self.key.iter().zip(&other.key);
+        self.group_key == other.group_key
+            && parts.all(|(own, other)| {
+                own == other || own.inputs().chain(other.inputs()).next().is_some()
+            })
+    }
+
+    /// The rules for the same service that have this relation and group.
     fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
-        let rules = TABLES.rules.iter().copied();
-        rules.filter(move |other| {
-            other.group_key == self.group_key && other.provider == self.provider
-        })
+        let rules = TypeTables::all().flat_map(|tables| &tables.rules).copied();
+        rules.filter(move |other| (other.group_key, other.service) == (self.group_key, self.service))
     }
 
     /// Fills in the fields that follow from the row and the file of the rule.
-    pub(super) fn complete(
-        &mut self,
-        provider: &'static str,
-        resource_type: &str,
-        scopes: &Scopes,
-    ) {
+    pub(super) fn complete(&mut self, service: &'static str, resource_type: &str, scopes: &Scopes) {
         assert!(self.entry.len() <= key::MAX_ENTRY_PARTS, "{self:?}");
         assert_eq!(
             self.list.is_some(),
             self.role == OverlapRole::List,
             "{self:?}"
         );
-        self.provider = provider;
+        self.service = service;
         self.resource_type = resource_type.into();
         if self.group.is_empty() {
             self.group = resource_type.into();
         }
         self.group_key = OverlapKey::for_group(self.role.relation(), &self.group);
+        if let Some(digest) = self.user_file {
+            self.group_key = self.group_key.with_part(&digest.to_string());
+        }
         if let Some(scope) = self.scope {
             self.scope_parts.clone_from(&scopes[scope]);
         }
@@ -183,12 +266,13 @@ impl OverlapRole {
             Self::Child => "child",
             Self::Parent => "parent",
             Self::Content => "content",
+            Self::Reader => "reader",
         }
     }
 
     pub(crate) fn relation(self) -> OverlapRelation {
         match self {
-            Self::Slot => OverlapRelation::Slot,
+            Self::Slot | Self::Reader => OverlapRelation::Slot,
             Self::List | Self::Child => OverlapRelation::List,
             Self::Parent | Self::Content => OverlapRelation::Parent,
         }
@@ -202,6 +286,7 @@ impl OverlapRelation {
             Self::Slot => "slot",
             Self::List => "list",
             Self::Parent => "parent",
+            Self::Read => "read",
         }
     }
 }

@@ -4,22 +4,28 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crate::base::text::split_at_byte;
-use crate::identity::tables::TABLES;
+use crate::identity::tables::TypeTables;
 use crate::identity::template::{NormalForm, split_path};
 use crate::identity::{Mode, ResourceType, RowAttributes, SENSITIVE};
 
 use super::key::{is_hashed, stored_value};
-use super::{KeyValues, OverlapRule, RuleId};
+use super::{KeyValues, OverlapRole, OverlapRule, RuleId};
 
 /// Separates the elements of a recorded list.
 const ELEMENT_SEPARATOR: char = '\n';
+
+/// Stands among the attributes of a row for its provider configuration: `NAME`, `NAME.ALIAS`, or a
+/// text with `:` for any other. Without its block, only this shows the endpoint of the row.
+pub(crate) const PROVIDER_ATTRIBUTE: &str = "@provider";
 
 /// The part of a [`ResourceType`] that keys need.
 #[derive(Clone, Default)]
 pub(crate) struct OverlapType {
     pub rules: Vec<RuleId>,
+    /// The rules of the data source with this name.
+    pub readers: Vec<RuleId>,
     /// The attributes that the rules read from a state, each once.
-    attributes: Vec<(&'static str, &'static [NormalForm])>,
+    attributes: Vec<(Mode, &'static str, &'static [NormalForm])>,
     pub(in crate::identity) references: BTreeMap<&'static str, Option<&'static str>>,
 }
 
@@ -27,33 +33,87 @@ impl OverlapType {
     /// `None` if the type has no rules, and no key refers to its objects.
     pub(crate) fn find(resource_type: &str) -> Option<&'static Self> {
         let known = &ResourceType::find(resource_type).keys;
-        (!known.rules.is_empty() || !known.references.is_empty()).then_some(known)
+        (!known.rules.is_empty() || !known.attributes.is_empty() || !known.references.is_empty())
+            .then_some(known)
     }
 
     /// The attributes that the state reader may keep for any type.
     pub(crate) fn all_stored_attributes() -> impl Iterator<Item = &'static str> {
-        let rows = TABLES.rows();
-        rows.flat_map(|(_, row)| row.keys.stored_attributes(Mode::Managed))
+        let rows = TypeTables::all().flat_map(TypeTables::rows);
+        rows.flat_map(|(_, row)| {
+            [Mode::Managed, Mode::Data].map(|mode| row.keys.stored_attributes(mode))
+        })
+        .flatten()
     }
 
     pub(in crate::identity) fn add_rule(&mut self, id: RuleId, rule: &'static OverlapRule) {
-        self.rules.push(id);
+        let (rules, mode) = match rule.role {
+            OverlapRole::Reader => (&mut self.readers, Mode::Data),
+            _ => (&mut self.rules, Mode::Managed),
+        };
+        rules.push(id);
         for (name, forms) in rule.own_attributes() {
-            if self.attributes.iter().all(|(known, _)| *known != name) {
-                self.attributes.push((name, forms));
-            }
+            self.keep(mode, name, forms);
+        }
+    }
+
+    /// Makes the state reader keep an attribute.
+    pub(in crate::identity) fn keep(
+        &mut self,
+        mode: Mode,
+        name: &'static str,
+        forms: &'static [NormalForm],
+    ) {
+        if self
+            .attributes
+            .iter()
+            .all(|known| (known.0, known.1) != (mode, name))
+        {
+            self.attributes.push((mode, name, forms));
         }
     }
 
     /// The attributes that the state reader keeps. A name can occur twice.
     pub(crate) fn stored_attributes(&self, mode: Mode) -> impl Iterator<Item = &'static str> {
-        let own = self
+        let own = self.attributes.iter().filter(move |(it, ..)| *it == mode);
+        let recorded = self.references().filter(|(_, argument)| argument.is_none());
+        own.map(|(_, name, _)| *name)
+            .chain(recorded.map(|(name, _)| name))
+    }
+
+    /// The attributes whose values turn a rule off.
+    pub(crate) fn excluding_attributes(&self) -> impl Iterator<Item = &'static str> {
+        self.rules
+            .iter()
+            .flat_map(|id| id.rule().unless.keys().copied())
+    }
+
+    fn forms(&self, attribute: &str) -> &'static [NormalForm] {
+        let known = self
             .attributes
             .iter()
-            .filter(move |_| mode == Mode::Managed);
-        let recorded = self.references().filter(|(_, argument)| argument.is_none());
-        own.map(|(name, _)| *name)
-            .chain(recorded.map(|(name, _)| name))
+            .find(|(_, name, _)| *name == attribute);
+        known.map_or(&[], |(.., forms)| forms)
+    }
+
+    /// An attribute, followed by the forms that decide its stored hash.
+    pub(crate) fn describe_storage(&self, attribute: &str) -> String {
+        let forms = Some(self.forms(attribute)).filter(|it| it.contains(&NormalForm::Hash));
+        let forms = forms.into_iter().flatten();
+        forms.fold(attribute.to_owned(), |text, form| {
+            format!("{text}|{form:?}")
+        })
+    }
+
+    /// Whether an attribute has a value. `None` unless the state reader kept its hash.
+    pub(crate) fn has_hashed_value(
+        &self,
+        attributes: &RowAttributes,
+        name: &str,
+        value: &str,
+    ) -> Option<bool> {
+        let recorded = attributes.text(name).filter(|text| is_hashed(text))?;
+        Some(*stored_value(value, self.forms(name))? == **recorded)
     }
 
     /// The text that the state reader keeps for the values of an attribute.
@@ -62,11 +122,12 @@ impl OverlapType {
         attribute: &str,
         values: impl Iterator<Item = &'a str>,
     ) -> Option<Cow<'a, str>> {
-        let known = self.attributes.iter().find(|(name, _)| *name == attribute);
-        let forms = known.map_or(&[][..], |(_, forms)| forms);
+        let forms = self.forms(attribute);
         let is_personal = forms.contains(&NormalForm::Hash);
         // An inventory has the stored text of a list. Only a hashed text can have several lines.
-        let is_one_value = |text: &str| is_personal && !is_hashed(text);
+        let is_one_value = |text: &str| {
+            is_personal && !split_elements(text, true).all(|it| is_hashed(it) || it == SENSITIVE)
+        };
         let elements = values.flat_map(|text| split_elements(text, !is_one_value(text)));
         elements
             .filter_map(|text| match text {
@@ -92,7 +153,7 @@ impl OverlapType {
         name: &str,
     ) -> Option<&'a str> {
         let text = attributes.text(name)?;
-        (text != SENSITIVE && !is_hashed(text)).then_some(text)
+        (text != SENSITIVE && !split_elements(text, true).any(is_hashed)).then_some(text)
     }
 
     /// The computed attributes through which blocks refer to the object, each with the argument that
@@ -102,10 +163,19 @@ impl OverlapType {
         references.map(|(name, argument)| (*name, *argument))
     }
 
+    /// Whether a computed attribute repeats an argument.
+    pub(crate) fn repeats_argument(&self, attribute: &str) -> bool {
+        self.references.get(attribute).is_some_and(Option::is_some)
+    }
+
     /// Whether a rule reads a top-level argument.
     pub(crate) fn reads_argument(&self, argument: &str) -> bool {
         let lists = self.rules.iter().filter_map(|id| id.rule().list);
-        let mut paths = self.attributes.iter().map(|(path, _)| *path).chain(lists);
+        let mut paths = self
+            .attributes
+            .iter()
+            .map(|(_, path, _)| *path)
+            .chain(lists);
         paths.any(|path| split_path(path).0 == argument)
     }
 }

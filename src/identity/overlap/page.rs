@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::identity::tables::TABLES;
-use crate::identity::{PROVIDERS, ProviderRules, ResourceType};
+use crate::identity::{ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 
@@ -25,15 +25,15 @@ This page lists the types for which gantrycd-ls knows more than a recorded [iden
 - **Survives**: the objects that stay in the cloud when Terraform destroys their resource. These \
 facts were read in the sources of the providers, or follow from a slot that survives.
 
-A ✓ after a rule means that two stacks were applied with the real provider and the emulator moto, \
-which is not AWS. The other rules were only read: they follow from the schema and the known \
+A ✓ after a rule means that two stacks were applied with the real provider and a real server, or \
+for AWS with the emulator moto. The other rules were only read: they follow from the schema and the known \
 behavior of the type.
 ";
 
 #[test]
 fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
-    for provider in PROVIDERS {
+    for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
         page += "| type | new id | slot | list | parent | survives |\n|---|---|---|---|---|---|\n";
         let general = ResourceType::find(provider.name);
@@ -68,9 +68,11 @@ fn each_list_and_parent_has_a_counterpart() {
         .iter()
         .filter(|rule| rule.role != OverlapRole::Slot)
     {
-        assert!(counterparts(rule).next().is_some(), "{rule:?}");
+        // Two lists that clear their entries harm each other.
+        assert!(counterparts(rule).next().is_some() || rule.clears, "{rule:?}");
         for other in counterparts(rule) {
-            let form = |rule: &OverlapRule| (rule.scope, rule.key.len(), rule.entry.len());
+            let form =
+                |rule: &OverlapRule| (rule.scope_parts.len(), rule.key.len(), rule.entry.len());
             assert_eq!(form(rule), form(other), "{rule:?}");
         }
     }
@@ -78,7 +80,12 @@ fn each_list_and_parent_has_a_counterpart() {
 
 /// The rules of a type, without those for all types.
 fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static OverlapRule> {
-    let rules = row.keys.rules.iter().map(|id| id.rule());
+    let rules = row
+        .keys
+        .rules
+        .iter()
+        .chain(&row.keys.readers)
+        .map(|id| id.rule());
     rules.filter(move |rule| *rule.resource_type == *name)
 }
 
@@ -101,7 +108,7 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
             format!("`{name}`")
         },
         if row.has_predictable_id() { "yes" } else { "" },
-        cell(&[OverlapRole::Slot]),
+        cell(&[OverlapRole::Slot, OverlapRole::Reader]),
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
         row.deletion.describe(),
@@ -131,8 +138,9 @@ fn describe_rule(rule: &OverlapRule) -> String {
         }
         OverlapRole::List => format!("owns `{}`", rule.list.unwrap()),
         OverlapRole::Child => format!("child of {owners}"),
+        OverlapRole::Reader => "its data source reads the slot".to_owned(),
         OverlapRole::Parent => "parent".to_owned(),
-        OverlapRole::Content if &*rule.resource_type == "*" => {
+        OverlapRole::Content if &*rule.resource_type == "*" && rule.types.names().is_empty() => {
             "inside of each parent whose id starts its own".to_owned()
         }
         OverlapRole::Content => format!(

@@ -6,25 +6,43 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::ResourceType;
-use crate::identity::tables::TABLES;
+use crate::identity::tables::{TABLES, TypeTables};
 
 use super::key::stable_hash;
 use super::{OverlapRole, OverlapRule};
 
-static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> =
-    LazyLock::new(|| RuleId::all().map(|id| (id.stable_id(), id)).collect());
+static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> = LazyLock::new(|| {
+    RuleId::all(&TABLES)
+        .map(|id| (id.stable_id(), id))
+        .collect()
+});
 
 /// The position of a rule in the tables, which a release can change.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct RuleId(pub(in crate::identity) u16);
 
 impl RuleId {
-    fn all() -> impl Iterator<Item = Self> {
-        (0..TABLES.rules.len() as u16).map(Self)
+    fn all(tables: &TypeTables) -> impl Iterator<Item = Self> {
+        (tables.first_rule..)
+            .take(tables.rules.len())
+            .map(|it| Self(it as u16))
     }
 
+    #[inline]
     pub(crate) fn rule(self) -> &'static OverlapRule {
-        TABLES.rules[usize::from(self.0)]
+        self.find_in(&TABLES)
+            .unwrap_or_else(|| self.find_in_user_files())
+    }
+
+    fn find_in(self, tables: &TypeTables) -> Option<&'static OverlapRule> {
+        let position = usize::from(self.0).checked_sub(tables.first_rule)?;
+        tables.rules.get(position).copied()
+    }
+
+    #[cold]
+    fn find_in_user_files(self) -> &'static OverlapRule {
+        let rule = TypeTables::all().find_map(|tables| self.find_in(tables));
+        rule.expect("the process keeps each version of a file")
     }
 
     /// For a list: the types that manage one of its children.
@@ -42,16 +60,23 @@ impl RuleId {
             .filter(has_no_list)
     }
 
-    /// A hash of the type, the role, the group and the list.
+    /// A hash of the type, the role, the group, the list and the user's file.
     pub(crate) fn stable_id(self) -> u32 {
         let rule = self.rule();
         let (role, list) = (rule.role.as_str(), rule.list.unwrap_or_default());
-        stable_hash(None, &[&rule.resource_type, role, &rule.group, list]) as u32
+        stable_hash(
+            rule.user_file,
+            &[&rule.resource_type, role, &rule.group, list],
+        ) as u32
     }
 
     /// `None` for a rule of another release.
     pub(crate) fn from_stable_id(id: u32) -> Option<Self> {
-        BY_STABLE_ID.get(&id).copied()
+        let mut of_users = TypeTables::all().skip(1).flat_map(Self::all);
+        BY_STABLE_ID
+            .get(&id)
+            .copied()
+            .or_else(|| of_users.find(|it| it.stable_id() == id))
     }
 }
 
@@ -73,7 +98,7 @@ mod tests {
 
     #[test]
     fn each_id_leads_to_a_rule_of_the_same_type_and_role() {
-        for id in RuleId::all() {
+        for id in RuleId::all(&TABLES) {
             let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
             let found = found.unwrap().rule();
             assert_eq!(

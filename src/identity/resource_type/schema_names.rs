@@ -1,8 +1,11 @@
 //! Lists the names in the rows, so that a test can compare them with the schemas of the providers.
 
+use crate::identity::EndpointObject;
+use crate::identity::overlap::RuleId;
+use crate::identity::tables::TABLES;
 use crate::identity::template::ValueTemplate;
 
-use super::{ProviderRules, ResourceType, TABLES};
+use super::{ProviderRules, ResourceType};
 
 /// Each block that the rows of a provider name, with attributes that its schema must have. A block
 /// is `TYPE` or `data.TYPE`, and can occur twice. `a.b` is an attribute of a nested block or object.
@@ -12,7 +15,21 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         if ProviderRules::for_type(name).name != provider {
             continue;
         }
-        let mut own = names_in_rules(row);
+        if !row.keys.readers.is_empty() {
+            blocks.push((format!("data.{name}"), names_in_rules(&row.keys.readers)));
+            if !has_own_rules(name, row) {
+                continue;
+            }
+        }
+        let mut own = names_in_rules(&row.keys.rules);
+        if let Some(object) = EndpointObject::find(name) {
+            own.extend(object.addresses().map(String::from));
+            blocks.extend(
+                object
+                    .data_id()
+                    .map(|id| (format!("data.{name}"), vec![id.to_owned()])),
+            );
+        }
         let in_id = row
             .used_arguments()
             .filter(|it| (provider, *it) != ("aws", "region"));
@@ -66,14 +83,22 @@ fn has_own_rules(name: &str, row: &ResourceType) -> bool {
         .any(|id| *id.rule().resource_type == *name)
 }
 
-fn names_in_rules(row: &ResourceType) -> Vec<String> {
+/// Leaves out a rule for all types, because only some types have its attributes.
+fn names_in_rules(ids: &[RuleId]) -> Vec<String> {
     let mut names = Vec::new();
-    for rule in row.keys.rules.iter().map(|id| id.rule()) {
-        let plain = rule
-            .naming_attributes()
-            .chain(rule.list)
-            .chain(rule.destroys_with);
-        names.extend(plain.map(String::from));
+    for rule in ids
+        .iter()
+        .map(|id| id.rule())
+        .filter(|it| &*it.resource_type != "*")
+    {
+        let plain = rule.naming_attributes().chain(rule.list);
+        let conditions = rule
+            .unless
+            .keys()
+            .copied()
+            .chain(rule.destroys_with)
+            .chain(rule.survives_with);
+        names.extend(plain.chain(conditions).map(String::from));
         // The entries of a JSON document are not in the schema.
         if let Some(list) = rule.list.filter(|list| !list.ends_with("_data")) {
             let nested = rule.entry.iter().flat_map(ValueTemplate::attributes);

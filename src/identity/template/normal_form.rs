@@ -30,6 +30,25 @@ pub(in crate::identity) enum NormalForm {
     /// `starts:sg-` makes all values without this start unknown.
     #[serde(skip)]
     Starts(&'static str),
+    /// `before:;` is the text before the first `;`, or all of it.
+    #[serde(skip)]
+    Before(&'static str),
+    /// `behind:;` is the text after the first `;`, or all of it.
+    #[serde(skip)]
+    Behind(&'static str),
+    /// `with:user:` puts `user:` before the text.
+    #[serde(skip)]
+    With(&'static str),
+    /// The text before `/` in an `apiVersion`. Empty for the core group.
+    ApiGroup,
+    /// Without `/` at its start and its end.
+    Path,
+    /// The paths above a path: `a` and `a/b` for `a/b/c`.
+    Prefixes,
+    /// A name in place of a number is unknown.
+    Number,
+    /// A number in place of a name is unknown.
+    NoNumber,
     /// An ARN in place of a name is unknown.
     NoArn,
     /// `id:TYPE` is the id of an object of that type, and `id:*` any id. Other values are not set:
@@ -94,6 +113,9 @@ impl NormalForm {
         match word.split_once(':') {
             Some(("after", keyword)) => Ok(Self::After(keyword)),
             Some(("starts", start)) => Ok(Self::Starts(start)),
+            Some(("before", mark)) => Ok(Self::Before(mark)),
+            Some(("behind", mark)) => Ok(Self::Behind(mark)),
+            Some(("with", start)) => Ok(Self::With(start)),
             Some(("id", resource_type)) => Ok(Self::Id(resource_type)),
             _ => Self::deserialize(word.into_deserializer()),
         }
@@ -119,6 +141,19 @@ impl NormalForm {
                 return rest.nth(1).map(known).into_iter().collect();
             }
             Self::Starts(start) => known(text).filter(|_| text.starts_with(start)),
+            Self::Before(mark) => known(text.split_once(mark).map_or(text, |(start, _)| start)),
+            Self::Behind(mark) => known(text.split_once(mark).map_or(text, |(_, end)| end)),
+            Self::With(start) => known(&format!("{start}{text}")),
+            Self::ApiGroup => known(text.split_once('/').map_or("", |(group, _)| group)),
+            Self::Path => known(text.trim_matches('/')),
+            Self::Prefixes => {
+                return text
+                    .match_indices('/')
+                    .map(|(end, _)| known(&text[..end]))
+                    .collect();
+            }
+            Self::Number => known(text).filter(|_| text.parse::<u64>().is_ok()),
+            Self::NoNumber => known(text).filter(|_| text.parse::<u64>().is_err()),
             Self::NoArn => known(text).filter(|_| !text.starts_with("arn:")),
             Self::Id(parent) if ResourceType::find(parent).has_form_of(text) => known(text),
             Self::Id(_) => return KeyValues::new(),

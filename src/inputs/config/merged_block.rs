@@ -203,15 +203,27 @@ impl MergedBlock {
     /// an entry for which `matches` returns true. `matches` gets the argument that the entry names,
     /// and the part of that argument.
     pub(crate) fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
+        self.may_ignore(|entry| {
+            ignored_argument(entry).is_none_or(|(name, part)| matches(name, part))
+        })
+    }
+
+    /// The same for a path such as `metadata.name`, in any element of the lists on the way.
+    pub(crate) fn may_ignore_path(&self, path: &str) -> bool {
+        self.may_ignore(|entry| {
+            ignored_names(entry)
+                .is_none_or(|names| names.into_iter().zip(path.split('.')).all(|(a, b)| a == b))
+        })
+    }
+
+    fn may_ignore(&self, matches: impl Fn(&Expression) -> bool) -> bool {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
             return false;
         };
         let ExpressionKind::Tuple(entries) = &ignored.value.kind else {
             return true;
         };
-        entries.iter().any(|entry| {
-            ignored_argument(&unquote(entry)).is_none_or(|(name, part)| matches(name, part))
-        })
+        entries.iter().any(|entry| matches(&unquote(entry)))
     }
 
     /// The entry of `ignore_changes` that makes Terraform ignore edits of one key of a map: `all`, the
@@ -268,6 +280,20 @@ pub(crate) enum IgnoredPart<'a> {
     Attribute,
     /// Any other expression.
     Unknown,
+}
+
+/// The steps of an entry of `ignore_changes`, without the positions in lists.
+fn ignored_names(entry: &Expression) -> Option<Vec<&str>> {
+    let (mut names, name) = match &entry.kind {
+        ExpressionKind::Variable(name) => (Vec::new(), Some(&**name)),
+        ExpressionKind::Attribute(source, name) => (ignored_names(source)?, Some(&*name.text)),
+        ExpressionKind::Index(source, key) => {
+            (ignored_names(source)?, key.literal().map(|(key, _)| key))
+        }
+        _ => return None,
+    };
+    names.extend(name.filter(|name| name.parse::<u32>().is_err()));
+    Some(names)
 }
 
 /// The argument that an entry of `ignore_changes` names, and the part of it.

@@ -6,8 +6,7 @@
 
 use std::cell::LazyCell;
 use std::ops::Range;
-use std::sync::Arc;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use regex::bytes::Regex;
 use rustc_hash::FxHashSet;

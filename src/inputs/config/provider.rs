@@ -78,6 +78,16 @@ pub(crate) fn normalize_provider_source(source: &str) -> String {
 }
 
 impl ProviderRef {
+    /// Parses `NAME` or `NAME.ALIAS`. The key of a block in a called module starts with `module.NAME:`.
+    pub(crate) fn from_root_key(key: &str) -> Option<Self> {
+        let mut parts = Some(key).filter(|key| !key.contains(':'))?.split('.');
+        Some(Self {
+            name: parts.next()?.into(),
+            alias: parts.next().map(Into::into),
+            instance: ProviderInstance::Single,
+        })
+    }
+
     /// The default configuration of a provider.
     pub(crate) fn from_name(name: &str) -> Self {
         Self {

@@ -50,11 +50,12 @@ pub(crate) use loading::schemas::{
     LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
 };
 pub(crate) use loading::unread::UnreadPath;
+pub(crate) use states::address_outputs::AddressOutputs;
 pub(crate) use states::assumptions::{AssumedState, Assumptions};
 pub(crate) use states::given_plans::GivenPlan;
 pub(crate) use states::plan_fit::PlanMisfit;
 pub(crate) use states::published_states::PublishedRows;
-pub(crate) use states::readable_states::{ReadableOutputs, ReadableStates};
+pub(crate) use states::readable_states::{ReadableOutputs, ReadableState, ReadableStates};
 pub(crate) use states::same_state::{
     CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
 };

@@ -58,7 +58,7 @@ pub enum SettingsValue {
     Globs,
     /// A glob of any paths.
     Path,
-    /// A list of paths relative to the directory of a stack, in which `*` is a name.
+    /// A list of relative paths, in which `*` is a name.
     StackFiles,
     /// A whole number in this range.
     Number(RangeInclusive<u64>),
@@ -165,7 +165,8 @@ static TABLE: &[SettingsKey] = &[
         key("tool", "The tool that fetches states. Without it, the nearest `.opentofu-version` or \
             `.terraform-version` file decides, then the registry in the lock file, then the first \
             of the two tools on the `PATH`.", Word(TOOLS, &[])),
-        key("parallelism", "How many stacks are fetched at the same time. The default is 4.",
+        key("parallelism", "How many programs fetch states at the same time. The default is 4. \
+            Direct downloads from a bucket use four times as many connections, up to 64.",
             Number(1..=u64::MAX)),
         key("timeout_seconds", "Time limit for each stack, in seconds. The default is 120.",
             Number(1..=u64::MAX)),
@@ -196,10 +197,13 @@ static TABLE: &[SettingsKey] = &[
         be constant. They count like a `.tfvars` file that is read last.", Variables),
     key("environment", "The values that `get_env` returns in Terragrunt files. `refresh` also sets \
         them for `terragrunt`. Other environment variables are unknown.", Environment).only_in(File),
-    key("scopes", "The account, project or subscription of each provider configuration, as in \
-        `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. A value is the real id, or a label \
-        that counts within this repository. `null` turns the comparison off. A provider block or a \
-        state that shows the scope wins.", TextsOrNulls).only_in(File),
+    key("scopes", "The account, project, subscription, cluster or server of each provider \
+        configuration, as in `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. A value is the \
+        real id, a public URL, or a label that counts within this repository. `null` turns the \
+        comparison off. For the three clouds, a provider block or a state that shows the scope wins.",
+        TextsOrNulls).only_in(File),
+    key("provider_files", "JSON files with the rules of further providers, relative to the workspace \
+        root, as in `[\"rules/*.json\"]`. A path can have one `*`.", StackFiles).only_in(File),
     key("harmless_hooks", "The labels of the hooks in Terragrunt files that change nothing for \
         Terraform: no configuration, no variable file, no state and no workspace.", Texts).only_in(File),
     key("stack", "Settings of one stack. The label is the name of the stack: its directory \

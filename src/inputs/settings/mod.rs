@@ -51,6 +51,8 @@ pub struct Settings {
     scopes: ScopeValues,
     /// The labels of the hooks of Terragrunt that change neither files nor states.
     pub(crate) harmless_hooks: Vec<String>,
+    /// The patterns of the files with the rules of further providers.
+    pub(crate) provider_files: Vec<String>,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
     pub(crate) index: IndexSettings,

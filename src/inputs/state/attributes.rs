@@ -3,81 +3,23 @@
 //! that searches compare.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rustc_hash::{FxHashMap, FxHashSet};
 use serde::de::{DeserializeSeed as _, MapAccess};
 use serde_json::{Number, Value as Json};
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
+use super::known_names::{KnownNames, NAME, NameKind};
 use super::mentions::CandidateMentions;
 use super::properties::PropertySources;
 use crate::base::text::split_at_byte;
 use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
-use crate::identity::search::{FILTER_BLOCK, Property, SearchType, TextHash};
-use crate::identity::{
-    Address, IdSource, Mode, PROVIDERS, ProviderRules, RowAttributes, RowTags, TagScheme,
-};
-
-#[derive(Clone, Copy)]
-enum NameKind {
-    Text,
-    TagMap,
-    TagKey,
-    /// An argument, with the value that keeps the object of a destroyed resource.
-    Keeps(&'static str),
-    /// An attribute that only a search, or the key of a slot, a list or a parent has.
-    Key,
-    /// The `filter` blocks of a search.
-    Filters,
-}
-
-const NAME: &str = "name";
-
-/// The attributes and tags that the rules of any provider read.
-static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
-    let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
-    for (source, scheme) in ProviderRules::possible_inputs() {
-        let maps = scheme.all.into_iter().chain([scheme.own]);
-        names.extend(
-            source
-                .attributes()
-                .iter()
-                .map(|name| (*name, NameKind::Text)),
-        );
-        names.extend(maps.map(|name| (name, NameKind::TagMap)));
-        names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
-    }
-    names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
-    let keeping = PROVIDERS.iter().flat_map(|it| it.keeping_arguments);
-    names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
-    for path in OverlapType::all_stored_attributes() {
-        // An inventory has the whole path as a name.
-        for name in path.split('.').take(1).chain([path]) {
-            names.entry(name).or_insert(NameKind::Key);
-        }
-    }
-    for search in SearchType::all() {
-        names.extend(search.tags_argument.map(|name| (name, NameKind::TagMap)));
-        for name in search.attributes() {
-            names.entry(name).or_insert(NameKind::Key);
-        }
-    }
-    names.insert(FILTER_BLOCK, NameKind::Filters);
-    names
-});
-
-/// Whether the reader may keep an attribute or a tag with this name.
-#[inline]
-pub(super) fn is_known_name(name: &[u8]) -> bool {
-    static NAMES: LazyLock<FxHashSet<&[u8]>> =
-        LazyLock::new(|| KNOWN_NAMES.keys().map(|name| name.as_bytes()).collect());
-    NAMES.contains(name)
-}
+use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
+use crate::identity::{Address, IdSource, Mode, RowAttributes, RowTags, TagScheme};
 
 /// Values by name. If a name is repeated, the last value counts.
 type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
@@ -103,13 +45,13 @@ pub(super) struct CandidateAttributes {
 
 impl FromJson for CandidateAttributes {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
-        let mut found = Self::default();
+        let (mut found, names) = (Self::default(), KnownNames::current());
         while let Some(Key(key)) = object.next_key()? {
-            match KNOWN_NAMES.get_key_value(&*key) {
+            match names.find(&*key) {
                 Some((name, NameKind::Text)) => found.texts.push((name, object.next_value()?)),
                 Some((name, NameKind::TagMap)) => found.tag_maps.push((name, object.next_value()?)),
                 Some((name, kind @ (NameKind::Key | NameKind::Keeps(_)))) => {
-                    found.add_key(name, *kind, object.next_value()?);
+                    found.add_key(name, kind, object.next_value()?);
                 }
                 Some((_, NameKind::Filters)) => found.add_filters(object.next_value()?),
                 _ => found.has_null |= found.mentions.read_value(&key, &mut object)?,
@@ -250,7 +192,7 @@ impl TagMap {
         object: &mut A,
     ) -> Result<(), A::Error> {
         let name = TextHash::for_tag(key);
-        if let Some((key, NameKind::TagKey)) = KNOWN_NAMES.get_key_value(key) {
+        if let Some((key, NameKind::TagKey)) = KnownNames::current().find(key) {
             let value: Field<Scalar> = object.next_value()?;
             let property = value.value().map(|it| Property::wanted(name, &it.0));
             self.properties.extend(property);
@@ -324,7 +266,7 @@ impl FromJson for FlatAttributes {
             let tag = key.strip_prefix("tags.");
             // Only a map has `%`, the number of its entries.
             is_map |= tag == Some("%");
-            match (KNOWN_NAMES.get_key_value(tag.unwrap_or(&key)), tag) {
+            match (KnownNames::current().find(tag.unwrap_or(&key)), tag) {
                 (Some((name, NameKind::Text)), None) => {
                     found.texts.push((name, object.next_value()?))
                 }

@@ -9,11 +9,13 @@ use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
 
 use arcstr::ArcStr;
+use serde::Deserialize as _;
 
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::inventory_facts::{InventoryFact, find_missing_values};
 use super::json::{Field, FromJson, json_object};
+use super::kept_attributes::KeptAttributes;
 use super::outputs::{ListedOutputs, OutputShapes};
 use super::rows::ReadRows;
 use super::v4::deposed_key;
@@ -62,6 +64,7 @@ json_object! {
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
         outputs: Field<ListedOutputs> = "outputs",
         output_shapes: serde_json::Value = "output_shapes",
+        kept_attributes: serde_json::Value = "kept_attributes",
         facts: Field<Vec<Field<ArcStr>>> = "facts",
         /// The rows that the writer could not read in the state.
         malformed_rows: Field<u64> = "malformed_resources",
@@ -154,9 +157,12 @@ json_object! {
 
 impl Inventory {
     pub(crate) fn into_state(self) -> Result<State, Problem> {
+        let kept = KeptAttributes::deserialize(&self.kept_attributes).unwrap_or_default();
         let missing_facts: Box<[_]> = InventoryFact::ALL
             .into_iter()
-            .filter(|fact| !self.has_fact(*fact))
+            .filter(|fact| {
+                !self.has_fact(*fact) || *fact == InventoryFact::ProviderKeys && !kept.is_complete()
+            })
             .collect();
         let mut interner = Interner::default();
         let mut rows = ReadRows::default();
@@ -165,6 +171,9 @@ impl Inventory {
             if let Some(RecordedRow { row, .. }) = &mut record {
                 let missing = find_missing_values(row, &missing_facts);
                 row.attributes.missing = missing;
+                if missing_facts.contains(&InventoryFact::ProviderKeys) {
+                    kept.hide_missing(row);
+                }
                 // The writer did not know the labels of such a type either.
                 row.attributes.is_complete &= !missing.id;
             }

@@ -24,10 +24,12 @@ pub enum InventoryFact {
     Mentions,
     /// The shapes of the outputs.
     OutputShapes,
+    /// The attributes that today's provider files need.
+    ProviderKeys,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const ALL: [Self; 9] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
@@ -36,6 +38,7 @@ impl InventoryFact {
         Self::Overlaps,
         Self::Mentions,
         Self::OutputShapes,
+        Self::ProviderKeys,
     ];
 
     /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
@@ -63,6 +66,7 @@ impl InventoryFact {
             Self::Overlaps => "overlaps",
             Self::Mentions => "mentions",
             Self::OutputShapes => "output-shapes",
+            Self::ProviderKeys => "provider-keys",
         }
     }
 }

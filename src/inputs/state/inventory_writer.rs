@@ -9,6 +9,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::inventory_row::StoredRow;
+use super::kept_attributes::KeptAttributes;
 use super::{
     InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
 };
@@ -98,6 +99,7 @@ impl InventoryWriter<'_> {
         let mut inventory = json!({
             "version": inventory::VERSION,
             "facts": InventoryFact::ALL.map(InventoryFact::as_str),
+            "kept_attributes": KeptAttributes::new(rows.iter().map(|(row, _)| &row.address)),
             "malformed_resources": self.state.malformed_rows,
             "name": self.name,
             "directory": self.directory,

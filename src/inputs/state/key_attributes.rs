@@ -1,30 +1,24 @@
 //! Reads the attributes in the keys of slots, lists and parents. Unlike an id, they can be numbers,
 //! lists, or attributes of nested blocks.
 
-use std::sync::LazyLock;
-
 use compact_str::{CompactString, ToCompactString as _};
-use rustc_hash::FxHashSet;
 use serde::de::{MapAccess, SeqAccess};
 use serde_json::Number;
 use smallvec::{SmallVec, smallvec};
 
 use super::json::{Field, FromJson, Key};
+use super::known_names::KnownNames;
 use crate::identity::mention::{FoundId, IdFinder};
-use crate::identity::overlap::OverlapType;
+use crate::identity::template::split_path;
 
-/// The attributes of nested blocks that any key has.
-static NESTED_NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
-    let paths = OverlapType::all_stored_attributes();
-    paths
-        .filter_map(|path| Some(path.split_once('.')?.1))
-        .collect()
-});
+/// A state writes a value without a fixed type as an object with these two members.
+const DYNAMIC_VALUE: &str = "value";
+const DYNAMIC_TYPE: &str = "type";
 
 /// One attribute that a key may have.
 #[derive(Default)]
 pub(super) struct KeyAttribute {
-    /// Each text has its name in a nested block, or an empty name.
+    /// Each text has its path below the attribute, which can be empty.
     texts: SmallVec<[(&'static str, CompactString); 1]>,
     /// The ids in all of its texts, also in those that no key has.
     pub ids: Vec<FoundId>,
@@ -71,19 +65,28 @@ impl FromJson for KeyAttribute {
     }
 
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
-        let mut all = Self::default();
+        let (mut all, names) = (Self::default(), KnownNames::current());
+        let (mut dynamic, mut has_type, mut count) = (SmallVec::new(), false, 0);
         while let Some(Key(key)) = object.next_key()? {
-            let start = all.ids.len();
-            match NESTED_NAMES.get(&*key) {
-                Some(name) => {
-                    let text = object.next_value::<Field<CompactString>>()?.get();
-                    all.ids
-                        .extend(text.iter().flat_map(|it| IdFinder::search_text(it)));
-                    all.texts.extend(text.map(|text| (*name, text)));
+            let (start, paths) = (all.ids.len(), names.nested_paths(&key));
+            if paths.is_empty() && key != DYNAMIC_VALUE {
+                object.next_value_seed(IdFinder::new(&mut all.ids))?;
+            } else if let Some(member) = object.next_value::<Field<Self>>()?.get() {
+                for path in paths {
+                    let texts = member.texts(split_path(path).1);
+                    all.texts.extend(texts.map(|text| (*path, text.into())));
                 }
-                None => _ = object.next_value_seed(IdFinder::new(&mut all.ids))?,
+                all.ids.extend(member.ids);
+                if key == DYNAMIC_VALUE {
+                    dynamic = member.texts;
+                }
             }
             IdFinder::new(&mut all.ids).finish_member(&key, start);
+            has_type |= key == DYNAMIC_TYPE;
+            count += 1;
+        }
+        if has_type && count == 2 {
+            all.texts.extend(dynamic);
         }
         Ok(Some(all))
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use serde::de::{MapAccess, SeqAccess};
+use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key, json_object};
 use super::properties::hide_properties;
@@ -14,7 +15,7 @@ use crate::identity::naming::is_name_argument;
 use crate::identity::{Address, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
-/// attribute, and a tag if the attribute is a map of tags.
+/// attribute, and the tag or the nested attributes below it.
 fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn(&[&str]) -> bool) {
     let hide_value = |value: &mut Option<ArcStr>, path: &[&str]| {
         if value.is_some() && is_sensitive(path) {
@@ -29,9 +30,8 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
     let known = ResourceType::find(&address.resource_type);
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.
     for (name, value) in attributes.named_texts_mut() {
-        let attribute = known.attribute_of_key(name);
-        let attribute = attribute.split('.').next().unwrap_or(attribute);
-        if !value.is_empty() && is_sensitive(&[attribute]) {
+        let path: SmallVec<[_; 3]> = known.attribute_of_key(name).split('.').collect();
+        if !value.is_empty() && is_sensitive(&path) {
             *value = SENSITIVE.into();
         }
     }
@@ -213,6 +213,7 @@ impl Field<SensitivityMarks> {
             (Field::Absent, _) => false,
             (Field::Value(SensitivityMarks::Whole(is_sensitive)), _)
             | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
+            (Field::Value(SensitivityMarks::List(false)), _) => false,
             (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
                 parts.get(*name).is_some_and(|part| part.covers(rest))
             }

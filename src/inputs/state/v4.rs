@@ -13,7 +13,8 @@ use super::json::{Field, FromJson, json_object};
 use super::rows::ReadRows;
 use super::sensitive::SensitivePaths;
 use crate::base::text::split_at_byte;
-use crate::identity::{Address, InstanceKey, Mode, StateRow};
+use crate::identity::overlap::PROVIDER_ATTRIBUTE;
+use crate::identity::{Address, InstanceKey, Mode, ProviderRules, StateRow};
 
 /// The rows of `resources`. Each entry becomes rows as soon as it is read, because it needs far more
 /// memory than they do.
@@ -104,9 +105,18 @@ impl V4Instance {
             .unwrap_or_default()
             .select(block, self.identity);
         self.sensitive.hide_in(block, &mut attributes);
+        let configuration = self.provider.value().map_or(block_provider, |it| it);
+        let provider = provider_source(configuration);
+        if ProviderRules::for_type(&block.resource_type)
+            .endpoint()
+            .is_some()
+            && block.mode == Mode::Managed
+        {
+            attributes
+                .others
+                .insert(PROVIDER_ATTRIBUTE, &configuration_key(configuration));
+        }
         interner.intern_attributes(&mut attributes);
-        let provider = self.provider.get();
-        let provider = provider_source(provider.as_deref().unwrap_or(block_provider));
         Some(StateRow {
             address: Address {
                 key: self.key.optional()?,
@@ -165,6 +175,17 @@ pub(super) fn required_text(field: Field<CompactString>) -> Option<CompactString
 /// The key of a deposed object. The outer `None` means that it is malformed.
 pub(super) fn deposed_key(field: Field<ArcStr>) -> Option<Option<ArcStr>> {
     Some(field.optional()?.filter(|key| !key.is_empty()))
+}
+
+/// The value of [`PROVIDER_ATTRIBUTE`].
+fn configuration_key(provider: &str) -> String {
+    let parts = provider
+        .strip_prefix("provider[\"")
+        .and_then(|it| it.split_once("\"]"));
+    match parts.filter(|(_, alias)| !alias.contains('[')) {
+        Some((source, alias)) => format!("{}{alias}", source.rsplit('/').next().unwrap_or(source)),
+        None => ":".to_owned(),
+    }
 }
 
 /// The source in `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12

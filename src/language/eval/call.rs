@@ -9,6 +9,7 @@ use super::convert::{EvalError, EvalResult, convert};
 use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
 use super::functions::{self, Function};
+use super::opaque::needs_opaque_content;
 use super::types::Type;
 use super::value::{Marks, Value, ValueData};
 use crate::base::text::Span;
@@ -47,8 +48,12 @@ impl Evaluator<'_> {
         let Some(arguments) = self.eval_arguments(call, frame)? else {
             return Ok(self.unsupported());
         };
-        let apply =
-            |arguments| Ok(self.fill_origins(self.apply_function(function, arguments)?, span));
+        let apply = |arguments: Vec<Value>| {
+            if needs_opaque_content(name, &arguments) {
+                return Ok(self.unsupported());
+            }
+            Ok(self.fill_origins(self.apply_function(function, arguments)?, span))
+        };
         match large_encoded_text(call, &arguments) {
             Some((name, text)) => {
                 let (decoder, source) = ((name, Some(self.location(span))), shared_source(text));

@@ -15,6 +15,7 @@ mod evaluate;
 mod functions;
 mod hashed_keys;
 mod number;
+mod opaque;
 mod operators;
 mod preview;
 mod repetition;

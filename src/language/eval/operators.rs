@@ -3,6 +3,7 @@
 use super::convert::{EvalError, EvalResult, to_bool, to_number};
 use super::evaluate::{Evaluator, Frame};
 use super::number::Number;
+use super::opaque::can_compare;
 use super::set;
 use super::types::Type;
 use super::value::Value;
@@ -83,7 +84,9 @@ impl Evaluator<'_> {
                 let fits = [left, right]
                     .iter()
                     .all(|side| self.spend_steps_for(side).is_some());
-                let is_equal = fits.then(|| set::equal(left, right)).flatten();
+                let is_equal = (fits && can_compare(left, right))
+                    .then(|| set::equal(left, right))
+                    .flatten();
                 bool_or_unknown(is_equal.map(|is_equal| is_equal == (operator == Equal)))
             }
             And | Or => {

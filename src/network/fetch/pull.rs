@@ -14,7 +14,6 @@ use crate::inputs::project::WorkspaceScheme;
 use crate::inputs::settings::Tool;
 use crate::inputs::state::{self, ReadError, SourceVersion, State};
 
-use super::CancelToken;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::direct::{self, DirectError, DirectRead, ServiceClient, SharedBuckets};
 use super::init::{initialise, initialise_unit_copy, not_initialised_message, owns_directory};
@@ -23,10 +22,10 @@ use super::schemas::RequestedSchemas;
 use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
-use super::tool_errors;
 use super::workspaces::{
     search_other_workspaces, search_other_workspaces_directly, workspace_variable,
 };
+use super::{CancelToken, tool_errors};
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;

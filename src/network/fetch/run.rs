@@ -10,7 +10,6 @@ use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::StateSettings;
 
-use super::CancelToken;
 use super::direct::{MAX_DOWNLOADS, ServiceClient, SharedBuckets};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
@@ -19,10 +18,10 @@ use super::schemas::RequestedSchemas;
 use super::targets::FetchTarget;
 use super::terragrunt::UnitTurns;
 use super::tool::InstalledTools;
-use super::tool_errors;
 use super::workspaces::{
     ResolvedTargets, discard_missing_default, discard_unlisted_workspaces, resolve_workspaces,
 };
+use super::{CancelToken, tool_errors};
 
 /// A download needs far less memory than the tool, so this many run for each unit of `parallelism`.
 const DOWNLOADS_PER_TOOL: usize = 4;

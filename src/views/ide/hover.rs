@@ -17,7 +17,7 @@ use crate::engine::analysis::{ModuleNodeRef, Snapshot};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
 use crate::identity::comment::IgnoreDirective;
-use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
+use crate::identity::{Address, DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
 use crate::inputs::config::{BlockHeader, ConfigFile, mentions_gantrycd_tag};
 use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::{Settings, StateSettings};
@@ -239,7 +239,25 @@ impl HoverPrinter<'_> {
             ));
         };
         if !self.snapshot.supports_block(file, block) {
-            return None;
+            let (mode, resource_type, name) = block.resource()?;
+            let calls = self
+                .snapshot
+                .stacks
+                .lazy(at.stack)
+                .tree
+                .as_ref()?
+                .call_path(at.node);
+            let address = Address {
+                module: calls
+                    .into_iter()
+                    .map(|call| ((*call).into(), None))
+                    .collect(),
+                mode,
+                resource_type: resource_type.into(),
+                name: name.into(),
+                key: None,
+            };
+            return self.endpoint_line(at.stack, &address);
         }
         if block.is_opted_out {
             return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));

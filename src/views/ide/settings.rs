@@ -127,7 +127,7 @@ mod tests {
         line.clone()
     }
 
-    const SECTIONS: [&str; 10] = [
+    const SECTIONS: [&str; 11] = [
         "checks",
         "exclude",
         "states",
@@ -135,6 +135,7 @@ mod tests {
         "variables",
         "environment",
         "scopes",
+"provider_files",
         "harmless_hooks",
         "stack",
         "index",
@@ -160,7 +161,7 @@ mod tests {
         );
         assert_eq!(
             names("variables = {}\n$0")[4..],
-            ["environment", "scopes", "harmless_hooks", "stack", "index"]
+            ["environment", "scopes", "provider_files", "harmless_hooks", "stack", "index"]
         );
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");

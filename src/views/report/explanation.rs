@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 
 use super::{
-    IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation, ResourceMatch,
-    ResourceReport, RowRelation, related_and_used_rows,
+    EndpointReport, IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation,
+    ResourceMatch, ResourceReport, RowRelation, related_and_used_rows,
 };
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
@@ -32,6 +32,7 @@ pub(crate) struct Explanation<'a> {
     pub report: Option<ResourceReport<'a>>,
     /// Its full provider source, if it is known.
     pub provider_source: Option<ArcStr>,
+    pub endpoint: Option<EndpointReport>,
     /// The block that declares it; without one, the `removed` or `import` block about it.
     pub block: Option<BlockRef>,
     /// For a block under `.terraform`: the call of its module that a user can edit.
@@ -155,6 +156,11 @@ impl<'a> Explanation<'a> {
             tags,
             tag_support,
             provider_source,
+            endpoint: EndpointReport::new(
+                snapshot,
+                target.stack,
+                row.map_or(address, |it| it.planned_address()),
+            ),
             unreached_tag: target.row.and_then(|it| unreached_tag(snapshot, it)),
             read_states,
             missing_owners: missing_owners.unwrap_or_default(),

@@ -114,7 +114,8 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
         "limits": limits.collect::<Vec<_>>(),
     });
     let uses = json!({ "used_by": uses(RowRelation::User), "uses": uses(RowRelation::Used) });
-    merge_objects([fields, uses, result_json(claim)])
+    let endpoint = json!({ "endpoint": explanation.endpoint.as_ref().map(|it| it.to_json()) });
+    merge_objects([fields, uses, endpoint, result_json(claim)])
 }
 
 /// The identity and the reason why there is none; one of them is null.

@@ -18,6 +18,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         | GapReason::EmptySubmodule
         | GapReason::SparseCheckout => "a file cannot be read",
         GapReason::UnknownScope => "its account, project or region is unknown",
+        GapReason::UnknownEndpoint => "its cluster, server or organization is unknown",
         GapReason::UnknownValue => "it depends on an unknown value",
         GapReason::InvalidTag => "it has an invalid gantrycd tag",
         GapReason::UnsupportedProvider => "there are no rules for its provider",

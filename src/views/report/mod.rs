@@ -6,6 +6,7 @@
 
 mod apply_order;
 mod elsewhere;
+mod endpoint;
 mod explanation;
 mod explanation_json;
 mod gap_phrases;
@@ -25,6 +26,7 @@ mod values;
 
 pub(crate) use apply_order::ApplyOrder;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
+pub(crate) use endpoint::EndpointReport;
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub(crate) use explanation_json::explanation_json;
 pub(crate) use gap_phrases::describe_gap_reason;

@@ -173,6 +173,9 @@ impl ReportPrinter<'_> {
         self.write_field("type", &format!("{resource_type}, {mode}"));
         let provider = explanation.provider_source.as_deref();
         self.write_field("provider", provider.unwrap_or("unknown"));
+        if let Some(endpoint) = &explanation.endpoint {
+            self.write_field("endpoint", &endpoint.describe(str::to_owned));
+        }
         self.write_declaration(explanation);
         self.write_state(explanation);
         if let Some(reason) = explanation.gap {

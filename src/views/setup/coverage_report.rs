@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use crate::base::text::{count_noun, join_briefly, join_first};
 use crate::engine::analysis::{Coverage, Gap};
-use crate::engine::plan::GapReason;
+use crate::engine::checks::scope_fix::format_key;
+use crate::engine::plan::{GapReason, ScopeKey};
 use crate::inputs::project::{StackId, WORKSPACE_FILE};
 
 use super::{Advisor, environment_advice};
@@ -246,6 +247,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::EmptySubmodule => (IN, causes("empty submodule")),
         GapReason::SparseCheckout => (IN, "directories that this sparse checkout lacks".into()),
         GapReason::UnknownScope => (IN, "an unknown account, project or region".into()),
+        GapReason::UnknownEndpoint => (IN, "an unknown cluster, server or organization".into()),
         GapReason::UnknownValue => (DEPEND, "unknown values".into()),
         GapReason::InvalidTag => (HAVE, "an invalid gantrycd tag".into()),
         GapReason::UnsupportedProvider => (HAVE, "a provider without rules".into()),
@@ -291,6 +293,13 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
             let text = format!("set `scopes` in {WORKSPACE_FILE}; `{command}` proposes some");
             Remedy::advise(text).with_command(command)
         }
+        GapReason::UnknownEndpoint => Remedy::advise(match gap.extent.causes.first() {
+            Some(key) => format!(
+                "set `scopes = {{ {} = \"NAME\" }}` in {WORKSPACE_FILE}",
+                format_key(&ScopeKey::new(key, None))
+            ),
+            None => "name it in a provider block of the root module".to_owned(),
+        }),
         GapReason::UnknownValue if gap.extent.causes.is_empty() => plan(),
         GapReason::UnknownValue => or_plan(&format!(
             "set `var_files` or `variables` in {WORKSPACE_FILE}"

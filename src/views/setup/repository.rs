@@ -11,10 +11,9 @@ use crate::base::files::Overlay;
 use crate::base::text::Source;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::{ConfigFile, Module, accepting_backends};
-use crate::inputs::project::PatternMatcher;
-use crate::inputs::project::normalize;
 use crate::inputs::project::{
-    StackInput, is_module_file, is_variables_file, list_all_files, locating_arguments,
+    PatternMatcher, StackInput, is_module_file, is_variables_file, list_all_files,
+    locating_arguments, normalize,
 };
 use crate::inputs::settings::StackSettings;
 use crate::language::eval::constant;

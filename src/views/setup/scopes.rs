@@ -8,8 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::base::cache::Digest;
-use crate::base::text::join_with;
-use crate::base::text::{count_noun, without_hash_comments};
+use crate::base::text::{count_noun, join_with, without_hash_comments};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::scope_fix::{NewScopes, add_scopes, scope_block};
 use crate::engine::plan::{LazyStack, ProviderLogin, ScopeKey};
@@ -74,7 +73,8 @@ impl Proposal {
         let (mut open_keys, mut open_stacks) = (BTreeSet::new(), BTreeSet::new());
         for stack in snapshot.stacks.iter_lazy() {
             let names = stack.force().new_names.iter();
-            for key in BTreeSet::from_iter(names.flat_map(|name| &name.missing_scope)) {
+            let keys = names.flat_map(|name| &name.missing_scope);
+            for key in BTreeSet::from_iter(keys.chain(&stack.force().key_gaps.missing_scopes)) {
                 match evidence.guess(stack, key) {
                     Some(guess) => _ = guesses.entry(guess).or_default().insert(&stack.name),
                     None => {

@@ -107,8 +107,8 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         ),
         (vpc.to_owned(), "0/2; no-state 2"),
         (
-            "resource \"kubernetes_namespace\" \"n\" {}".to_owned(),
-            "0/1; unsupported-provider 1 kubernetes; no-state 0",
+            "resource \"okta_group\" \"n\" {}".to_owned(),
+            "0/1; unsupported-provider 1 okta; no-state 0",
         ),
     ] {
         assert_eq!(describe(&configuration, None), expected, "{configuration}");

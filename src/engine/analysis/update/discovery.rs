@@ -1,8 +1,7 @@
 //! Lists the stacks that a change may affect.
 
-use crate::inputs::project::discover;
 use crate::inputs::project::{
-    ModuleTree, PendingChanges, StackDefinition, StackId, StackTrees, Workspace,
+    ModuleTree, PendingChanges, StackDefinition, StackId, StackTrees, Workspace, discover,
 };
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;

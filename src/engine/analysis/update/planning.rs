@@ -2,7 +2,7 @@
 
 use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
 use crate::engine::claims::StackFacts;
-use crate::engine::plan::{Stacks, plan_stack};
+use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
 use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
 use rustc_hash::FxHashSet;
 use std::collections::BTreeMap;
@@ -56,7 +56,8 @@ impl AnalysisCache {
         inputs: &InputChanges,
         stacks: StackUpdates<DiscoveredStack>,
     ) -> Vec<Arc<StackFacts>> {
-        let mut stacks = self.resolve_inputs(workspace, stacks);
+        let stacks = self.resolve_inputs(workspace, stacks);
+        let mut stacks = stacks.map(|input| with_address_outputs(input, &self.snapshot.registry));
         self.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);

@@ -13,8 +13,7 @@ use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::checks::finding::FixData;
-use crate::engine::checks::finding_cache::has_local_fixes;
-use crate::engine::checks::finding_cache::{FindingCache, cached};
+use crate::engine::checks::finding_cache::{FindingCache, cached, has_local_fixes};
 use crate::engine::checks::rules::tags::declaration_does_not_reach;
 use crate::language::eval::Location;
 

@@ -24,6 +24,11 @@ impl Evaluation<'_> {
         resource: &BlockInstance,
         name: &str,
     ) -> Option<Value> {
+        if self.follows_addresses
+            && let Some(address) = self.address_attribute(resource, name)
+        {
+            return Some(address);
+        }
         if let Some(value) = self.referenced_attribute(resource, name) {
             return Some(value);
         }

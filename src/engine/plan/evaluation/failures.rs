@@ -49,7 +49,8 @@ impl FailureFinder<'_> {
         for input in stack.unit.iter().flat_map(|unit| &unit.dependent_inputs) {
             let variable = variables.get(&input.name);
             let variable = variable.filter(|_| evaluation.inputs.needs_outputs(&input.name));
-            let result = stack.evaluate_dependent_input(input, evaluation.budget());
+            let result =
+                stack.evaluate_dependent_input(input, evaluation.budget(), |it| it.outputs(false));
             if result.is_some_and(|it| it.ok().is_none_or(|value| is_refused(variable, &value))) {
                 self.failures.insert(input.location());
             }

@@ -36,6 +36,12 @@ impl Evaluation<'_> {
         if let Some(argument) = resource.block.attribute(name) {
             let scope = self.scope(resource, argument.file);
             scope.find_edits(&argument.value, wanted, &mut search);
+        } else if let Some((keyword, name)) = name.split_once('.')
+            && let [(file, nested)] = &resource.block.blocks(keyword)[..]
+            && let Some(value) = nested.body.attribute(name)
+        {
+            self.scope(resource, file)
+                .find_edits(value, wanted, &mut search);
         }
         search.edits
     }

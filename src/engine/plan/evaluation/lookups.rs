@@ -67,7 +67,10 @@ impl<'a> Lookup<'a> {
     /// `None` if an argument or the placement is unknown, or if the provider may use an emulator.
     fn stand_in(&self) -> Option<String> {
         let (object, data_type) = (&self.object, self.object.resource_type());
-        let behavior = object.id_provider()?;
+        // An endpoint can have several owners or namespaces.
+        let behavior = object
+            .id_provider()
+            .filter(|it| it.endpoint_source().is_none())?;
         let scope = (object.placement(PlacementPart::Account)).or_else(|| object.label())?;
         let is_regional = behavior.placement_argument(PlacementPart::Region).is_some()
             && !ResourceType::find(data_type).is_global();

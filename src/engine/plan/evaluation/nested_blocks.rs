@@ -7,6 +7,30 @@ use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation};
 
 impl Evaluation<'_> {
+    /// The value at a path such as `metadata.name`. It is unknown below several nested blocks.
+    pub(in crate::engine::plan) fn argument_at(
+        &self,
+        instance: &BlockInstance,
+        path: &str,
+    ) -> Value {
+        let mut steps = path.split('.');
+        let argument = self.argument_or_blocks(instance, steps.next().unwrap_or_default());
+        steps.fold(argument, |outer, name| {
+            let object = match outer.elements() {
+                [block] => block,
+                _ => &outer,
+            };
+            let inner = match (&object.data, object.entry_value(name)) {
+                (_, Some(value)) => value.clone(),
+                (ValueData::Null(_) | ValueData::Object(_) | ValueData::Map(..), None) => {
+                    Value::null(Type::Unknown)
+                }
+                (_, None) => Value::unknown(),
+            };
+            inner.with_marks(outer.marks).with_marks(object.marks)
+        })
+    }
+
     /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It is
     /// null if there is neither, also if a `dynamic` block creates no block.
     pub(in crate::engine::plan) fn argument_or_blocks(

@@ -9,6 +9,7 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use crate::identity::overlap::OverlapType;
+use crate::identity::template::split_path;
 use crate::identity::{Address, Mode, ModuleStep, RowAttributes};
 use crate::language::eval::Value;
 
@@ -44,11 +45,13 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The attributes of a type that [`Self::referenced_attribute`] may know.
+    /// The attributes of a type that [`Self::referenced_attribute`] and [`Self::address_attribute`]
+    /// may know.
     pub(super) fn referenced_attributes(&self, resource_type: &str) -> Vec<&'static str> {
         let known = OverlapType::find(resource_type).filter(|_| self.lasting_objects().is_some());
         let references = known.into_iter().flat_map(OverlapType::references);
-        references.map(|(name, _)| name).collect()
+        let addresses = self.address_paths(resource_type).map(|it| split_path(it).0);
+        references.map(|(name, _)| name).chain(addresses).collect()
     }
 
     pub(super) fn referenced_attribute(
@@ -61,8 +64,13 @@ impl<'a> Evaluation<'a> {
         let reference = references.find(|(attribute, _)| *attribute == name)?;
         let objects = self.lasting_objects()?;
         match reference {
-            (_, Some(keyword)) if resource.block.has_blocks(&[keyword]) => {
-                Some(self.argument_or_blocks(resource, keyword))
+            (_, Some(path)) if resource.block.has_blocks(&[split_path(path).0]) => {
+                Some(self.argument_at(resource, path))
+                    .filter(|it| !path.contains('.') || !it.is_null())
+            }
+            // An argument that is not set would lead to this function again.
+            (_, Some(argument)) if OverlapType::find(resource_type)?.repeats_argument(argument) => {
+                Some(self.argument(resource, argument)).filter(|it| it.as_text().is_some())
             }
             (_, Some(argument)) => {
                 let (instance, repetition) = (resource.module_instance, &resource.repetition);
@@ -82,7 +90,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// `None` if the key of the resource or of a module call is unknown.
-    fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
+    pub(super) fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
         let known_key = |repetition: &Repetition| {
             (!matches!(repetition, Repetition::Unknown)).then(|| repetition.key().cloned())
         };

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::model::ScopeKey;
+use crate::engine::plan::model::{Endpoint, ScopeKey};
 use crate::identity::{
     InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
@@ -27,6 +27,8 @@ pub(in crate::engine::plan) struct PlacedProvider {
     pub configured: Placement,
     /// Whether an endpoint may be outside of its cloud.
     pub may_be_emulated: bool,
+    /// `None` unless its scope is a cluster or a server.
+    pub endpoint: Option<Endpoint>,
     /// `None` for a block of a called module.
     pub(super) scope_key: Option<ScopeKey>,
     pub(super) setting: Option<ScopeSetting>,
@@ -115,6 +117,9 @@ impl<'a> Evaluation<'a> {
             rules,
             configured,
             may_be_emulated,
+            endpoint: rules
+                .endpoint()
+                .map(|it| self.find_endpoint(it, &serving, setting.as_ref())),
             scope_key,
             setting,
             inherited_scope: RefCell::default(),

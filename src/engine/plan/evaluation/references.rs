@@ -1,5 +1,6 @@
 //! Resolves references to resources and module outputs.
 
+use crate::identity::overlap::OverlapType;
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{META_ARGUMENTS, MergedBlock};
 use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
@@ -136,6 +137,7 @@ impl Evaluation<'_> {
             // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
             // provider.
             _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),
+            ValueData::Object(_) | ValueData::Partial(..) if is_kept_whole(resource, attribute) => value,
             _ => Value::unknown(),
         }
     }
@@ -181,6 +183,12 @@ impl Evaluation<'_> {
         };
         Some(ResolvedReference::new(value, 1))
     }
+}
+
+/// Whether the table of types says that the state repeats an argument with all its parts.
+fn is_kept_whole(resource: &MergedBlock, argument: &str) -> bool {
+    let known = resource.base().resource().and_then(|(_, name, _)| OverlapType::find(name));
+    known.is_some_and(|known| known.references().any(|it| it == (argument, Some(argument))))
 }
 
 /// The tags that a provider records. It removes null entries, and may turn other values into text.

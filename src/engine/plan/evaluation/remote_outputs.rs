@@ -1,6 +1,7 @@
 //! Evaluates the outputs that a stack reads from the states of other stacks.
 
 use crate::engine::plan::outputs::OutputSource;
+use crate::inputs::project::ReadableState;
 use crate::language::eval::{Marks, Value};
 
 use super::{BlockInstance, Evaluation};
@@ -12,13 +13,19 @@ impl Evaluation<'_> {
         let source = OutputSource::from_block(data.block)
             .filter(|source| !states.is_empty() && source.attributes().contains(&attribute))?;
         let state = states.get(&source.find_state(self.stack, self, data)?)?;
+        let outputs = self.read_outputs(state, matches!(source, OutputSource::RemoteState))?;
         Some(match (source, attribute) {
-            (OutputSource::RemoteState, _) => state.outputs(true),
-            (OutputSource::TfeOutputs, "values") => {
-                state.outputs(false).with_marks(Marks::SENSITIVE)
-            }
-            (OutputSource::TfeOutputs, _) => state.outputs(false),
+            (OutputSource::TfeOutputs, "values") => outputs.with_marks(Marks::SENSITIVE),
+            _ => outputs,
         })
+    }
+
+    fn read_outputs(&self, state: &ReadableState, keeps_sets: bool) -> Option<Value> {
+        if self.follows_addresses {
+            Some(state.outputs_with_addresses(keeps_sets))
+        } else {
+            state.outputs(keeps_sets)
+        }
     }
 
     /// The input of a root variable, with the outputs of Terragrunt's dependencies.
@@ -27,7 +34,7 @@ impl Evaluation<'_> {
             let inputs = &self.stack.unit.as_ref()?.dependent_inputs;
             let input = inputs.iter().find(|input| *input.name == *name)?;
             self.stack
-                .evaluate_dependent_input(input, self.budget())?
+                .evaluate_dependent_input(input, self.budget(), |it| self.read_outputs(it, false))?
                 .ok()
         };
         let value = self.inputs.needs_outputs(name).then(from_outputs);

@@ -7,11 +7,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use crate::base::cache::Digest;
-use crate::engine::plan::model::{ProviderLogin, ScopeKey, ShownScope};
+use crate::engine::plan::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope};
 use crate::identity::stand_in::stand_in;
 use crate::identity::{CLOUDS, PlacementPart, ProviderRules, StateRow};
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::inputs::settings::ScopeSetting;
+use crate::language::eval::value_to_json;
 
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
 
@@ -32,9 +33,12 @@ impl Evaluation<'_> {
             ServingBlock::Implicit => (source.rsplit('/').next().unwrap_or_default(), None),
             ServingBlock::Known(_) | ServingBlock::Unknown => return (None, None),
         };
-        let [local, usual] = [local_name, rules.name].map(|it| ScopeKey::new(it, alias.as_deref()));
-        let scopes = &self.stack.scopes;
-        let setting = scopes.get(local.as_str()).or(scopes.get(usual.as_str()));
+        let keys = [local_name, rules.name, rules.scope_name()]
+            .map(|it| ScopeKey::new(it, alias.as_deref()));
+        let setting = keys
+            .iter()
+            .find_map(|key| self.stack.scopes.get(key.as_str()));
+        let [.., usual] = keys;
         (Some(usual), setting.cloned())
     }
 
@@ -44,6 +48,14 @@ impl Evaluation<'_> {
         provider: &PlacedProvider,
         part: PlacementPart,
     ) -> Option<Arc<str>> {
+        match (&provider.endpoint, part) {
+            (Some(endpoint), PlacementPart::Account) => return endpoint.scope().cloned(),
+            (Some(Endpoint::Known(_, EndpointProof::Setting(value))), PlacementPart::Declared) => {
+                return Some(value.clone());
+            }
+            (Some(_), _) => return None,
+            (None, _) => {}
+        }
         let Some(value) = provider
             .set_scope()
             .filter(|_| part == PlacementPart::Account)
@@ -68,7 +80,9 @@ impl Evaluation<'_> {
         provider: &PlacedProvider,
         resource_type: &str,
     ) -> Option<Arc<str>> {
-        let label = provider.set_scope()?;
+        let label = provider
+            .set_scope()
+            .filter(|_| provider.endpoint.is_none())?;
         let types = self.placements.types_with_scope.get_or_init(|| {
             let rows = self.stack.records().map(|record| &record.row);
             let rows = rows.filter(|row| recorded_scope(row).is_some());
@@ -151,6 +165,9 @@ impl Evaluation<'_> {
             let provider = self.root_provider(&wanted)?;
             let names = provider.rules.behavior.login_arguments().iter();
             let values = match self.serving_block(InstanceId::ROOT, Some(&wanted)) {
+                ServingBlock::Known(block) if provider.endpoint.is_some() => {
+                    vec![("", self.whole_login(&block))]
+                }
                 ServingBlock::Known(block) => {
                     Vec::from_iter(names.filter_map(|it| Some((*it, self.login(&block, it)?))))
                 }
@@ -168,6 +185,18 @@ impl Evaluation<'_> {
             })
         });
         logins.collect()
+    }
+
+    /// Each argument may choose the server, such as the context of a kubeconfig file.
+    fn whole_login(&self, provider: &BlockInstance) -> LoginValue {
+        let names = provider.block.provider_arguments().into_iter();
+        let values = names.map(|name| {
+            (
+                value_to_json(&self.argument_or_blocks(provider, &name)),
+                name,
+            )
+        });
+        LoginValue::Known(Digest::new(Vec::from_iter(values)).to_hex().into())
     }
 
     /// `None` if the block does not set the argument, which can be `keyword.name`.

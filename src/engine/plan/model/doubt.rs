@@ -35,6 +35,8 @@ pub(crate) enum Doubt {
     /// Holds the address of the resource, followed by the name of the argument.
     #[error("the value of {0} is unknown")]
     UnknownArgument(ArcStr),
+    #[error("the name of {0} is unknown")]
+    UnknownName(ArcStr),
     #[error("the instances of {0} are unknown")]
     UnknownInstances(ArcStr),
     #[error("the address of the state that {0} reads is not fully known")]
@@ -97,6 +99,7 @@ impl Doubt {
             | Self::EmptyState
             | Self::NoConfiguration
             | Self::UnknownArgument(_)
+            | Self::UnknownName(_)
             | Self::UnknownInstances(_)
             | Self::UnknownState(_)
             | Self::UnknownEnabled(_)

@@ -1,8 +1,11 @@
 //! The reasons why a resource is not compared with other stacks.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
-use crate::inputs::project::ResourceId;
+use crate::engine::plan::ScopeKey;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::terragrunt::UnitGap;
 
 /// Why resources are not compared, or why their next apply is unknown.
@@ -30,6 +33,8 @@ pub(crate) enum GapReason {
     SparseCheckout,
     /// The account, project, subscription or region of a new resource is unknown.
     UnknownScope,
+    /// The cluster, server or organization of a resource is unknown.
+    UnknownEndpoint,
     /// A name, `count` or `for_each` is unknown.
     UnknownValue,
     /// A gantrycd tag has an error, so that the resource has no identity.
@@ -55,7 +60,7 @@ impl GapReason {
             Self::UnreadUnits => "unread-units",
             Self::EmptySubmodule => "empty-submodule",
             Self::SparseCheckout => "sparse-checkout",
-            Self::UnknownScope => "unknown-scope",
+            Self::UnknownScope | Self::UnknownEndpoint => "unknown-scope",
             Self::UnknownValue => "unknown-value",
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider => "unsupported-provider",
@@ -81,4 +86,12 @@ pub(crate) struct UnidentifiedInstances {
     /// The number of instances, or 1 if they are unknown.
     pub count: usize,
     pub reason: GapReason,
+}
+
+/// The reasons why the resources of providers without identities have no key.
+#[derive(Default, Debug)]
+pub(crate) struct KeyGaps {
+    /// `None` if the user turns the comparison off.
+    pub by_row: BTreeMap<RowId, Option<GapReason>>,
+    pub missing_scopes: BTreeSet<ScopeKey>,
 }

@@ -9,7 +9,7 @@ use crate::identity::Realm;
 use crate::identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
-use crate::identity::stand_in::is_stand_in;
+use crate::identity::stand_in::has_stand_in;
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 
@@ -28,7 +28,8 @@ pub(crate) struct OverlapUse {
     /// The effect of the rule, after the arguments that change it.
     pub effect: OverlapEffect,
     pub details: Option<Arc<UseDetails>>,
-    /// The reason why the next apply may end a recorded use, although no file shows that.
+    /// The reason why the next apply may end a recorded use, although no file shows that. For a
+    /// destroyed slot: the reason why the apply may fill it again.
     pub doubt: Option<Arc<Doubt>>,
 }
 
@@ -83,7 +84,7 @@ impl OverlapUse {
 
     /// Whether the key has a label, so that it means nothing to other repositories.
     pub(crate) fn has_label(&self) -> bool {
-        self.scope().is_some_and(|it| is_stand_in(&it.scope))
+        self.scope().is_some_and(|it| has_stand_in(&it.scope))
     }
 
     /// See [`UseDetails::has_lookup`].

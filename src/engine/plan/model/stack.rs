@@ -13,7 +13,7 @@ use crate::language::eval::Location;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
-use super::gap::UnidentifiedInstances;
+use super::gap::{KeyGaps, UnidentifiedInstances};
 use super::mentioned_ids::{FutureUses, IdArgument};
 use super::new_address::NewAddresses;
 use super::new_read::NewRead;
@@ -40,6 +40,7 @@ pub struct Stack {
     pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
     /// The names of these resources, as far as they can be compared.
     pub(crate) new_names: Box<[NewName]>,
+    pub(crate) key_gaps: KeyGaps,
     pub(in crate::engine::plan) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
@@ -79,6 +80,7 @@ pub(crate) struct StackPlan {
     pub overlap_uses: Vec<OverlapUse>,
     pub unidentified: Vec<UnidentifiedInstances>,
     pub new_names: Vec<NewName>,
+    pub key_gaps: KeyGaps,
     pub shown_scopes: Vec<ShownScope>,
     pub successors: Vec<Successor>,
     pub servers: RowServers,
@@ -144,6 +146,7 @@ impl Stack {
             overlap_uses: plan.overlap_uses.into(),
             unidentified: plan.unidentified.into(),
             new_names: plan.new_names.into(),
+            key_gaps: plan.key_gaps,
             shown_scopes: plan.shown_scopes.into(),
             successors: plan.successors.into(),
             servers: plan.servers,

@@ -1,20 +1,18 @@
 //! Evaluates the arguments that keys need, as far as they are certain.
 
-use std::cell::OnceCell;
-use std::cell::RefCell;
+mod providers;
+
+use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
-use std::sync::Arc;
 
 use index_vec::IndexSlice;
+use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Evaluations, InstanceId, LastingObjects, ServingBlock,
-};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
 use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
-use crate::identity::ModulePath;
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
-use crate::inputs::config::{MergedBlock, ProviderRef};
+use crate::identity::{Address, Mode, ModulePath};
+use crate::inputs::config::MergedBlock;
 use crate::inputs::project::RowId;
 
 use super::values;
@@ -29,6 +27,10 @@ pub(in crate::engine::plan) struct StackConfiguration<'a> {
     pub(super) mentions_gantrycd: bool,
     /// Both evaluations again, with references to objects. Created when they are first needed.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
+    /// The same with the addresses of objects.
+    with_addresses: OnceCell<[Evaluation<'a>; 2]>,
+    /// The provider configuration that the state has for each address.
+    recorded_providers: OnceCell<FxHashMap<&'a Address, &'a str>>,
     /// The lists of the block that was read last, if they are equal in all its instances.
     common_lists: RefCell<Vec<CommonList>>,
 }
@@ -53,6 +55,8 @@ impl<'a> StackConfiguration<'a> {
             evaluations,
             mentions_gantrycd,
             resolving: OnceCell::new(),
+            with_addresses: OnceCell::new(),
+            recorded_providers: OnceCell::new(),
             common_lists: RefCell::default(),
         }
     }
@@ -135,33 +139,6 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// An argument of the provider block of a resource.
-    pub(super) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
-        self.prove(are_known, |evaluation| {
-            let read = |instance, wanted: &ProviderRef| {
-                Some(match evaluation.serving_block(instance, Some(wanted)) {
-                    ServingBlock::Known(provider) => read_path(evaluation, &provider, path),
-                    ServingBlock::Implicit => KeyValues::new(),
-                    ServingBlock::Unknown => return None,
-                })
-            };
-            read_provider(evaluation, address, read).unwrap_or_else(values::unknown)
-        })
-    }
-
-    /// A part of the placement of the provider configuration of a resource, or its label.
-    pub(super) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
-        self.evaluations.prove(Option::is_some, |evaluation| {
-            read_provider(evaluation, address, |instance, wanted| {
-                let provider = evaluation.named_provider(instance, wanted)?;
-                evaluation.placement(&provider, part).or_else(|| {
-                    let label = || evaluation.label(&provider, &address.resource_type);
-                    (part == PlacementPart::Account).then(label)?
-                })
-            })
-        })
-    }
-
     /// Resolves references to objects only if the plain result is incomplete.
     fn prove<T: PartialEq>(
         &self,
@@ -208,34 +185,16 @@ impl<'a> StackConfiguration<'a> {
 
     /// Records the files that the results depend on.
     pub(in crate::engine::plan) fn record_dependencies(&self) {
-        for evaluation in self.resolving.get().into_iter().flatten() {
+        for evaluation in self
+            .resolving
+            .get()
+            .into_iter()
+            .chain(self.with_addresses.get())
+            .flatten()
+        {
             self.evaluations.with_defaults.add_dependencies(evaluation);
         }
     }
-}
-
-/// Reads a value from the provider configuration of a resource. A resource without a block may have had
-/// any configuration, so all must have the same value. `read` gets a module instance and a reference.
-fn read_provider<T: PartialEq>(
-    evaluation: &Evaluation,
-    address: &Address,
-    read: impl Fn(InstanceId, &ProviderRef) -> Option<T>,
-) -> Option<T> {
-    if let Some(resource) = evaluation.resource_at(address) {
-        return read(
-            resource.module_instance,
-            &evaluation.provider_of(&resource)?,
-        );
-    }
-    let rules = ProviderRules::for_type(&address.resource_type);
-    let configurations = evaluation.root_configurations(rules)?;
-    let mut values = configurations
-        .iter()
-        .map(|wanted| read(InstanceId::ROOT, wanted));
-    let first = values.next()??;
-    values
-        .all(|value| value.as_ref() == Some(&first))
-        .then_some(first)
 }
 
 fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> KeyValues<'v> {

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use crate::engine::plan::evaluation::{BlockInstance, InstanceId, PlacedProvider, PlannedObject};
-use crate::engine::plan::model::{NewName, UniqueName};
+use crate::engine::plan::model::{Endpoint, NewName, UniqueName};
 use crate::identity::overlap::{
     KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
 };
@@ -157,7 +157,7 @@ impl<'a, 'c> NameReader<'a, 'c> {
     fn read_input<'v>(&self, input: KeyInput) -> KeyValues<'v> {
         let behavior = self.provider.rules.behavior;
         let part = match input {
-            KeyInput::Attribute(path) => return self.argument(path),
+            KeyInput::Attribute(path) | KeyInput::Written(path) => return self.argument(path),
             KeyInput::Placement(part) => part,
             KeyInput::Provider(path) if behavior.is_scope_argument(path) => PlacementPart::Account,
             KeyInput::Provider(path) => {
@@ -203,8 +203,12 @@ impl<'a, 'c> NameReader<'a, 'c> {
             return Some(known);
         }
         match part {
-            // The tables have a default for it.
-            PlacementPart::Partition => return None,
+            // The tables have alternatives for these.
+            PlacementPart::Partition | PlacementPart::Declared => return None,
+            // Equal code gives each stack the address of its own cluster.
+            PlacementPart::Account if self.provider.endpoint == Some(Endpoint::Unknown) => {
+                self.mark(|unknown| (unknown.scope, unknown.other_placement) = (true, true))
+            }
             PlacementPart::Account => self.mark(|unknown| unknown.scope = true),
             _ => self.mark(|unknown| unknown.other_placement = true),
         }

@@ -1,5 +1,8 @@
 //! Applies the rules of a type to one row.
 
+mod finder;
+mod readers;
+
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
@@ -13,18 +16,17 @@ use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, is_stand_in};
+use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in};
 use crate::identity::template::as_flag;
-use crate::identity::{
-    Address, IdHash, IdentityRegistry, Mode, PlacementPart, ProviderRules, ResourceType, SENSITIVE,
-};
+use crate::identity::{Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE};
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
 use crate::inputs::state::saved_plan::ResourceChange;
 
-use super::realms::RealmFinder;
 use super::{StackConfiguration, values};
+
+pub(in crate::engine::plan) use finder::OverlapFinder;
 
 type Keys = SmallVec<[OverlapKey; 1]>;
 
@@ -57,101 +59,12 @@ pub(in crate::engine::plan) struct PlannedChange<'a> {
     pub object: &'a dyn PlannedObject,
 }
 
-/// Finds the uses of the rows of one stack.
-pub(in crate::engine::plan) struct OverlapFinder<'a> {
-    stack: &'a StackContext,
-    pub(super) registry: &'a IdentityRegistry,
-    pub(super) configuration: Option<&'a StackConfiguration<'a>>,
-    pub(super) realms: RealmFinder<'a>,
-}
-
-impl<'a> OverlapFinder<'a> {
-    pub(in crate::engine::plan) fn new(
-        stack: &'a StackContext,
-        registry: &'a IdentityRegistry,
-        configuration: Option<&'a StackConfiguration<'a>>,
-    ) -> Self {
-        Self {
-            stack,
-            registry,
-            configuration,
-            realms: RealmFinder::new(stack, configuration),
-        }
-    }
-
-    pub(in crate::engine::plan) fn add_uses(
-        &mut self,
-        row: &OverlapRow,
-        uses: &mut Vec<OverlapUse>,
-    ) {
-        let Some(known) = OverlapType::find(&row.address.resource_type) else {
-            return;
-        };
-        let reader = RowReader {
-            stack: self.stack,
-            configuration: self.configuration,
-            row,
-            has_lookup: Cell::new(false),
-            id_arguments: OnceCell::new(),
-            evaluated: RefCell::default(),
-        };
-        if let Some(published) = self.stack.published_overlaps(row.position) {
-            return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
-        }
-        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(row) {
-            return;
-        }
-        let mut found = SmallVec::new();
-        known
-            .rules
-            .iter()
-            .for_each(|id| reader.add_uses(*id, &mut found));
-        if found.is_empty() {
-            return;
-        }
-        let (start, tags) = (uses.len(), self.realms.find(row));
-        uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
-        found.retain(|used| used.is_removal());
-        if !found.is_empty()
-            && let Some(recorded) = self.realms.find_recorded(row)
-            && Some(&recorded) != tags.as_ref()
-        {
-            for used in found.iter().filter_map(|used| recorded.apply(used)) {
-                if !uses[start..].contains(&used) {
-                    uses.push(used);
-                }
-            }
-        }
-    }
-
-    /// Whether the row is from the provider of its type, and has the attributes that keys need.
-    fn is_readable(&self, row: &OverlapRow) -> bool {
-        let applies = |source: &str| self.registry.has_keys(&row.address.resource_type, source);
-        if let Some(record) = row.record {
-            return applies(&record.row.provider)
-                && record.row.deposed.is_none()
-                && record.inventory_verdict().is_none()
-                && !record.row.attributes.missing.overlaps;
-        }
-        if let Some(after) = row.change.and_then(|change| change.entry.after.as_ref()) {
-            return applies(&after.row.provider);
-        }
-        self.configured_source(row)
-            .is_some_and(|source| applies(&source))
-    }
-
-    fn configured_source(&self, row: &OverlapRow) -> Option<String> {
-        let id = row.resolved.resource_id?;
-        let module = &self.stack.tree.as_ref()?.nodes()[id.module_node].module;
-        module.provider_source(&module.provider_of(self.stack.resource(id))?.name)
-    }
-}
-
 /// Reads the keys of one row.
 struct RowReader<'a, 'c> {
     stack: &'a StackContext,
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
+    provider: &'static ProviderRules,
     /// See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
     /// The arguments in the recorded id.
@@ -232,7 +145,9 @@ impl<'a> RowReader<'a, '_> {
     /// See [`UseDetails::scope`].
     fn find_scope(&self, rule: &OverlapRule, source: KeySource) -> Option<KeyScope> {
         let is_slot = rule.role == OverlapRole::Slot;
-        if !is_slot && self.stack.scopes.is_empty() || !rule.has_scope() {
+        // The address of another stack's cluster can have the label of that stack.
+        let may_have_label = !self.stack.scopes.is_empty() || !self.provider.has_identities();
+        if !is_slot && !may_have_label || !rule.has_scope() {
             return None;
         }
         let scope = Cell::new(None);
@@ -243,7 +158,7 @@ impl<'a> RowReader<'a, '_> {
             scope.set(source(input).into_iter().next().flatten());
             values::known(Some(UNKNOWN_PART))
         });
-        let scope = scope.take().filter(|it| is_slot || is_stand_in(it))?;
+        let scope = scope.take().filter(|it| is_slot || has_stand_in(it))?;
         Some(KeyScope {
             scope: scope.into(),
             unscoped_key: keys.first().copied().filter(|_| is_slot),
@@ -251,9 +166,8 @@ impl<'a> RowReader<'a, '_> {
     }
 
     fn is_scope(&self, input: KeyInput) -> bool {
-        let provider = || ProviderRules::for_type(&self.row.address.resource_type);
         input == KeyInput::Placement(PlacementPart::Account)
-            || matches!(input, KeyInput::Provider(path) if provider().behavior.is_scope_argument(path))
+            || matches!(input, KeyInput::Provider(path) if self.provider.behavior.is_scope_argument(path))
     }
 
     /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A parent
@@ -312,7 +226,8 @@ impl<'a> RowReader<'a, '_> {
             names.iter().map(|name| name.argument).collect()
         };
         let is_compared = |name| self.id_arguments.get_or_init(find).contains(&name);
-        rule.role != OverlapRole::Parent && !rule.naming_arguments().all(is_compared)
+        (rule.role != OverlapRole::Parent || !self.provider.has_identities())
+            && !rule.naming_arguments().all(is_compared)
     }
 
     /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
@@ -361,22 +276,24 @@ impl<'a> RowReader<'a, '_> {
         match self.row.resolved.change.action {
             Action::Destroy | Action::Replace => Action::Destroy,
             // A new value of an argument replaces the object, which the planner does not know.
-            Action::Keep | Action::Update
-                if rule.role != OverlapRole::Content && !is_protected() =>
-            {
-                Action::Destroy
-            }
+            Action::Keep | Action::Update if rule.replaces() && !is_protected() => Action::Destroy,
             _ => Action::Forget,
         }
     }
 
-    /// Corrects a destruction that leaves a slot as it is.
+    /// Corrects a destruction that leaves a slot or a parent as it is.
     fn limit_removal(&self, rule: &OverlapRule, action: Action) -> Action {
-        let is_off = |name| as_flag(&self.recorded(KeyInput::Attribute(name))) != Some(true);
+        let may_be = |value: bool| {
+            move |name| as_flag(&self.recorded(KeyInput::Attribute(name))) != Some(!value)
+        };
+        let survives = || {
+            rule.survives
+                || rule.destroys_with.is_some_and(may_be(false))
+                || rule.survives_with.is_some_and(may_be(true))
+        };
         match action {
-            Action::Destroy if rule.survives || rule.destroys_with.is_some_and(is_off) => {
-                Action::Forget
-            }
+            Action::Destroy if survives() => Action::Forget,
+            Action::Replace if rule.role == OverlapRole::Parent && survives() => Action::Update,
             _ => action,
         }
     }
@@ -429,6 +346,9 @@ impl<'a> RowReader<'a, '_> {
         let own = values::recorded(&record.row, self.row.resolved.recorded_claim(), input);
         match input {
             KeyInput::Placement(part) if own.is_empty() => self.placement(part),
+            // Only the state of a cloud repeats the arguments of its provider.
+            KeyInput::Provider(_) if !self.provider.has_identities() => self.planned(input),
+            KeyInput::Written(path) => self.written_argument(path).unwrap_or(own),
             _ => own,
         }
     }
@@ -456,8 +376,20 @@ impl<'a> RowReader<'a, '_> {
                     .filter(|it| values::differs(it, &recorded))
                     .unwrap_or(recorded)
             }),
-            KeyInput::Placement(_) | KeyInput::Id => self.recorded(input),
+            KeyInput::Written(path) if self.row.record.is_none() => {
+                self.written_argument(path).unwrap_or_else(values::unknown)
+            }
+            KeyInput::Placement(_) | KeyInput::Id | KeyInput::Written(_) => self.recorded(input),
         }
+    }
+
+    /// `None` without a block.
+    fn written_argument(&self, path: &str) -> Option<KeyValues<'a>> {
+        let block = self.stack.resource(self.row.resolved.resource_id?);
+        Some(
+            self.configuration?
+                .certain_argument(block, self.row.address, path),
+        )
     }
 
     fn new_argument(&self, path: &str) -> KeyValues<'a> {
@@ -475,16 +407,16 @@ impl<'a> RowReader<'a, '_> {
         if self.stack.plan.is_some() {
             return self.argument_in_plan(path);
         }
-        let (block, (name, _)) = (self.row.resolved.resource_id?, values::split_path(path));
-        let block = self.stack.resource(block);
-        let is_ignored = block.may_ignore_changes(&|it, _| it == name);
-        let configuration = self.configuration.filter(|_| !is_ignored)?;
-        Some(configuration.certain_argument(block, self.row.address, path))
+        let block = self.stack.resource(self.row.resolved.resource_id?);
+        (!block.may_ignore_path(path)).then(|| self.written_argument(path))?
     }
 
     fn argument_in_plan(&self, path: &str) -> Option<KeyValues<'a>> {
         let (name, rest) = values::split_path(path);
         let after = self.row.change?.entry.after.as_ref()?;
+        if after.known_paths.contains(&path) {
+            return Some(OverlapType::recorded_values(&after.row.attributes, path));
+        }
         let is_sensitive = after.sensitive_arguments.iter().any(|it| **it == *name);
         Some(if is_sensitive {
             values::unknown()

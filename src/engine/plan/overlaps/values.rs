@@ -14,7 +14,9 @@ pub(super) fn recorded<'a>(
     input: KeyInput,
 ) -> KeyValues<'a> {
     match input {
-        KeyInput::Attribute(name) => OverlapType::recorded_values(&row.attributes, name),
+        KeyInput::Attribute(name) | KeyInput::Written(name) => {
+            OverlapType::recorded_values(&row.attributes, name)
+        }
         KeyInput::Placement(part) => {
             let behavior = ProviderRules::behavior_for(&row.provider);
             known(behavior.recorded_placement(row, part))

@@ -45,8 +45,14 @@ impl Planner<'_> {
     pub(super) fn is_scope_turned_off(&self, instance: &BlockInstance) -> bool {
         let provider = || self.evaluation.placed_provider(instance);
         !self.stack.scopes.is_empty()
-            && provider().is_some_and(|provider| provider.is_turned_off())
-            && (self.evaluation.object(instance.clone())).lacks_only_placement()
+            && provider().is_some_and(|provider| {
+                provider.is_turned_off()
+                    && (provider.endpoint.is_some()
+                        || self
+                            .evaluation
+                            .object(instance.clone())
+                            .lacks_only_placement())
+            })
     }
 
     /// Whether a variable may give a recorded object another name. A default that repeats the

@@ -10,8 +10,8 @@ use smallvec::SmallVec;
 use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstancePaths, is_repeated};
 use crate::engine::plan::model::{
-    Action, Change, GapReason, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
-    UnidentifiedInstances,
+    Action, Change, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow,
+    ResourceConfig, StackPlan, UnidentifiedInstances,
 };
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
@@ -75,6 +75,14 @@ impl<'a> Planner<'a> {
                 for (address, instance) in instances {
                     match address.mode {
                         _ if taken.contains(&address) => {}
+                        Mode::Data if reads_slot(&address.resource_type) => {
+                            let change = PlannedOutcome::kept(PlanReason::DataSource).change;
+                            new.without_identity.push(ResolvedRow::planned(
+                                address,
+                                change,
+                                Some(id),
+                            ));
+                        }
                         Mode::Data => new
                             .readers
                             .extend(self.plan_new_reader(id, address, &instance)),
@@ -99,6 +107,9 @@ impl<'a> Planner<'a> {
     fn needs_instances(&self, block: &MergedBlock) -> bool {
         match block.base().resource() {
             Some((Mode::Managed, ..)) => true,
+            Some((Mode::Data, data_type, _)) if reads_slot(data_type) => {
+                self.may_have_names(data_type)
+            }
             Some((Mode::Data, data_type, _)) => {
                 self.stack.completeness.is_root_module()
                     && !self.stack.completeness.lacks_var_files()
@@ -315,6 +326,10 @@ impl<'a> Planner<'a> {
         let row = identity::StateRow::new(address.clone(), (&*provider).into(), attributes);
         self.registry.claim(&row, ignored).ok()
     }
+}
+
+fn reads_slot(data_type: &str) -> bool {
+    OverlapType::find(data_type).is_some_and(|known| !known.readers.is_empty())
 }
 
 /// The rows of each block.

@@ -1,13 +1,19 @@
 //! Adds the slots, lists and parents of a stack to its predicted rows.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use index_vec::IndexVec;
+use rustc_hash::FxHashSet;
+
 use crate::engine::plan::model::{
-    Action, Doubt, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
+    Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, ResourceEndpoint, StackPlan,
+    TagMention,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
+use crate::identity::Address;
 use crate::identity::overlap::OverlapRole;
-use crate::inputs::project::RowId;
+use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
 
@@ -27,11 +33,22 @@ impl Planner<'_> {
         );
         let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
         plan.new_names = self.find_new_names(&mut finder, &without_identity);
+        let blocks =
+            FxHashSet::from_iter(without_identity.iter().filter_map(|row| row.resource_id));
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
             let (count, is_new) = (uses.len(), stack.record(id).is_none());
             finder.add_uses(&OverlapRow::new(stack, id, row), uses);
             if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
                 uses.truncate(count);
+            }
+            // The new resource gets no row, so its block takes the reason.
+            if is_new
+                && finder.gaps.by_row.remove(&id) == Some(Some(GapReason::UnknownEndpoint))
+                && let Ok(at) = plan
+                    .unidentified
+                    .binary_search_by_key(&row.resource_id, |it| Some(it.block))
+            {
+                plan.unidentified[at].reason = GapReason::UnknownEndpoint;
             }
             self.mark_unread_uses(row, &mut uses[count..]);
             self.end_excluded_contents(row, &mut uses[count..]);
@@ -46,10 +63,49 @@ impl Planner<'_> {
             next += usize::from(has_uses);
             has_uses
         });
+        let unknown = plan
+            .unidentified
+            .iter()
+            .map(|it| it.block)
+            .filter(|it| !blocks.contains(it));
+        self.add_unknown_slots(&mut finder, uses, unknown);
+        plan.key_gaps = finder.finish(uses);
         plan.shown_scopes
             .extend(self.evaluations.find_shown_scopes());
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+    }
+
+    /// An unread module, or one of the `blocks` with unknown instances, may fill a destroyed slot again.
+    fn add_unknown_slots(
+        &self,
+        finder: &mut OverlapFinder,
+        uses: &[OverlapUse],
+        blocks: impl Iterator<Item = ResourceId>,
+    ) {
+        let destroyed = uses
+            .iter()
+            .filter(|it| it.action == Action::Destroy && it.role() == OverlapRole::Slot);
+        let types = BTreeSet::from_iter(destroyed.map(|used| &*used.rule().resource_type));
+        if types.is_empty() {
+            return;
+        }
+        for successor in self.successors_in_unread_modules(&types) {
+            if let Some(doubt) = successor.doubt {
+                finder.add_unknown_slots(&successor.resource_type, || doubt.clone());
+            }
+        }
+        for (_, resource_type, name) in blocks.filter_map(|id| self.resource(id).base().resource())
+        {
+            finder.add_unknown_slots(resource_type, || {
+                Doubt::UnknownInstances(format!("{resource_type}.{name}").into())
+            });
+        }
+    }
+
+    pub(crate) fn explain_endpoint(&self, address: &Address) -> Option<ResourceEndpoint> {
+        StackConfiguration::new(self.stack, &IndexVec::new(), self.evaluations, false)
+            .explain_endpoint(address)
     }
 
     /// Sorted by block.
@@ -99,7 +155,7 @@ impl Planner<'_> {
         let doubt = self.find_unread_block(row).map(Arc::new);
         let is_excluded = doubt.is_some() && self.is_module_excluded(row.planned_address());
         for used in uses {
-            used.doubt.clone_from(&doubt);
+            used.doubt = doubt.clone().or(used.doubt.take());
             if is_excluded {
                 // The use ends, but the unread block may protect the object.
                 used.action = Action::Forget;

@@ -48,6 +48,7 @@ impl<'a> ObjectResolver<'a> {
                 finder.add_new_names(&row, &mut names);
             }
         }
+        resolved.key_gaps = finder.finish(&mut uses);
         resolved.overlap_uses = uses;
         resolved.new_names = names;
         resolved.shown_scopes = evaluations

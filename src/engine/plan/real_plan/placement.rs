@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider, PlannedObject};
 use crate::engine::plan::model::StackContext;
 use crate::identity::{Address, Mode, PlacementPart, ProviderBehavior, ProviderRules, StateRow};
-use crate::inputs::config::{ProviderInstance, ProviderRef};
+use crate::inputs::config::ProviderRef;
 use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
 use crate::language::eval::{Type, Value};
 
@@ -131,9 +131,10 @@ impl<'a> PlanPlacements<'a> {
         let evaluation = self.evaluation?;
         match evaluation.resource_at(address) {
             Some(resource) => evaluation.placed_provider(&resource),
-            None => {
-                evaluation.read_provider(InstanceId::ROOT, &root_provider(self.keys.get(address)?)?)
-            }
+            None => evaluation.read_provider(
+                InstanceId::ROOT,
+                &ProviderRef::from_root_key(self.keys.get(address)?)?,
+            ),
         }
     }
 
@@ -176,14 +177,4 @@ impl<'a> PlanPlacements<'a> {
 
 fn read_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
     ProviderRules::behavior_for(&row.provider).recorded_placement(row, part)
-}
-
-/// Parses `NAME` or `NAME.ALIAS`. The key of a block in a called module starts with `module.NAME:`.
-fn root_provider(key: &str) -> Option<ProviderRef> {
-    let mut parts = Some(key).filter(|key| !key.contains(':'))?.split('.');
-    Some(ProviderRef {
-        name: parts.next()?.into(),
-        alias: parts.next().map(Into::into),
-        instance: ProviderInstance::Single,
-    })
 }

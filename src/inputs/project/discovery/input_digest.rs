@@ -5,13 +5,15 @@
 use std::hash::Hash;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
+use crate::identity::UserFile;
 use crate::inputs::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
 
 impl Workspace {
     /// The digest of the inputs that all stacks share.
     pub(crate) fn settings_digest(&self) -> Digest {
         let settings = self.workspace_file.file.as_ref().map(|file| file.digest());
-        Digest::new((settings, Vec::from_iter(self.schemas.all())))
+        let providers = (&self.registry, UserFile::digest_all());
+        Digest::new((settings, providers, Vec::from_iter(self.schemas.all())))
     }
 }
 
@@ -28,6 +30,7 @@ impl StackInput {
             schemas,
             input_variables,
             readable_states: _,
+            address_outputs: _,
             root,
             tool_setting,
             overlay: _,

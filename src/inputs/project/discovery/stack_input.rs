@@ -8,6 +8,10 @@ use crate::base::files::Overlay;
 use crate::base::text::Span;
 use crate::identity::Address;
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
+use crate::inputs::project::{
+    AddressOutputs, Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates,
+    StackDefinition,
+};
 use crate::inputs::settings::{StackScopes, Tool};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
@@ -17,9 +21,6 @@ use super::tree::{ModuleTree, NodeId, ResourceId};
 use crate::inputs::project::loading::manifest::allows_only_older;
 use crate::inputs::project::loading::schemas::ProviderSchema;
 use crate::inputs::project::states::state_selection::StateSelection;
-use crate::inputs::project::{
-    Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates, StackDefinition,
-};
 
 index_vec::define_index_type! {
     /// A row, by its position in its stack. The recorded rows come first, in the order of the state.
@@ -42,6 +43,8 @@ pub struct StackInput {
     /// The values of its root variables.
     pub(crate) input_variables: Arc<InputVariables>,
     pub(crate) readable_states: ReadableStates,
+    /// It follows from the other fields, and is known before any stack is planned.
+    pub(crate) address_outputs: Option<Arc<AddressOutputs>>,
     /// The root of the workspace.
     pub(crate) root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.

@@ -1,4 +1,5 @@
-//! The settings that decide which files are read: `exclude`, `backend_files` and `var_files`.
+//! The settings that decide which files are read: `exclude`, `backend_files`, `var_files` and
+//! `provider_files`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -20,12 +21,16 @@ const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
 pub(crate) struct WorkspaceLayout {
     exclude: Globs,
     pub(crate) stack_blocks: StackBlocks,
+    provider_files: Vec<String>,
 }
 
-/// The files that the user passes with `-backend-config` or `-var-file`. They can have any name.
+/// The files that the user passes with `-backend-config` or `-var-file`, and the provider files. They
+/// can have any name.
 #[derive(PartialEq, Default, Debug)]
 pub(crate) struct PassedFiles {
     pub(crate) paths: BTreeSet<PathBuf>,
+    /// Those of the paths that are provider files.
+    pub(crate) provider_files: BTreeSet<PathBuf>,
     /// The texts that `*` matches in the backend files of each directory.
     backend_names: BTreeMap<PathBuf, BTreeSet<String>>,
     /// Whether each pattern matches a file in any directory.
@@ -37,6 +42,7 @@ impl WorkspaceLayout {
         Self {
             exclude: settings.exclude.clone(),
             stack_blocks: settings.stack.clone(),
+            provider_files: settings.provider_files.clone(),
         }
     }
 
@@ -58,7 +64,10 @@ impl WorkspaceLayout {
         let blocks = self.stack_blocks.iter();
         let patterns =
             blocks.flat_map(|block| block.backend_files.iter().chain(&block.var_files).flatten());
-        let patterns = patterns.map(String::as_str).chain([DEFAULT_BACKEND_FILES]);
+        let patterns = patterns
+            .chain(&self.provider_files)
+            .map(String::as_str)
+            .chain([DEFAULT_BACKEND_FILES]);
         let mut endings = patterns.filter_map(|pattern| pattern.rsplit(['/', '*']).next());
         endings.any(|ending| file_name.ends_with(ending))
     }
@@ -102,6 +111,10 @@ impl PassedFiles {
     ) -> Self {
         let matcher = PatternMatcher::new(root, overlay.clone());
         let mut files = Self::default();
+        for pattern in &layout.provider_files {
+            files.add_matches(&matcher, root, pattern);
+        }
+        files.provider_files = files.paths.clone();
         for directory in directories {
             let name = relative(root, directory);
             for pattern in layout.backend_patterns(&name) {

@@ -13,6 +13,7 @@ mod overlay;
 pub(super) mod paths;
 pub(super) mod pending_changes;
 pub(super) mod progress;
+mod provider_files;
 pub(super) mod reload;
 pub(super) mod schemas;
 mod state_cache;

@@ -56,6 +56,7 @@ impl Workspace {
         };
         let needs_walk = |path: &PathBuf| {
             !is_known(path)
+                || self.listing.passed_files.provider_files.contains(path)
                 || self.listing.has_new_target(&self.root, path)
                 || self.states.contains_key(&**path) && path.is_symlink()
         };
@@ -131,6 +132,7 @@ impl Workspace {
         self.pending_changes.layout |= listing.passed_files != self.listing.passed_files;
         std::mem::swap(&mut self.listing, &mut listing);
         self.pending_changes.states_or_listing |= self.listing.other_files_differ(&listing);
+        self.reload_provider_files();
         self.reload_manifests();
         let packages = self.packages.reload(&self.root);
         self.pending_changes.manifests |= !Arc::ptr_eq(&packages, &self.packages);

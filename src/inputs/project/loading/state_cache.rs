@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::base::cache::{Cache, Digest};
 use crate::base::files;
 use crate::base::files::FileStamp;
+use crate::identity::UserFile;
 use crate::inputs::state;
 use crate::inputs::state::{InventoryHeader, ReadError, State, binary};
 
@@ -43,6 +44,7 @@ fn find_or_read(
     path: &Path,
     read: impl FnOnce() -> Result<State, ReadError>,
 ) -> Result<State, ReadError> {
+    let key = Digest::new((key, UserFile::digest_all()));
     let state = match find_state(cache, key, path) {
         Some(state) => state,
         None => read().inspect(|state| {

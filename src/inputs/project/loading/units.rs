@@ -7,8 +7,7 @@ use std::sync::Arc;
 use crate::inputs::config::Module;
 use crate::inputs::project::discovery::discover::called_directories;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
-use crate::inputs::terragrunt::UnitChanges;
-use crate::inputs::terragrunt::{TrackedFile, Unit};
+use crate::inputs::terragrunt::{TrackedFile, Unit, UnitChanges};
 
 impl Workspace {
     /// Evaluates the units whose files have changed. Lists the states again if a unit names another.

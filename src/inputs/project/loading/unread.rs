@@ -88,9 +88,17 @@ impl Workspace {
             warnings.push(format!("{WORKSPACE_FILE}: {problem}"));
         }
         for pattern in self.listing.passed_files.unmatched_patterns() {
-            warnings.push(format!(
-                "{WORKSPACE_FILE}: no stack has a file \"{pattern}\""
-            ));
+            let is_for_providers = self
+                .settings()
+                .provider_files
+                .iter()
+                .any(|it| it == pattern);
+            let problem = if is_for_providers {
+                "there is no provider file"
+            } else {
+                "no stack has a file"
+            };
+            warnings.push(format!("{WORKSPACE_FILE}: {problem} \"{pattern}\""));
         }
         warnings
     }

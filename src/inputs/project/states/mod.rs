@@ -1,5 +1,6 @@
 //! Assigns states to stacks: local files, inventories, given plans and published rows.
 
+pub(super) mod address_outputs;
 pub(super) mod assumptions;
 pub(super) mod external;
 pub(super) mod given_plans;

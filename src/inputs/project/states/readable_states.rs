@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::base::cache::{Digest, DigestBuilder};
-use crate::inputs::project::{StackId, StackInput, StateAddress};
+use crate::inputs::project::{AddressOutputs, StackId, StackInput, StateAddress, is_same_arc};
 use crate::inputs::state::{OutputShapes, State};
 use crate::language::eval::{Type, Value, ValueData};
 
@@ -20,7 +20,9 @@ pub(crate) struct ReadableStates(Option<Arc<FxHashMap<StateAddress, ReadableStat
 #[derive(Clone)]
 pub(crate) struct ReadableState {
     pub(crate) owner: StackId,
-    state: Arc<State>,
+    /// `None` if no state has known outputs.
+    state: Option<Arc<State>>,
+    addresses: Option<Arc<AddressOutputs>>,
     outputs: ReadableOutputs,
 }
 
@@ -77,7 +79,7 @@ impl ReadableStates {
         let mut builder = DigestBuilder::default();
         for address in addresses {
             let state = match self.get(address) {
-                Some(readable) => Some((readable.owner, readable.state.digest?)),
+                Some(readable) => Some(readable.digest()?),
                 None => None,
             };
             builder.add((address, state));
@@ -95,15 +97,34 @@ impl ReadableStates {
 }
 
 impl ReadableState {
-    /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
-    pub(crate) fn outputs(&self, keeps_sets: bool) -> Value {
-        let shapes = match &self.outputs {
-            ReadableOutputs::Recorded => &self.state.output_shapes,
-            ReadableOutputs::Shapes(shapes) => shapes,
-            ReadableOutputs::Planned(outputs) if keeps_sets => return outputs.clone(),
-            ReadableOutputs::Planned(outputs) => return outputs.map_all(&mut set_to_list),
+    fn digest(&self) -> Option<Digest> {
+        let state = match &self.state {
+            Some(state) => Some(state.digest?),
+            None => None,
         };
-        shapes.to_value(&self.state.rows, keeps_sets)
+        Some(Digest::new((self.owner, state, &self.addresses)))
+    }
+
+    /// The outputs, with those of the owner's configuration that are addresses.
+    pub(crate) fn outputs_with_addresses(&self, keeps_sets: bool) -> Value {
+        let parts = [
+            self.outputs(keeps_sets),
+            self.addresses.as_ref().map(|it| it.to_value()),
+        ];
+        let entries = parts.iter().flatten().flat_map(Value::entries);
+        Value::partial(entries.cloned().collect(), true)
+    }
+
+    /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
+    pub(crate) fn outputs(&self, keeps_sets: bool) -> Option<Value> {
+        let state = self.state.as_ref()?;
+        let shapes = match &self.outputs {
+            ReadableOutputs::Recorded => &state.output_shapes,
+            ReadableOutputs::Shapes(shapes) => shapes,
+            ReadableOutputs::Planned(outputs) if keeps_sets => return Some(outputs.clone()),
+            ReadableOutputs::Planned(outputs) => return Some(outputs.map_all(&mut set_to_list)),
+        };
+        Some(shapes.to_value(&state.rows, keeps_sets))
     }
 }
 
@@ -119,7 +140,8 @@ fn set_to_list(value: Value) -> Value {
 impl PartialEq for ReadableState {
     fn eq(&self, other: &Self) -> bool {
         self.owner == other.owner
-            && Arc::ptr_eq(&self.state, &other.state)
+            && is_same_arc(self.state.as_ref(), other.state.as_ref())
+            && self.addresses == other.addresses
             && self.outputs == other.outputs
     }
 }
@@ -133,14 +155,15 @@ impl fmt::Debug for ReadableState {
 impl StackInput {
     /// The state of this stack under each address by which others can read its outputs.
     pub(crate) fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
-        let state = self.state.iter().map(|state| &state.file);
-        let with_outputs = state.filter(|state| !state.output_shapes.is_empty());
-        with_outputs.flat_map(|state| {
-            let readable = ReadableState {
-                owner: self.id,
-                state: state.clone(),
-                outputs: ReadableOutputs::Recorded,
-            };
+        let state = self.state.as_ref().map(|state| &state.file);
+        let state = state.filter(|state| !state.output_shapes.is_empty());
+        let readable = (state.is_some() || self.address_outputs.is_some()).then(|| ReadableState {
+            owner: self.id,
+            state: state.cloned(),
+            addresses: self.address_outputs.clone(),
+            outputs: ReadableOutputs::Recorded,
+        });
+        readable.into_iter().flat_map(|readable| {
             let addresses = self.find_state_address().into_iter();
             (addresses.chain(self.unit_address())).map(move |address| (address, readable.clone()))
         })

@@ -1,6 +1,6 @@
 //! Resolves the definition of a stack into its inputs: the backend and the values of variables.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use imbl::HashMap;
@@ -31,6 +31,7 @@ pub(crate) struct InputSources {
     variable_files: VariableFiles,
     /// The backend files and `var_files` that could be read.
     passed_files: HashMap<Arc<Path>, Arc<ConfigFile>>,
+    pub(crate) provider_files: Arc<[PathBuf]>,
     editor_values: Arc<[ValueEntry]>,
 }
 
@@ -44,6 +45,13 @@ impl InputSources {
             github,
             variable_files: VariableFiles::new(workspace),
             passed_files: passed.map(|it| (it.path.clone(), it.clone())).collect(),
+            provider_files: workspace
+                .listing
+                .passed_files
+                .provider_files
+                .iter()
+                .cloned()
+                .collect(),
             editor_values: workspace.editor_variables.clone(),
         }
     }
@@ -106,6 +114,7 @@ impl InputSources {
                 .for_directory(&workspace.root, &stack.directory),
             input_variables: Arc::new(variables),
             readable_states: ReadableStates::default(),
+            address_outputs: None,
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
             overlay: workspace.overlay.clone(),

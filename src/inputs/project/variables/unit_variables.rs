@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::inputs::config::Module;
-use crate::inputs::project::{StackInput, StateAddress};
+use crate::inputs::project::{ReadableState, StackInput, StateAddress};
 use crate::inputs::terragrunt::{DependentInput, Unit, VariableArgument};
 use crate::language::eval::{Budget, EvalResult, Type, Value, ValueData, ValueEntry, ValueOrigin};
 use crate::language::syntax::ExpressionKind;
@@ -28,6 +28,7 @@ impl StackInput {
         &self,
         input: &DependentInput,
         budget: &Budget,
+        read_outputs: impl Fn(&ReadableState) -> Option<Value>,
     ) -> Option<EvalResult> {
         let layers = UnitLayers {
             unit: self
@@ -39,7 +40,7 @@ impl StackInput {
         };
         let outputs = |directory: &Path| {
             let address = StateAddress::Unit(directory.to_owned());
-            Some(self.readable_states.get(&address)?.outputs(false))
+            read_outputs(self.readable_states.get(&address)?)
         };
         let value = input.evaluate(layers.unit, &outputs, budget);
         Some(value.map(|value| layers.parse(&input.name, &value)))

@@ -9,6 +9,8 @@ use serde_json::Value as Json;
 use super::batches::EntryBatch;
 use super::{ArgumentFilter, PlanFileError, secrets};
 use crate::identity::mention::find_lost_ids;
+use crate::identity::overlap::OverlapType;
+use crate::identity::template::split_path;
 use crate::identity::{Address, IdHash, StateRow, TagScheme};
 use crate::inputs::state::attributes::CandidateAttributes;
 use crate::inputs::state::json::{Field, FromJson};
@@ -87,6 +89,8 @@ pub(crate) struct ChangedObject {
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
     /// Those of the arguments that have a sensitive part.
     pub sensitive_arguments: Vec<Box<str>>,
+    /// The nested attributes of keys that are neither unknown nor sensitive. `row` has their values.
+    pub known_paths: Vec<&'static str>,
 }
 
 #[derive(Deserialize)]
@@ -298,8 +302,14 @@ impl ObjectJson<'_> {
         let names = objects
             .flat_map(|it| it.keys())
             .filter(|name| is_needed(&address.resource_type, name));
+        let keys = OverlapType::find(&address.resource_type).into_iter();
+        let paths = keys.flat_map(|it| it.stored_attributes(address.mode));
+        let is_known = |path| !has_mark_at(self.unknown, path) && !has_mark_at(self.marks, path);
         Some(ChangedObject {
             row,
+            known_paths: paths
+                .filter(|it| it.contains('.') && is_known(*it))
+                .collect(),
             has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
             unknown_attributes: (self.unknown.as_object().into_iter().flatten())
                 .filter(|(_, marks)| has_mark(marks))
@@ -335,6 +345,16 @@ fn has_mark(marks: &Json) -> bool {
         Json::Array(elements) => elements.iter().any(has_mark),
         Json::Object(members) => members.values().any(has_mark),
         _ => *marks == true,
+    }
+}
+
+/// The same for the values at a path, in all elements of the lists on the way.
+fn has_mark_at(marks: &Json, path: &str) -> bool {
+    let (name, rest) = split_path(path);
+    match marks {
+        Json::Array(elements) => elements.iter().any(|it| has_mark_at(it, path)),
+        Json::Object(_) if !name.is_empty() => has_mark_at(&marks[name], rest),
+        _ => has_mark(marks),
     }
 }
 

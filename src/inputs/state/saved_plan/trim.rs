@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use memchr::memmem::Finder;
 
 use crate::identity::mention::may_contain_id;
-use crate::inputs::state::attributes::is_known_name;
 use crate::inputs::state::brackets::split_members;
+use crate::inputs::state::known_names::KnownNames;
 
 static MARK: LazyLock<Finder> = LazyLock::new(|| Finder::new("true"));
 
@@ -32,10 +32,12 @@ fn write_trimmed(key: &[u8], value: &[u8], output: &mut Vec<u8>) -> Option<()> {
         return Some(());
     }
     write_member(key, b"", output);
+    let names = KnownNames::current();
     // One null shows that the provider wrote all attributes.
     let mut needs_null = true;
     rewrite_object(value, output, |name, value, output| {
-        let is_needed = is_known_name(name) || name.contains(&b'\\') || may_contain_id(value);
+        let is_needed =
+            names.find(name).is_some() || name.contains(&b'\\') || may_contain_id(value);
         if is_needed || value == b"null" && std::mem::take(&mut needs_null) {
             write_member(name, value, output);
         }

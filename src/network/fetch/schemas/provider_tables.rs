@@ -14,7 +14,7 @@ use chrono::{DateTime, Utc};
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
-use crate::identity::{PROVIDERS, TagScheme, schema_names};
+use crate::identity::{ProviderRules, TagScheme, schema_names};
 
 use super::PrintedResource;
 
@@ -163,7 +163,7 @@ fn type_has_path(value_type: &Json, path: &str) -> bool {
         Some("object") if rest.is_empty() => !value_type[1][name].is_null(),
         Some("object") => type_has_path(&value_type[1][name], rest),
         Some(_) => type_has_path(&value_type[1], path),
-        None => false,
+        None => *value_type == "dynamic",
     }
 }
 
@@ -223,7 +223,7 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
     let read = |name: &str| fs::read_to_string(in_repository(&format!("{RECORDS}/{name}.txt")));
     let unconfirmed = BlockAttributes::parse(&read("unconfirmed").unwrap()).facts();
     let mut missing = BTreeSet::new();
-    for rules in PROVIDERS {
+    for rules in ProviderRules::built_in() {
         let provider = rules.name;
         let named = named_attributes(provider);
         if let Some(schema) = schemas.get(provider) {

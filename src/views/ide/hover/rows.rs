@@ -3,11 +3,15 @@
 use crate::base::text::{MAX_NAMES, capitalize, join_names};
 use crate::engine::checks::unreached_tag;
 use crate::engine::claims::RowRef;
-use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
+use crate::identity::{
+    Address, Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme,
+};
+use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::markdown::{code, prose};
 use crate::views::report::{
-    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, related_and_used_rows,
+    EndpointReport, IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase,
+    related_and_used_rows,
 };
 
 use super::HoverPrinter;
@@ -43,6 +47,7 @@ impl HoverPrinter<'_> {
         }
         let planned = report.describe_planned(Markup::Markdown);
         lines.extend(planned.map(|it| capitalize(&it)));
+        lines.extend(self.endpoint_line(at.stack, self.snapshot.planned_address(at)));
         lines.extend(self.related_lines(&[at]));
         lines.extend(self.missing_owner_lines(&report));
         if record.is_some() {
@@ -50,6 +55,11 @@ impl HoverPrinter<'_> {
             lines.push(format!("Recorded in the state of stack {name}{state}"));
         }
         lines.join("  \n")
+    }
+
+    pub(super) fn endpoint_line(&self, stack: StackId, address: &Address) -> Option<String> {
+        let report = EndpointReport::new(self.snapshot, stack, address)?;
+        Some(format!("Endpoint {}", report.describe(|it| code(it))))
     }
 
     /// Where the id and the realm come from.
@@ -140,6 +150,7 @@ impl HoverPrinter<'_> {
             }
             let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
             lines.extend(report.describe_planned(Markup::Markdown));
+            lines.extend(self.endpoint_line(row.stack, self.snapshot.planned_address(*row)));
             lines.extend(self.missing_owner_lines(&report));
             lines.join("  \n  ")
         });

@@ -29,6 +29,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Severity, StackFindings, fixes};
 use crate::engine::claims::RowRef;
 use crate::identity::comment::IgnoreDirective;
+use crate::identity::overlap::OverlapType;
 use crate::identity::{IdSource, NoIdentity};
 use crate::inputs::config::{BlockRef, IgnoreComment};
 use crate::inputs::project::{StackId, is_editable};
@@ -103,6 +104,15 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
     }
     let reason = snapshot.registry.look_up(&record.row, false).err()?;
     let address = &record.row.address;
+    if reason == NoIdentity::UnsupportedProvider
+        && snapshot
+            .registry
+            .has_keys(&address.resource_type, &record.row.provider)
+        && OverlapType::find(&address.resource_type).is_some()
+    {
+        // The comment removes its keys.
+        return None;
+    }
     let source = IdSource::for_type(&address.resource_type, address.mode);
     if matches!(source, IdSource::TerraformIdentity(_))
         && matches!(

@@ -5,6 +5,9 @@
 //!
 //! A value of `scopes` is reported as a warning if a provider block or a state contradicts it.
 //!
+//! A mistake in one of your [provider files](../provider-files.md) is reported there. No rule of that
+//! file counts.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -34,6 +37,7 @@ use crate::base::text::{Span, capitalize};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::settings::settings_problems;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::identity::UserFile;
 use crate::language::eval::Location;
 use crate::language::syntax::SyntaxError;
 
@@ -44,9 +48,23 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Several(&[
         CheckScope::File(check),
         CheckScope::Workspace(super::scope_contradictions::check),
+        CheckScope::Workspace(check_provider_files),
     ]),
     fixes: no_fixes,
 };
+
+fn check_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
+    let mistakes = UserFile::find_mistakes(snapshot.provider_files().map(|it| it.source().text()));
+    let findings = snapshot
+        .provider_files()
+        .zip(mistakes)
+        .filter_map(|(file, mistake)| {
+            let finding =
+                mistake.map(|it| CHECK.finding(Location::new(&file.path, it.span), it.message))?;
+            Some(finding.with_note("all rules in this file are ignored"))
+        });
+    findings.collect()
+}
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     if let Some((unread_file, reason)) = snapshot.unread_workspace_file()

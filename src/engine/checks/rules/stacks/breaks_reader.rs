@@ -3,11 +3,13 @@
 //! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
 //! [keep the object](../next-apply.md#the-fix-keep-the-object).
 //!
-//! For objects, this is reported in four cases:
+//! For objects, this is reported in five cases:
 //!
 //! - A data source reads the object by its name or id. It is not reported if its block is deleted or
 //!   asks for another object, or if a new object certainly gets the same name. A data source that asks
 //!   for a KMS key by an alias also needs that alias.
+//! - A data source of [another provider](../providers.md) reads it, such as a Kubernetes secret. This
+//!   is a warning if the data source then gives empty values, because no plan fails.
 //! - A resource [uses the object](../uses.md): its state or its configuration has the id. This is a
 //!   warning, because no plan fails.
 //! - A data source [searches](../searches.md) by tags or filters, and will find nothing. This is a
@@ -79,6 +81,7 @@
 mod objects;
 pub(super) mod outputs;
 mod searches;
+mod slots;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::reader_fixes;
@@ -104,7 +107,9 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         }
         _ => None,
     });
-    findings.collect()
+    findings
+        .chain(slots::findings(snapshot, conflicts))
+        .collect()
 }
 
 #[cfg(test)]

@@ -126,6 +126,8 @@ fn describe_slot(wording: &OverlapWording) -> String {
         Some("account") => " in an account",
         Some("subscription") => " in a subscription",
         Some("cloud") => " in the whole cloud",
+        Some("cluster") => " in a cluster",
+        Some("server") => " on a server",
         _ => "",
     };
     let verb = if wording.conflict.victims.len() == 1 {

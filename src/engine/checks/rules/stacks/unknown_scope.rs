@@ -1,8 +1,8 @@
 //! New resources would collide with another stack if both stacks had one scope.
 //!
-//! A scope is an account, a project or a subscription. Most provider blocks do not name it, and a
-//! stack without a state cannot show it. So gantrycd-ls cannot tell a copied name from the same
-//! name in another account.
+//! A scope is an account, a project, a subscription, a cluster or a server. Most provider blocks do
+//! not name it, and a stack without a state cannot show it. So gantrycd-ls cannot tell a copied name
+//! from the same name in another account.
 //!
 //! Set `scopes` in `gantrycd.hcl`. The two quick fixes give the stacks the same scope, or different
 //! ones. With the same scope, each collision becomes an error.
@@ -139,7 +139,13 @@ impl ScopeWording<'_> {
         let scope = match self.collision.other_scope {
             OtherScope::Unknown(_) => self.new_label(self.collision.other),
             OtherScope::Known(scope) => {
-                let label = self.taken.iter().find(|label| stand_in(label) == scope);
+                let label = self.taken.iter().find(|label| {
+                    scope
+                        == match self.behavior.endpoint_source() {
+                            Some(source) => source.declared_scope(label),
+                            None => stand_in(label),
+                        }
+                });
                 label.map_or(scope, |label| label).to_owned()
             }
         };

@@ -3,6 +3,7 @@
 use crate::engine::plan::planner::Planner;
 use crate::engine::plan::planner::ids::{IdChange, NameProof, find_id_change};
 use crate::identity::naming::{id_has_name, is_name_argument};
+use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, ResourceType, StateRow};
 
 /// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
@@ -62,17 +63,25 @@ impl Planner<'_> {
         }
         let mut likeness = Likeness::default();
         for (argument, recorded) in ResourceType::find(&new.resource_type).recorded_arguments(row) {
-            let is_name = is_name_argument(&new.resource_type, argument);
+            let is_name = is_name_argument(
+                &new.resource_type,
+                argument.rsplit('.').next().unwrap_or(argument),
+            );
             let prefix = format!("{argument}_prefix");
-            let has_prefix = is_name && likely.argument(&block, argument).is_null();
+            let has_prefix = is_name && likely.argument_at(&block, argument).is_null();
             let source = if has_prefix { &prefix } else { argument };
             let fits = |text: &str| match recorded {
                 Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
                 Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
-                None => None,
+                None if has_prefix => None,
+                None => OverlapType::find(&new.resource_type)?.has_hashed_value(
+                    &row.attributes,
+                    argument,
+                    text,
+                ),
             };
-            let value = likely.argument(&block, source);
-            let is_certain = certain.argument(&certain_block, source).is_known();
+            let value = likely.argument_at(&block, source);
+            let is_certain = certain.argument_at(&certain_block, source).is_known();
             match value
                 .to_visible_text()
                 .filter(|text| !text.is_empty())

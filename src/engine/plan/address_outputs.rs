@@ -1,0 +1,44 @@
+//! Finds the outputs of a stack that have the address of a cluster or a server.
+//!
+//! This needs neither its plan nor another stack. So all stacks can still be planned in any order.
+
+use std::sync::Arc;
+
+use crate::identity::{EndpointObject, IdentityRegistry};
+use crate::inputs::project::{AddressOutputs, ModuleTree, StackInput};
+use crate::language::eval::{Value, ValueEntry};
+
+use super::evaluation::Evaluation;
+use super::model::StackContext;
+use super::planner::with_evaluations;
+
+pub(crate) fn with_address_outputs(input: StackInput, registry: &IdentityRegistry) -> StackInput {
+    let Some(tree) = input.tree.clone().filter(|tree| may_offer_address(tree)) else {
+        return input;
+    };
+    let find = |evaluation: &Evaluation| {
+        let names = tree.root_module().outputs.names();
+        let outputs = names.filter_map(|it| Some(ValueEntry::new(it, evaluation.root_output(it)?)));
+        AddressOutputs::find(&Value::object(outputs.collect()))
+    };
+    let stack = StackContext::without_observed_types(input);
+    let found = with_evaluations(&stack, registry, |evaluations| {
+        evaluations.prove_in(evaluations.with_addresses().each_ref(), |_| false, find)
+    });
+    StackInput {
+        address_outputs: found.flatten().map(Arc::new),
+        ..stack.input
+    }
+}
+
+fn may_offer_address(tree: &ModuleTree) -> bool {
+    let mut blocks = tree
+        .distinct_modules()
+        .flat_map(|module| module.resources());
+    tree.root_module().outputs.names().next().is_some()
+        && blocks.any(|it| {
+            it.base()
+                .resource()
+                .is_some_and(|(_, name, _)| EndpointObject::find(name).is_some())
+        })
+}

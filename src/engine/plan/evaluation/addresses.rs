@@ -1,0 +1,155 @@
+//! Finds the endpoint of a provider block: from the settings, or from the address in the block.
+//!
+//! The address of a cloud object is never read. It can be secret, and two clusters can have one private
+//! address. An opaque text takes its place, and carries the identity of the object to the block.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::model::{Endpoint, EndpointProof};
+use crate::identity::template::{KeyInput, KeyValues, at_path, split_path};
+use crate::identity::{EndpointObject, EndpointSource};
+use crate::inputs::settings::ScopeSetting;
+use crate::language::eval::{Type, Value, ValueEntry};
+
+use super::{BlockInstance, Evaluation, Evaluations, Repetition, ServingBlock};
+
+/// The name of an opaque text, as JSON.
+#[derive(Serialize, Deserialize)]
+struct ObjectAddress {
+    resource_type: String,
+    resource: String,
+    scope: String,
+}
+
+impl<'a> Evaluations<'a> {
+    /// Both evaluations again, for [`Self::prove_in`]. They follow the addresses of objects.
+    pub(in crate::engine::plan) fn with_addresses(&self) -> [Evaluation<'a>; 2] {
+        [self.with_defaults, self.without_defaults].map(|it| Evaluation {
+            follows_addresses: true,
+            ..it.with_objects(Rc::default())
+        })
+    }
+}
+
+impl Evaluation<'_> {
+    pub(super) fn find_endpoint(
+        &self,
+        source: &EndpointSource,
+        serving: &ServingBlock,
+        setting: Option<&ScopeSetting>,
+    ) -> Endpoint {
+        let block = match serving {
+            ServingBlock::Known(block) => Some(block),
+            ServingBlock::Implicit => None,
+            ServingBlock::Unknown => return Endpoint::Unknown,
+        };
+        match setting.map(|it| &it.value) {
+            Some(None) => Endpoint::TurnedOff,
+            // One scope cannot stand for all instances of `for_each`.
+            Some(Some(value))
+                if block.is_none_or(|it| matches!(it.repetition, Repetition::Single)) =>
+            {
+                Endpoint::Known(
+                    source.declared_scope(value).into(),
+                    EndpointProof::Setting(value.clone()),
+                )
+            }
+            _ => self.read_address(source, block),
+        }
+    }
+
+    fn read_address(&self, source: &EndpointSource, block: Option<&BlockInstance>) -> Endpoint {
+        let read = |path: Option<&str>| match block.zip(path) {
+            Some((block, path)) => self.argument_at(block, path),
+            None => Value::null(Type::Unknown),
+        };
+        let from_url = |url: &str, proof| {
+            let scope = source.public_scope(url, &|input| match input {
+                KeyInput::Attribute(path) => at_path(&read(Some(path)), ""),
+                _ => KeyValues::new(),
+            });
+            scope.map_or(Endpoint::Unnamed, |scope| {
+                Endpoint::Known(scope.into(), proof)
+            })
+        };
+        let address = read(source.argument);
+        match address.to_visible_text() {
+            _ if address.is_opaque() => find_object(source, &address).unwrap_or(Endpoint::Unknown),
+            _ if address.is_null() => {
+                from_url(source.default.unwrap_or_default(), EndpointProof::Default)
+            }
+            Some(url) => from_url(&url, EndpointProof::Url),
+            None => Endpoint::Unknown,
+        }
+    }
+
+    /// The paths of a type's attributes that are opaque here.
+    pub(super) fn address_paths(&self, resource_type: &str) -> impl Iterator<Item = &'static str> {
+        let object = self
+            .follows_addresses
+            .then(|| EndpointObject::find(resource_type));
+        object
+            .flatten()
+            .into_iter()
+            .flat_map(EndpointObject::addresses)
+    }
+
+    /// `None` unless the attribute is an address, or has one in its nested blocks.
+    pub(super) fn address_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
+        let (_, resource_type, _) = resource.block.base().resource()?;
+        let paths = paths_below(self.address_paths(resource_type), name);
+        paths.first()?;
+        let address = self.instance_address(resource)?;
+        let identity = self.find_lasting_identity(resource, &address)?;
+        let realm = identity.realm.map(|realm| format!(" in realm {realm}"));
+        let object = ObjectAddress {
+            resource_type: resource_type.to_owned(),
+            resource: format!("{address} of {}", self.stack.name),
+            scope: format!("{}{}", identity.id, realm.unwrap_or_default()),
+        };
+        Some(nest(
+            &Value::opaque(&serde_json::to_string(&object).ok()?),
+            &paths,
+        ))
+    }
+}
+
+/// A template may add only a scheme and a port to the address.
+fn find_object(source: &EndpointSource, address: &Value) -> Option<Endpoint> {
+    let [before, name, after] = address.split_opaque()?;
+    let is_scheme = |it: &str| it.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let is_port = |it: &str| it.parse::<u16>().is_ok();
+    let after = after.trim_end_matches('/');
+    let object: ObjectAddress = serde_json::from_str(name).ok()?;
+    let fits = (before.is_empty() || before.strip_suffix("://").is_some_and(is_scheme))
+        && (after.is_empty() || after.strip_prefix(':').is_some_and(is_port))
+        && source.has_object(&object.resource_type);
+    fits.then(|| {
+        Endpoint::Known(
+            object.scope.into(),
+            EndpointProof::Object(object.resource.into()),
+        )
+    })
+}
+
+/// The rest of each path that starts with a name.
+fn paths_below<'p>(paths: impl Iterator<Item = &'p str>, name: &str) -> Vec<&'p str> {
+    let parts = paths.map(split_path);
+    parts
+        .filter_map(|(first, rest)| (first == name).then_some(rest))
+        .collect()
+}
+
+/// Puts a value at each of the paths, with one nested block for each step.
+fn nest(value: &Value, paths: &[&str]) -> Value {
+    if paths == [""] {
+        return value.clone();
+    }
+    let names = BTreeSet::from_iter(paths.iter().map(|path| split_path(path).0)).into_iter();
+    let entries = names
+        .map(|name| ValueEntry::new(name, nest(value, &paths_below(paths.iter().copied(), name))));
+    Value::tuple([Value::partial(entries.collect(), true)])
+}

@@ -1,0 +1,171 @@
+//! Identifies the cloud object whose address a provider block uses.
+
+use std::sync::Arc;
+
+use crate::engine::plan::config_reader::StackConfigReader;
+use crate::engine::plan::model::{PlannedTags, TagMention};
+use crate::engine::plan::planner::find_tag_mention;
+use crate::identity::{
+    Address, EndpointObject, Identity, IdentityRegistry, Mode, PlacementPart, ProviderBehavior,
+    ResourceType, StateRow,
+};
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::saved_plan::ResourceAction;
+use crate::language::eval::Value;
+
+use super::planned_object::ConfiguredObject;
+use super::{BlockInstance, Evaluation, PlacedProvider, PlannedObject};
+
+/// The object of a `resource` or `data` block, with the argument names of the resource.
+struct NamedObject<'a>(ConfiguredObject<'a>, Mode);
+
+impl Evaluation<'_> {
+    /// The object of a block during the next apply. `None` if it is unknown, replaced or opted out.
+    pub(super) fn find_lasting_identity(
+        &self,
+        block: &BlockInstance,
+        address: &Address,
+    ) -> Option<Identity> {
+        let object = NamedObject(self.object(block.clone()), address.mode);
+        let provider = self
+            .placed_provider(block)
+            .filter(|_| block.block.is_complete())?;
+        let identify = |row: &StateRow| {
+            IdentityRegistry::built_in()
+                .look_up(row, block.block.base().is_opted_out())
+                .ok()
+        };
+        let tags = self.find_planned_tags(block, address)?;
+        match self.find_recorded_object(address) {
+            Some(row)
+                if !object.contradicts(&row, &provider) && !self.is_replaced(address, &row) =>
+            {
+                if let Ok((own, all)) = tags {
+                    identify(&row.with_tags(own, all))?;
+                }
+                identify(&row).filter(|it| {
+                    it.realm.is_some() || !provider.rules.behavior.is_in_emulator(&row)
+                })
+            }
+            Some(_) if address.mode == Mode::Managed => None,
+            _ => {
+                let (own, all) = tags.ok()?;
+                let row = StateRow::new(
+                    address.clone(),
+                    provider.source.as_str().into(),
+                    object.predict_id()?,
+                );
+                identify(&row.with_tags(own, all))
+            }
+        }
+    }
+
+    /// The recorded row, in the form of a managed one.
+    fn find_recorded_object(&self, address: &Address) -> Option<StateRow> {
+        // These rows stand in for a state, and may lack their ids.
+        let has_ids = self.stack.assumed.is_none();
+        let mut rows = self
+            .stack
+            .records()
+            .map(|record| &record.row)
+            .filter(|_| has_ids);
+        let mut row = rows
+            .find(|row| row.address == *address && row.deposed.is_none())?
+            .clone();
+        if address.mode == Mode::Data
+            && let Some(name) = EndpointObject::find(&address.resource_type)?.data_id()
+        {
+            let known = ResourceType::find(&address.resource_type);
+            let tags = row.attributes.tags.take();
+            row.attributes = known.attributes_with_id(row.attributes.text(name)?);
+            row.attributes.tags = tags;
+        }
+        row.address.mode = Mode::Managed;
+        Some(row)
+    }
+
+    fn is_replaced(&self, address: &Address, row: &StateRow) -> bool {
+        let mut changes = self
+            .stack
+            .saved_plan()
+            .into_iter()
+            .flat_map(|plan| &plan.changes);
+        row.is_tainted
+            || changes.any(|it| {
+                it.address == *address
+                    && matches!(
+                        it.action,
+                        ResourceAction::Replace | ResourceAction::ForgetAndCreate
+                    )
+            })
+    }
+
+    fn find_planned_tags(&self, block: &BlockInstance, address: &Address) -> Option<PlannedTags> {
+        if find_tag_mention(self.tree, self.inputs) != TagMention::InCode {
+            return Some(Ok(Default::default()));
+        }
+        let node = self.module_node(block.module_instance);
+        let position = self.tree.nodes()[node].module.resource_index(
+            address.mode,
+            &address.resource_type,
+            &address.name,
+        )?;
+        let configured = StackConfigReader::new(self.tree, self).instance_config(
+            ResourceId::new(node, position),
+            block,
+            None,
+        );
+        Some(configured.planned_tags(None))
+    }
+}
+
+impl NamedObject<'_> {
+    /// Whether a known argument of the block or of its provider names another object.
+    fn contradicts(&self, row: &StateRow, provider: &PlacedProvider) -> bool {
+        let (known, behavior) = (
+            ResourceType::find(self.resource_type()),
+            provider.rules.behavior,
+        );
+        let argument = |name: &str| self.argument(name);
+        let own = behavior.configured_placement(&argument);
+        let part = |part| own.get(part).or(provider.configured.get(part)).cloned();
+        let placement = PlacementPart::ALL
+            .into_iter()
+            .map(|it| (it, part(it)))
+            .collect();
+        let has_other_name = known.recorded_names(row).iter().any(|name| {
+            let value = argument(name.argument);
+            !value.is_null() && name.differs_from(&value)
+        });
+        has_other_name
+            || known.contradicts_id(row, &argument, &part)
+            || behavior.find_other_placement(row, &placement).is_some()
+    }
+}
+
+impl PlannedObject for NamedObject<'_> {
+    fn resource_type(&self) -> &str {
+        self.0.resource_type()
+    }
+
+    fn argument(&self, name: &str) -> Value {
+        let data = ResourceType::find(self.resource_type()).data_source.iter();
+        let mut names = data
+            .filter(|_| self.1 == Mode::Data)
+            .flat_map(|it| &it.lookup);
+        let own = names.find(|(_, of_resource)| *of_resource == name);
+        self.0.argument(own.map_or(name, |(own, _)| own))
+    }
+
+    fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
+        self.0.placement(part)
+    }
+
+    fn label(&self) -> Option<Arc<str>> {
+        self.0.label()
+    }
+
+    fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {
+        self.0.id_provider()
+    }
+}

@@ -1,0 +1,152 @@
+//! Reads the provider configuration of a resource, also if its block is gone.
+
+use std::sync::Arc;
+
+use crate::engine::plan::evaluation::{Evaluation, InstanceId, ServingBlock};
+use crate::engine::plan::model::{Endpoint, ResourceEndpoint};
+use crate::engine::plan::overlaps::values;
+use crate::identity::overlap::{KeyValues, OverlapType, PROVIDER_ATTRIBUTE};
+use crate::identity::{Address, PlacementPart, ProviderRules};
+use crate::inputs::config::ProviderRef;
+
+use super::{StackConfiguration, are_known, read_path};
+
+impl StackConfiguration<'_> {
+    /// An argument of the provider block of a resource.
+    pub(in crate::engine::plan) fn provider_argument<'v>(
+        &self,
+        address: &Address,
+        path: &str,
+    ) -> KeyValues<'v> {
+        self.prove(are_known, |evaluation| {
+            let read = |instance, wanted: &ProviderRef| {
+                Some(match evaluation.serving_block(instance, Some(wanted)) {
+                    ServingBlock::Known(provider) => read_path(evaluation, &provider, path),
+                    ServingBlock::Implicit => KeyValues::new(),
+                    ServingBlock::Unknown => return None,
+                })
+            };
+            self.read_provider(evaluation, address, read)
+                .unwrap_or_else(values::unknown)
+        })
+    }
+
+    /// A part of the placement of the provider configuration of a resource, or its label.
+    pub(in crate::engine::plan) fn placement(
+        &self,
+        address: &Address,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        if part == PlacementPart::Account
+            && let Some(endpoint) = self.endpoint(address)
+        {
+            return endpoint.scope().cloned();
+        }
+        self.evaluations.prove(Option::is_some, |evaluation| {
+            self.read_provider(evaluation, address, |instance, wanted| {
+                let provider = evaluation.named_provider(instance, wanted)?;
+                evaluation.placement(&provider, part).or_else(|| {
+                    let label = || evaluation.label(&provider, &address.resource_type);
+                    (part == PlacementPart::Account).then(label)?
+                })
+            })
+        })
+    }
+
+    /// `None` unless the scope of its provider is a cluster or a server.
+    pub(in crate::engine::plan) fn endpoint(&self, address: &Address) -> Option<Endpoint> {
+        ProviderRules::for_type(&address.resource_type).endpoint()?;
+        let is_decided = |endpoint: &Endpoint| *endpoint != Endpoint::Unknown;
+        let find = |evaluation: &Evaluation| {
+            let read = |instance, wanted: &ProviderRef| {
+                evaluation
+                    .named_provider(instance, wanted)?
+                    .endpoint
+                    .clone()
+            };
+            self.read_provider(evaluation, address, read)
+                .unwrap_or(Endpoint::Unknown)
+        };
+        let plain = Some(self.evaluations.prove(is_decided, find)).filter(is_decided);
+        Some(plain.unwrap_or_else(|| {
+            let following = self
+                .with_addresses
+                .get_or_init(|| self.evaluations.with_addresses());
+            self.evaluations
+                .prove_in(following.each_ref(), is_decided, find)
+        }))
+    }
+
+    /// The endpoint, with the setting that the stack lacks for it.
+    pub(in crate::engine::plan) fn explain_endpoint(
+        &self,
+        address: &Address,
+    ) -> Option<ResourceEndpoint> {
+        let evaluation = self.evaluations.with_defaults;
+        Some(ResourceEndpoint {
+            endpoint: self.endpoint(address)?,
+            missing_scope: self.read_provider(evaluation, address, |instance, wanted| {
+                evaluation
+                    .named_provider(instance, wanted)?
+                    .missing_scope()
+                    .cloned()
+            }),
+        })
+    }
+
+    /// Reads a value from the provider configuration of a resource. If it may have any configuration,
+    /// all must have the same value. `read` gets a module instance and a reference.
+    fn read_provider<T: PartialEq>(
+        &self,
+        evaluation: &Evaluation,
+        address: &Address,
+        read: impl Fn(InstanceId, &ProviderRef) -> Option<T>,
+    ) -> Option<T> {
+        if let Some(resource) = evaluation.resource_at(address) {
+            return read(
+                resource.module_instance,
+                &evaluation.provider_of(&resource)?,
+            );
+        }
+        let rules = ProviderRules::for_type(&address.resource_type);
+        let configurations = match rules
+            .endpoint()
+            .and_then(|_| self.find_provider_key(address))
+        {
+            Some(key) => vec![ProviderRef::from_root_key(key)?],
+            None => evaluation.root_configurations(rules)?,
+        };
+        let mut values = configurations
+            .iter()
+            .map(|wanted| read(InstanceId::ROOT, wanted));
+        let first = values.next()??;
+        values
+            .all(|value| value.as_ref() == Some(&first))
+            .then_some(first)
+    }
+
+    /// The provider configuration of a resource without a block, as the plan or the state names it.
+    fn find_provider_key(&self, address: &Address) -> Option<&str> {
+        if let Some(key) = self
+            .stack
+            .saved_plan()
+            .and_then(|it| it.provider_keys.get(address))
+        {
+            return Some(key);
+        }
+        let recorded = self.recorded_providers.get_or_init(|| {
+            let records = self
+                .stack
+                .stored_state()
+                .into_iter()
+                .flat_map(|it| it.file.rows.iter());
+            let keys = records.filter_map(|record| {
+                let key =
+                    OverlapType::recorded_reference(&record.row.attributes, PROVIDER_ATTRIBUTE);
+                Some((&record.row.address, key?))
+            });
+            keys.collect()
+        });
+        recorded.get(address).copied()
+    }
+}

@@ -1,0 +1,209 @@
+//! Collects the uses of the rows of one stack, and the reasons why a row has none.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::sync::Arc;
+
+use smallvec::SmallVec;
+
+use crate::engine::plan::model::{
+    Action, Doubt, Endpoint, GapReason, KeyGaps, OverlapUse, StackContext,
+};
+use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::overlaps::realms::RealmFinder;
+use crate::identity::overlap::{MissingPart, OverlapRole, OverlapRule, OverlapType};
+use crate::identity::{IdentityRegistry, Mode, ProviderRules};
+use crate::inputs::state::InventoryFact;
+
+use super::{OverlapRow, RowReader};
+
+/// Finds the uses of the rows of one stack.
+pub(in crate::engine::plan) struct OverlapFinder<'a> {
+    stack: &'a StackContext,
+    pub(in crate::engine::plan::overlaps) registry: &'a IdentityRegistry,
+    pub(in crate::engine::plan::overlaps) configuration: Option<&'a StackConfiguration<'a>>,
+    pub(in crate::engine::plan::overlaps) realms: RealmFinder<'a>,
+    pub gaps: KeyGaps,
+    /// The kinds of slots that the next apply may fill under an unknown key.
+    unknown_slots: Vec<(&'static OverlapRule, Arc<Doubt>)>,
+}
+
+impl<'a> OverlapFinder<'a> {
+    pub(in crate::engine::plan) fn new(
+        stack: &'a StackContext,
+        registry: &'a IdentityRegistry,
+        configuration: Option<&'a StackConfiguration<'a>>,
+    ) -> Self {
+        Self {
+            stack,
+            registry,
+            configuration,
+            realms: RealmFinder::new(stack, configuration),
+            gaps: KeyGaps::default(),
+            unknown_slots: Vec::new(),
+        }
+    }
+
+    pub(in crate::engine::plan) fn add_uses(
+        &mut self,
+        row: &OverlapRow,
+        uses: &mut Vec<OverlapUse>,
+    ) {
+        let Some(known) = OverlapType::find(&row.address.resource_type) else {
+            return;
+        };
+        let reader = RowReader {
+            stack: self.stack,
+            configuration: self.configuration,
+            row,
+            provider: ProviderRules::for_type(&row.address.resource_type),
+            has_lookup: Cell::new(false),
+            id_arguments: OnceCell::new(),
+            evaluated: RefCell::default(),
+        };
+        if let Some(published) = self.stack.published_overlaps(row.position) {
+            return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
+        }
+        let is_reader = row.address.mode == Mode::Data;
+        let rules = if is_reader {
+            &known.readers
+        } else {
+            &known.rules
+        };
+        if rules.is_empty() || !self.is_readable(row) {
+            return;
+        }
+        let mut found = SmallVec::new();
+        for &id in rules {
+            if is_reader {
+                found.extend(reader.find_reads(id));
+            } else {
+                reader.add_uses(id, &mut found);
+            }
+        }
+        if !is_reader && !reader.provider.has_identities() {
+            self.note_missing_keys(&reader, known, &found);
+        }
+        if found.is_empty() {
+            return;
+        }
+        let (start, tags) = (uses.len(), self.realms.find(row));
+        uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
+        found.retain(|used| used.is_removal());
+        if !found.is_empty()
+            && let Some(recorded) = self.realms.find_recorded(row)
+            && Some(&recorded) != tags.as_ref()
+        {
+            for used in found.iter().filter_map(|used| recorded.apply(used)) {
+                if !uses[start..].contains(&used) {
+                    uses.push(used);
+                }
+            }
+        }
+    }
+
+    fn note_missing_keys(&mut self, reader: &RowReader, known: &OverlapType, found: &[OverlapUse]) {
+        let row = reader.row;
+        if reader.is_new_object()
+            && !found
+                .iter()
+                .any(|it| it.role() == OverlapRole::Slot && it.stays())
+        {
+            self.add_unknown_slots(&row.address.resource_type, || {
+                Doubt::UnknownName(row.address.to_string().into())
+            });
+        }
+        if !found.is_empty() {
+            return;
+        }
+        let source = |input| match row.record {
+            Some(_) => reader.recorded(input),
+            None => reader.planned(input),
+        };
+        let parts = known
+            .rules
+            .iter()
+            .filter_map(|id| id.rule().find_missing_part(&source));
+        let is_old = self
+            .stack
+            .state
+            .iter()
+            .any(|it| it.file.missing_facts.contains(&InventoryFact::ProviderKeys));
+        let reason = match parts.max() {
+            Some(MissingPart::Scope) => match self
+                .configuration
+                .and_then(|it| it.explain_endpoint(row.address))
+            {
+                Some(found) if found.endpoint == Endpoint::TurnedOff => None,
+                found => {
+                    self.gaps
+                        .missing_scopes
+                        .extend(found.and_then(|it| it.missing_scope));
+                    Some(GapReason::UnknownEndpoint)
+                }
+            },
+            Some(MissingPart::Value) if is_old => Some(GapReason::OldState),
+            Some(MissingPart::Value) => Some(GapReason::UnknownValue),
+            None => return,
+        };
+        self.gaps.by_row.insert(row.position, reason);
+    }
+
+    /// Records that the next apply may create any object of a type.
+    pub(in crate::engine::plan) fn add_unknown_slots(
+        &mut self,
+        resource_type: &str,
+        doubt: impl Fn() -> Doubt,
+    ) {
+        let ids = OverlapType::find(resource_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        for rule in ids
+            .map(|id| id.rule())
+            .filter(|it| it.role == OverlapRole::Slot)
+        {
+            if !self
+                .unknown_slots
+                .iter()
+                .any(|(known, _)| std::ptr::eq(*known, rule))
+            {
+                self.unknown_slots.push((rule, doubt().into()));
+            }
+        }
+    }
+
+    /// Adds a doubt to each destroyed slot that the apply may fill again.
+    pub(in crate::engine::plan) fn finish(self, uses: &mut [OverlapUse]) -> KeyGaps {
+        for used in uses.iter_mut().filter(|it| it.action == Action::Destroy) {
+            if let Some((_, doubt)) = self
+                .unknown_slots
+                .iter()
+                .find(|(it, _)| it.may_meet(used.rule()))
+            {
+                used.doubt = Some(doubt.clone());
+            }
+        }
+        self.gaps
+    }
+
+    /// Whether the row is from the provider of its type, and has the attributes that keys need.
+    fn is_readable(&self, row: &OverlapRow) -> bool {
+        let applies = |source: &str| self.registry.has_keys(&row.address.resource_type, source);
+        if let Some(record) = row.record {
+            return applies(&record.row.provider)
+                && record.row.deposed.is_none()
+                && record.inventory_verdict().is_none()
+                && !record.row.attributes.missing.overlaps;
+        }
+        if let Some(after) = row.change.and_then(|change| change.entry.after.as_ref()) {
+            return applies(&after.row.provider);
+        }
+        self.configured_source(row)
+            .is_some_and(|source| applies(&source))
+    }
+
+    fn configured_source(&self, row: &OverlapRow) -> Option<String> {
+        let id = row.resolved.resource_id?;
+        let module = &self.stack.tree.as_ref()?.nodes()[id.module_node].module;
+        module.provider_source(&module.provider_of(self.stack.resource(id))?.name)
+    }
+}

@@ -1,0 +1,54 @@
+//! Finds the slots that a data source reads.
+
+use std::sync::Arc;
+
+use crate::engine::plan::model::{Action, Doubt, IdentityAfter, OverlapUse, UseDetails};
+use crate::identity::overlap::{KeyInput, KeySource, RuleId};
+
+use super::{Keys, RowReader};
+
+impl RowReader<'_, '_> {
+    /// Its block decides. The recorded key counts only if that of the block is unknown.
+    pub(super) fn find_reads(&self, id: RuleId) -> Vec<OverlapUse> {
+        let (rule, row) = (id.rule(), self.row);
+        if row.resolved.change.identity_after == IdentityAfter::Gone {
+            return Vec::new();
+        }
+        let recorded = |input| self.recorded(input);
+        let configured = |input| match input {
+            KeyInput::Attribute(path) => self.new_argument(path),
+            _ => self.planned(input),
+        };
+        let old = row.record.map_or_else(Keys::new, |_| rule.keys(&recorded));
+        let name = || row.address.to_string().into();
+        // A real plan has just read its data sources.
+        let is_current = self.stack.plan.is_some() && row.record.is_some();
+        let (keys, source, doubt): (_, KeySource, _) = match rule.keys(&configured) {
+            _ if is_current => (old.clone(), &recorded, None),
+            keys if keys.is_empty() => (old.clone(), &recorded, Some(Doubt::UnknownName(name()))),
+            keys if row.resolved.is_uncertain => {
+                (keys, &configured, Some(Doubt::UnknownInstances(name())))
+            }
+            keys => (keys, &configured, None),
+        };
+        let details = Arc::new(UseDetails {
+            scope: self.find_scope(rule, source),
+            ..UseDetails::default()
+        });
+        let doubt = doubt.map(Arc::new);
+        let uses = keys.into_iter().map(|key| OverlapUse {
+            row: row.position,
+            key,
+            rule: id,
+            action: if old.contains(&key) {
+                Action::Keep
+            } else {
+                Action::Create
+            },
+            effect: rule.effect,
+            details: Some(details.clone()),
+            doubt: doubt.clone(),
+        });
+        uses.collect()
+    }
+}

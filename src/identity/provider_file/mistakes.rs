@@ -1,0 +1,289 @@
+//! Finds the first mistake in a provider file.
+
+use std::collections::BTreeMap;
+
+use crate::base::text::{Span, capitalize};
+use crate::identity::overlap::{MAX_ENTRY_PARTS, OverlapEffect, OverlapRole, OverlapRule};
+use crate::identity::provider::is_type_without_objects;
+use crate::identity::tables::TABLES;
+use crate::identity::template::{KeyInput, NormalForm, ValueTemplate};
+use crate::identity::{PlacementPart, ProviderRules};
+
+use super::ProviderFile;
+
+/// The other forms select a part of a value, so that findings could reveal it piece by piece.
+const USER_FORMS: [NormalForm; 8] = [
+    NormalForm::ApiGroup,
+    NormalForm::Dns,
+    NormalForm::Hash,
+    NormalForm::Last,
+    NormalForm::Lower,
+    NormalForm::NoDot,
+    NormalForm::NoScheme,
+    NormalForm::Path,
+];
+
+#[derive(Clone, Debug)]
+pub(crate) struct FileMistake {
+    pub span: Span,
+    pub message: String,
+}
+
+/// A part of the file's text, and its mistake.
+pub(super) type WrongWord = (&'static str, String);
+
+type Verdict = Result<(), WrongWord>;
+
+impl FileMistake {
+    pub(super) fn at_word(text: &str, (word, message): WrongWord) -> Self {
+        let start = word.as_ptr().addr().wrapping_sub(text.as_ptr().addr());
+        let span = if start < text.len() {
+            Span::new(start, start + word.len())
+        } else {
+            Span::empty_at(0)
+        };
+        Self { span, message }
+    }
+
+    /// The parser stops at the end of the wrong value or name.
+    pub(super) fn from_json(text: &str, error: &serde_json::Error) -> Self {
+        let mut lines = text.split_inclusive('\n');
+        let offset: usize = lines
+            .by_ref()
+            .take(error.line().saturating_sub(1))
+            .map(str::len)
+            .sum();
+        let line = lines.next().unwrap_or_default().trim_end();
+        let read = line.get(..error.column()).unwrap_or(line);
+        let quote = read.strip_suffix('"').and_then(|it| it.rfind('"'));
+        let start = quote.unwrap_or(read.len() - read.trim_start().len());
+        let message = error.to_string();
+        let message = message
+            .rsplit_once(" at line ")
+            .map_or(&*message, |(start, _)| start);
+        Self {
+            span: Span::new(offset + start, offset + read.len()),
+            message: capitalize(&message.replace("a borrowed string", "a text without `\\`")),
+        }
+    }
+}
+
+fn require(holds: bool, word: &'static str, message: &str) -> Verdict {
+    if holds {
+        Ok(())
+    } else {
+        Err((word, message.to_owned()))
+    }
+}
+
+fn is_name(text: &str) -> bool {
+    !text.is_empty()
+        && text
+            .bytes()
+            .all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it))
+}
+
+impl ProviderFile {
+    pub(super) fn check(&self) -> Verdict {
+        let name = self.provider;
+        require(
+            is_name(name) && !name.contains('_'),
+            name,
+            "`provider` must be the first word of its types",
+        )?;
+        require(!self.sources.is_empty(), name, "`sources` is empty")?;
+        for source in &self.sources {
+            let is_valid =
+                matches!(source.split('/').count(), 2 | 3) && *source == source.to_lowercase();
+            require(
+                is_valid,
+                source,
+                "Write `namespace/type` or `host/namespace/type`, in lower case",
+            )?;
+        }
+        let provider = ProviderRules::with_only_keys(name, &[]);
+        let in_rules = self.rules.iter().flat_map(|rule| rule.types.names());
+        for named in in_rules.chain(self.types.keys()).filter(|it| **it != "*") {
+            require(
+                provider.has_type(named),
+                named,
+                &format!("A type must start with `{name}_`"),
+            )?;
+        }
+        self.rules
+            .iter()
+            .try_for_each(|rule| self.check_rule(rule))?;
+        self.check_groups()?;
+        self.check_hashes()
+    }
+
+    /// The word that is underlined for a mistake in a rule.
+    fn anchor(&self, rule: &OverlapRule) -> &'static str {
+        rule.types.names().first().unwrap_or(&self.provider)
+    }
+
+    fn templates<'a>(&'a self, rule: &'a OverlapRule) -> impl Iterator<Item = &'a ValueTemplate> {
+        let scope = rule.scope.and_then(|name| self.scopes.get(name));
+        rule.key
+            .iter()
+            .chain(&rule.entry)
+            .chain(scope.into_iter().flatten())
+    }
+
+    fn check_rule(&self, rule: &OverlapRule) -> Verdict {
+        use OverlapEffect::{Adopts, AdoptsIfEqual, Deletes, DeletesOrFails, Empty, Fails, Shares};
+        let at = self.anchor(rule);
+        require(!rule.types.names().is_empty(), at, "A rule has no `type`")?;
+        match rule.scope {
+            Some(scope) => require(
+                self.scopes.contains_key(scope),
+                scope,
+                "`scopes` lacks this name",
+            )?,
+            None => require(
+                !rule.key.is_empty(),
+                at,
+                "A rule needs a `key` or a `scope`",
+            )?,
+        }
+        let is_list = rule.role == OverlapRole::List;
+        require(
+            rule.list.is_some() == is_list,
+            at,
+            "The role `list` needs the field `list`, and no other role has it",
+        )?;
+        require(
+            rule.entry.len() <= MAX_ENTRY_PARTS,
+            at,
+            &format!("`entry` has more than {MAX_ENTRY_PARTS} parts"),
+        )?;
+        let (effects, names): (&[_], _) = match rule.role {
+            OverlapRole::Slot => (
+                &[Fails, Adopts, AdoptsIfEqual, Shares],
+                "`fails`, `adopts`, `adopts-if-equal` or `shares`",
+            ),
+            OverlapRole::Reader => (&[Fails, Empty], "`fails` or `empty`"),
+            _ => (
+                &[Deletes, Fails, DeletesOrFails],
+                "`deletes`, `fails` or `deletes-or-fails`",
+            ),
+        };
+        require(
+            effects.contains(&rule.effect),
+            at,
+            &format!("The `effect` of this role is {names}"),
+        )?;
+        let mut inputs = self.templates(rule).flat_map(ValueTemplate::inputs);
+        inputs.try_for_each(|(input, _)| match input {
+            KeyInput::Attribute(path) | KeyInput::Written(path) | KeyInput::Provider(path) => require(
+                path == "." || path.split('.').all(is_name),
+                path,
+                "This is no attribute. Write `block.name` without an index, and `, ` between alternatives",
+            ),
+            KeyInput::Placement(PlacementPart::Account | PlacementPart::Declared) => {
+                require(self.endpoint.is_some(), at, "The rule needs an endpoint, but the file has no `endpoint`")
+            }
+            KeyInput::Placement(_) | KeyInput::Id => require(false, at, "Only `@endpoint` and `@declared` start with `@`"),
+        })
+    }
+
+    fn check_groups(&self) -> Verdict {
+        let mut lengths = BTreeMap::new();
+        for rule in &self.rules {
+            let (group, length) = (rule.group_in_file(), self.templates(rule).count());
+            let first = *lengths
+                .entry((rule.role.relation().as_str(), group))
+                .or_insert(length);
+            let message = format!(
+                "The rules of the group `{group}` never meet, because their keys differ in length"
+            );
+            require(first == length, self.anchor(rule), &message)?;
+        }
+        Ok(())
+    }
+
+    /// A state keeps one hash of each attribute.
+    fn check_hashes(&self) -> Verdict {
+        let mut uses: BTreeMap<_, Vec<(&str, &[NormalForm])>> = BTreeMap::new();
+        for rule in &self.rules {
+            let scope = rule.scope.iter().flat_map(|name| &self.scopes[name]);
+            for (path, forms) in rule
+                .own_attributes()
+                .chain(scope.flat_map(ValueTemplate::attributes))
+            {
+                let uses = uses.entry(path).or_default();
+                for &name in rule.types.names() {
+                    let differs = uses.iter().any(|&(other, other_forms)| {
+                        (other == name || other == "*" || name == "*")
+                            && other_forms != forms
+                            && forms
+                                .iter()
+                                .chain(other_forms)
+                                .any(|it| *it == NormalForm::Hash)
+                    });
+                    require(
+                        !differs,
+                        path,
+                        "This attribute is stored as a hash, so it needs the same forms in each rule",
+                    )?;
+                    uses.push((name, forms));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A pull request can add a file. It must neither change a built-in rule, nor print a state's values.
+    pub(super) fn check_limits_of_users(&self) -> Verdict {
+        let is_taken = |name: &str| {
+            ProviderRules::built_in().any(|it| it.name == name || it.scope_name() == name)
+                || is_type_without_objects(&format!("{name}_"))
+        };
+        require(
+            !is_taken(self.provider),
+            self.provider,
+            "This provider is built in",
+        )?;
+        for source in &self.sources {
+            require(
+                !ProviderRules::built_in().any(|it| it.has_source(source)),
+                source,
+                "This source is built in",
+            )?;
+        }
+        if let Some(endpoint) = &self.endpoint {
+            require(
+                !is_taken(endpoint.kind),
+                endpoint.kind,
+                "This kind is built in",
+            )?;
+            require(
+                endpoint.objects.is_empty(),
+                endpoint.kind,
+                "Only a built-in provider can have `objects`",
+            )?;
+        }
+        for (attribute, argument) in self.types.values().flat_map(|it| &it.references) {
+            require(
+                argument.is_some(),
+                attribute,
+                "Name the argument that this attribute repeats",
+            )?;
+        }
+        for rule in &self.rules {
+            let (at, group) = (self.anchor(rule), rule.group_in_file());
+            require(
+                TABLES.rules.iter().all(|it| *it.group != *group),
+                at,
+                &format!("The group `{group}` is built in"),
+            )?;
+            let mut forms = self
+                .templates(rule)
+                .flat_map(ValueTemplate::inputs)
+                .flat_map(|(_, forms)| forms);
+            let message = "Use only the forms `api-group`, `dns`, `last`, `lower`, `no-dot`, `no-scheme` and `path`";
+            require(forms.all(|form| USER_FORMS.contains(form)), at, message)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,106 @@
+use super::{ProviderFile, UserFile};
+
+const VALID: &str = r#"{"provider": "flags", "sources": ["acme/flags"],
+"endpoint": {"kind": "flag-server", "argument": "url"},
+"scopes": {"server": ["@endpoint"]},
+"rules": [
+  {"type": "flags_switch", "role": "slot", "scope": "server", "key": ["name|lower"], "effect": "adopts"},
+  {"type": ["flags_switch"], "role": "reader", "scope": "server", "key": ["name|lower"], "effect": "fails"}
+]}"#;
+
+/// The underlined text and the message for the last file.
+fn mistake(texts: &[&str]) -> Option<String> {
+    let found = UserFile::find_mistakes(texts.iter().copied()).last()??;
+    Some(format!(
+        "{}: {}",
+        &texts.last()?[found.span.range()],
+        found.message
+    ))
+}
+
+#[test]
+fn the_built_in_files_have_no_mistake() {
+    let mistakes = ProviderFile::built_in().filter_map(|file| file.check().err());
+    assert_eq!(Vec::from_iter(mistakes), []);
+}
+
+#[test]
+fn each_built_in_rule_was_run_or_names_its_source() {
+    for text in super::BUILT_IN {
+        let file: serde_json::Value = serde_json::from_str(text).unwrap();
+        for rule in file["rules"].as_array().unwrap() {
+            assert!(
+                rule["evidence"] == "run" || rule["source"].is_string(),
+                "{rule}"
+            );
+        }
+    }
+}
+
+#[test]
+fn each_mistake_is_underlined() {
+    assert_eq!(mistake(&[VALID]), None);
+    assert_eq!(
+        mistake(&[VALID, VALID]).unwrap(),
+        "acme/flags: This provider already has a file"
+    );
+    for (old, new, expected) in [
+        ("\"role", "\"rôle", "\"rôle\": Unknown field"),
+        ("slot", "place", "\"place\": Unknown variant"),
+        ("|lower", "|upper", ": Unknown variant `upper`"),
+        ("\n]}", "", ": EOF while parsing"),
+        ("\"flags\"", "\"vault\"", "vault: This provider is built in"),
+        (
+            "\"flags\"",
+            "\"random\"",
+            "random: This provider is built in",
+        ),
+        (
+            "acme/flags",
+            "a.example/hashicorp/aws",
+            "/aws: This source is built in",
+        ),
+        ("acme/flags", "flags", "flags: Write `namespace/type`"),
+        (
+            "flag-server",
+            "kubernetes",
+            "kubernetes: This kind is built in",
+        ),
+        (
+            "\"url\"",
+            r#""url", "objects": {"aws_db_instance": ["id:password"]}"#,
+            "can have `objects`",
+        ),
+        (
+            "\"rules",
+            r#""types": {"flags_switch": {"references": {"token": null}}}, "rules"#,
+            "token: Name the",
+        ),
+        ("flags_switch", "aws_db_instance", "aws_db_instance: "),
+        (
+            "flags_switch",
+            "flag_switch",
+            "flag_switch: A type must start with `flags_`",
+        ),
+        (
+            "\"role",
+            r#""group": "kubernetes object", "role"#,
+            "`kubernetes object` is built in",
+        ),
+        ("|lower", "|starts:a", "flags_switch: Use only the forms"),
+        ("|lower", "", "name: This attribute is stored as a hash"),
+        ("name|lower", "a[0].b", "a[0].b: This is no attribute"),
+        ("name|lower", "@id", "Only `@endpoint`"),
+        ("name|lower", "a\", \"b", "differ in length"),
+        ("\"server\",", "\"cluster\",", "cluster: `scopes` lacks"),
+        ("slot", "list", "needs the field `list`"),
+        (
+            ", \"effect\": \"adopts\"",
+            "",
+            "The `effect` of this role is `fails`, `adopts`",
+        ),
+    ] {
+        let found = mistake(&[&VALID.replacen(old, new, 1)]).unwrap_or_default();
+        assert!(found.contains(expected), "{new}: {found}");
+    }
+}

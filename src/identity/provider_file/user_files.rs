@@ -1,0 +1,154 @@
+//! The provider files that workspaces add to the built-in ones.
+//!
+//! The readers of states and plans ask for the rules of a type without knowing a workspace. So the
+//! process has one list, and the [registry](crate::identity::IdentityRegistry) of each workspace says
+//! which of its files count there. Rules borrow from their text, which is therefore never freed.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use parking_lot::{Mutex, RwLock};
+
+use crate::base::cache::Digest;
+use crate::identity::ProviderRules;
+use crate::identity::overlap::stable_hash;
+use crate::identity::tables::{TABLES, TypeTables};
+use crate::identity::template::ValueTemplate;
+
+use super::{FileMistake, ProviderFile};
+
+const MAX_BYTES: usize = 256 * 1024;
+
+/// All versions so far. Of several for one provider, the last one counts.
+static FILES: RwLock<Vec<&UserFile>> = RwLock::new(Vec::new());
+
+/// The length of [`FILES`]. Each row of a state asks for it, which must need no lock.
+static COUNT: AtomicUsize = AtomicUsize::new(0);
+
+/// One valid version of a user's file.
+pub(crate) struct UserFile {
+    /// A hash of its JSON, whichever way that is formatted.
+    pub digest: u64,
+    pub(in crate::identity) tables: TypeTables,
+}
+
+impl UserFile {
+    /// Checks the texts of a workspace's files. Each gets its first mistake, if it has one.
+    pub(crate) fn find_mistakes<'a>(
+        texts: impl Iterator<Item = &'a str>,
+    ) -> impl Iterator<Item = Option<FileMistake>> {
+        read_all(texts).map(Result::err)
+    }
+
+    /// Lets the valid files count from now on. Returns their digests.
+    pub(crate) fn add_all<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<u64> {
+        let valid = read_all(texts).flatten();
+        valid
+            .filter_map(|(file, digest)| Some(Self::add(file, digest)?.digest))
+            .collect()
+    }
+
+    /// `None` if the process has no numbers left for the rules. The provider then has no rules.
+    fn add(file: ProviderFile, digest: u64) -> Option<&'static Self> {
+        let mut files = FILES.write();
+        let added = match files.iter().position(|it| it.digest == digest) {
+            Some(position) => files.remove(position),
+            None => {
+                let counts = files.iter().map(|it| it.tables.rules.len());
+                let tables =
+                    TypeTables::for_user_file(file, TABLES.rules.len() + counts.sum::<usize>())?;
+                Box::leak(Box::new(Self { digest, tables }))
+            }
+        };
+        files.push(added);
+        COUNT.store(files.len(), Ordering::Release);
+        Some(added)
+    }
+
+    pub(in crate::identity) fn provider(&self) -> &ProviderRules {
+        &self.tables.file_providers[0]
+    }
+
+    pub(in crate::identity) fn find(
+        is_wanted: impl Fn(&ProviderRules) -> bool,
+    ) -> Option<&'static Self> {
+        FILES
+            .read()
+            .iter()
+            .copied()
+            .rfind(|it| is_wanted(it.provider()))
+    }
+
+    pub(crate) fn for_type(resource_type: &str) -> Option<&'static Self> {
+        Self::find(|provider| provider.has_type(resource_type))
+    }
+
+    pub(in crate::identity) fn all() -> Vec<&'static Self> {
+        FILES.read().clone()
+    }
+
+    /// Grows with each new version of a file.
+    pub(crate) fn count() -> usize {
+        COUNT.load(Ordering::Acquire)
+    }
+
+    /// Stands for the files, and for the numbers of their rules.
+    pub(crate) fn digest_all() -> Digest {
+        Digest::new(Vec::from_iter(
+            FILES
+                .read()
+                .iter()
+                .map(|it| (it.digest, it.tables.first_rule)),
+        ))
+    }
+}
+
+fn read_all<'a>(
+    texts: impl Iterator<Item = &'a str>,
+) -> impl Iterator<Item = Result<(ProviderFile, u64), FileMistake>> {
+    let mut names = BTreeSet::new();
+    texts.map(move |text| {
+        if text.len() > MAX_BYTES {
+            let message = format!("The file is larger than {} KiB", MAX_BYTES / 1024);
+            return Err(FileMistake::at_word(text, ("", message)));
+        }
+        let text = intern(text);
+        let (file, digest) = read(text)?;
+        let mut own = file.sources.iter().copied().chain([file.provider]);
+        match own.find(|name| !names.insert(*name)) {
+            Some(name) => Err(FileMistake::at_word(
+                text,
+                (name, "This provider already has a file".to_owned()),
+            )),
+            None => Ok((file, digest)),
+        }
+    })
+}
+
+fn read(text: &'static str) -> Result<(ProviderFile, u64), FileMistake> {
+    let to_mistake = |error| FileMistake::from_json(text, &error);
+    let json: serde_json::Value = serde_json::from_str(text).map_err(to_mistake)?;
+    let mut file: ProviderFile = serde_json::from_str(text).map_err(to_mistake)?;
+    let digest = stable_hash(None, &[&json.to_string()]);
+    file.scopes
+        .values_mut()
+        .flatten()
+        .for_each(ValueTemplate::hash_attributes);
+    file.rules
+        .iter_mut()
+        .for_each(|rule| rule.restrict_to_file(digest));
+    let verdict = file.check_limits_of_users().and_then(|()| file.check());
+    verdict.map_err(|wrong| FileMistake::at_word(text, wrong))?;
+    Ok((file, digest))
+}
+
+fn intern(text: &str) -> &'static str {
+    static TEXTS: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+    let mut texts = TEXTS.lock();
+    let interned = texts
+        .get(text)
+        .copied()
+        .unwrap_or_else(|| text.to_owned().leak());
+    texts.insert(interned);
+    interned
+}

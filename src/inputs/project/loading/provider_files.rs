@@ -1,0 +1,51 @@
+//! Loads the files of the setting `provider_files`. Only their saved text counts, because each new
+//! version makes the workspace read all states again.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::identity::UserFile;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{Overlay, TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::inputs::settings::Settings;
+
+use super::layout::{PassedFiles, WorkspaceLayout};
+use super::load::load_config_file;
+
+impl Workspace {
+    /// Loads the provider files before a workspace exists. The reader of plans needs their rules.
+    pub(crate) fn preload_provider_files(root: &Path) {
+        if let Some(file) = read(&root.join(WORKSPACE_FILE)) {
+            let (layout, no_stacks) = (
+                WorkspaceLayout::new(&Settings::read_file(&file)),
+                BTreeSet::new(),
+            );
+            let files =
+                PassedFiles::find((root, &Overlay::default()), &layout, &no_stacks, &no_stacks);
+            add_files(&files.provider_files);
+        }
+    }
+
+    pub(super) fn reload_provider_files(&mut self) {
+        let files = add_files(&self.listing.passed_files.provider_files);
+        let registry = self.registry.with_user_files(files);
+        if registry != *self.registry {
+            self.registry = Arc::new(registry);
+            self.pending_changes.layout = true;
+            self.states
+                .values_mut()
+                .for_each(|state| state.stamp = None);
+        }
+    }
+}
+
+/// The checks report a file that cannot be read, or has a mistake.
+fn add_files(paths: &BTreeSet<PathBuf>) -> Vec<u64> {
+    let files = Vec::from_iter(paths.iter().filter_map(|path| read(path)));
+    UserFile::add_all(files.iter().map(|file| file.source().text()))
+}
+
+fn read(path: &Path) -> Option<Arc<ConfigFile>> {
+    load_config_file(&path.into(), None, &TrackedConfigFile::default()).on_disk
+}

@@ -1,0 +1,115 @@
+//! The names of the attributes and tags that the rules of any provider read.
+
+use std::cell::Cell;
+
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+
+use crate::identity::overlap::OverlapType;
+use crate::identity::search::{FILTER_BLOCK, SearchType};
+use crate::identity::template::split_path;
+use crate::identity::{CLOUDS, ProviderRules, UserFile};
+
+#[derive(Clone, Copy)]
+pub(super) enum NameKind {
+    Text,
+    TagMap,
+    TagKey,
+    /// An argument, with the value that keeps the object of a destroyed resource.
+    Keeps(&'static str),
+    /// An attribute that only a search, or the key of a slot, a list or a parent has.
+    Key,
+    /// The `filter` blocks of a search.
+    Filters,
+}
+
+pub(super) const NAME: &str = "name";
+
+pub(super) struct KnownNames {
+    /// See [`UserFile::count`].
+    user_files: usize,
+    kinds: FxHashMap<&'static [u8], (&'static str, NameKind)>,
+    /// The ends of all nested paths, by their first step: `b.c` and `c` for `a.b.c`.
+    nested_paths: FxHashMap<&'static str, Vec<&'static str>>,
+}
+
+impl KnownNames {
+    /// The names with those of all provider files so far.
+    #[inline]
+    pub(super) fn current() -> &'static Self {
+        static NEWEST: Mutex<Option<&KnownNames>> = Mutex::new(None);
+        thread_local!(static LAST: Cell<Option<&'static KnownNames>> = const { Cell::new(None) });
+        let count = UserFile::count();
+        let is_current = |names: &&Self| names.user_files >= count;
+        LAST.get().filter(is_current).unwrap_or_else(|| {
+            let mut newest = NEWEST.lock();
+            let names = newest
+                .filter(is_current)
+                .unwrap_or_else(|| Box::leak(Box::new(Self::new(count))));
+            *newest = Some(names);
+            LAST.set(*newest);
+            names
+        })
+    }
+
+    fn new(user_files: usize) -> Self {
+        let mut nested_paths: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        for mut path in OverlapType::all_stored_attributes() {
+            while let Some((_, end)) = path.split_once('.') {
+                let ends = nested_paths.entry(split_path(end).0).or_default();
+                ends.extend((!ends.contains(&end)).then_some(end));
+                path = end;
+            }
+        }
+        let kinds = list_kinds().into_iter();
+        Self {
+            user_files,
+            kinds: kinds
+                .map(|(name, kind)| (name.as_bytes(), (name, kind)))
+                .collect(),
+            nested_paths,
+        }
+    }
+
+    #[inline]
+    pub(super) fn find(&self, name: impl AsRef<[u8]>) -> Option<(&'static str, NameKind)> {
+        self.kinds.get(name.as_ref()).copied()
+    }
+
+    /// The paths below an attribute that start with this step.
+    pub(super) fn nested_paths(&self, step: &str) -> &[&'static str] {
+        self.nested_paths.get(step).map_or(&[], |paths| paths)
+    }
+}
+
+fn list_kinds() -> FxHashMap<&'static str, NameKind> {
+    let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
+    for (source, scheme) in ProviderRules::possible_inputs() {
+        let maps = scheme.all.into_iter().chain([scheme.own]);
+        names.extend(
+            source
+                .attributes()
+                .iter()
+                .map(|name| (*name, NameKind::Text)),
+        );
+        names.extend(maps.map(|name| (name, NameKind::TagMap)));
+        names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
+    }
+    names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
+    let keeping = CLOUDS.iter().flat_map(|it| it.keeping_arguments);
+    names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
+    for path in OverlapType::all_stored_attributes() {
+        // An inventory has the whole path as a name.
+        for name in path.split('.').take(1).chain([path]) {
+            names.entry(name).or_insert(NameKind::Key);
+        }
+    }
+    for search in SearchType::all() {
+        names.extend(search.tags_argument.map(|name| (name, NameKind::TagMap)));
+        for name in search.attributes() {
+            names.entry(name).or_insert(NameKind::Key);
+        }
+    }
+    names.insert(FILTER_BLOCK, NameKind::Filters);
+    names
+}

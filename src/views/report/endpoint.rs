@@ -1,0 +1,68 @@
+//! The cluster or server of a resource and its proof, in words and as JSON.
+
+use serde_json::{Value, json};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::scope_fix::format_key;
+use crate::engine::plan::{Endpoint, EndpointProof, ResourceEndpoint, rows};
+use crate::identity::{Address, EndpointSource, ProviderRules};
+use crate::inputs::project::{StackId, WORKSPACE_FILE};
+
+pub(crate) struct EndpointReport {
+    source: &'static EndpointSource,
+    found: ResourceEndpoint,
+}
+
+impl EndpointReport {
+    /// `None` unless the scope of the resource is a cluster or a server.
+    pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
+        Some(Self {
+            source: ProviderRules::for_type(&address.resource_type).endpoint()?,
+            found: rows::find_endpoint(&snapshot.stacks[stack], &snapshot.registry, address)?,
+        })
+    }
+
+    /// `quote` writes a value, or the name of a resource.
+    pub(crate) fn describe(&self, quote: impl Fn(&str) -> String) -> String {
+        let argument = format!(
+            "`{}` of its provider",
+            self.source.argument.unwrap_or_default()
+        );
+        let unknown = |reason: &str| match &self.found.missing_scope {
+            Some(key) => format!(
+                "unknown, because {reason}. Set `scopes = {{ {} = \"NAME\" }}` in {WORKSPACE_FILE}",
+                format_key(key)
+            ),
+            None => format!("unknown, because {reason}"),
+        };
+        match &self.found.endpoint {
+            Endpoint::Known(_, EndpointProof::Setting(value)) => {
+                format!("{}, from `scopes`", quote(value))
+            }
+            Endpoint::Known(id, EndpointProof::Object(resource)) => format!(
+                "{}, because {argument} is the address of {}",
+                quote(id),
+                quote(resource)
+            ),
+            Endpoint::Known(url, EndpointProof::Url) => format!("{}, from {argument}", quote(url)),
+            Endpoint::Known(url, EndpointProof::Default) => {
+                format!("{}, because {argument} is not set", quote(url))
+            }
+            Endpoint::Unnamed => unknown("its provider has no public address"),
+            Endpoint::Unknown => unknown("the address of its provider leads to no known object"),
+            Endpoint::TurnedOff => "none, because it is `null` in `scopes`".to_owned(),
+        }
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let known = match &self.found.endpoint {
+            Endpoint::Known(_, EndpointProof::Setting(value)) => Some((value, "setting")),
+            Endpoint::Known(id, EndpointProof::Object(_)) => Some((id, "object")),
+            Endpoint::Known(url, EndpointProof::Url) => Some((url, "url")),
+            Endpoint::Known(url, EndpointProof::Default) => Some((url, "default")),
+            Endpoint::Unnamed | Endpoint::Unknown | Endpoint::TurnedOff => None,
+        };
+        let (value, proof) = known.unzip();
+        json!({ "kind": self.source.kind, "value": value, "proof": proof, "message": self.describe(str::to_owned) })
+    }
+}
