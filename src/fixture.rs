@@ -34,7 +34,7 @@ use crate::base::text::{FileEncoding, Span};
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::checks::{self, Finding};
 use crate::engine::plan::is_needed_argument;
-use crate::identity::{Address, ProviderRules, IdentityRegistry, Mode, TagScheme};
+use crate::identity::{Address, IdentityRegistry, Mode, ProviderRules, TagScheme};
 use crate::inputs::project::{GivenPlan, Workspace};
 use crate::inputs::settings::Settings;
 use crate::inputs::state::saved_plan::read_plan;
@@ -296,7 +296,8 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
             let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
             let scheme = TagScheme::for_type(&address.resource_type);
             let source = ProviderRules::for_type(&address.resource_type).public_source();
-            let mut provider = source.unwrap_or_else(|| "registry.terraform.io/hashicorp/aws".into());
+            let mut provider =
+                source.unwrap_or_else(|| "registry.terraform.io/hashicorp/aws".into());
             let mut alias = String::new();
             let mut instance = Map::new();
             let mut attributes = Map::from_iter([("timeouts".to_owned(), Value::Null)]);
@@ -336,7 +337,9 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                             json!(value)
                         };
                         match name.split_once('.') {
-                            Some((block, name)) => attributes.entry(block).or_insert(json!([{}]))[0][name] = value,
+                            Some((block, name)) => {
+                                attributes.entry(block).or_insert(json!([{}]))[0][name] = value
+                            }
                             None => _ = attributes.insert(name.into(), value),
                         }
                     }

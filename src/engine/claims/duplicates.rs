@@ -1,11 +1,15 @@
 //! Finds objects that are claimed at more than one address.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
+
+use rustc_hash::FxHashSet;
 
 use crate::engine::plan::Action;
 use crate::identity::Server;
 use crate::inputs::project::OtherClaim;
+use crate::inputs::project::StateIdentity;
 
 use super::facts::StatePresence;
 use super::object_uses::Claimant;
@@ -323,8 +327,16 @@ fn distinct_claims<'a>(
 ) -> Vec<Claimant<'a>> {
     let all: Vec<_> = managers.iter().copied().filter(is_included).collect();
     let mut claims = dedup_by_address(all.clone());
+    let separate = LazyCell::new(|| {
+        let flags = StateIdentity::find_separate(all.iter().map(|it| &it.stack.state));
+        let claims = all.iter().zip(flags);
+        FxHashSet::from_iter(
+            claims.filter_map(|(claim, is_separate)| is_separate.then_some(claim.stack.id)),
+        )
+    });
     claims.retain(|claim| {
         claim.role.presence != StatePresence::New
+            || separate.contains(&claim.stack.id)
             || !all.iter().any(|other| may_repeat(claim, other))
     });
     claims

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
     Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
-    RowServers, Stack, StackIds, StackOutputs, Successor,
+    RowServers, Stack, StackIds, StackOutputs, Successors,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
@@ -36,7 +36,7 @@ pub(crate) struct StackFacts {
     pub(crate) ids: StackIds,
     pub(super) searches: SearchFacts,
     pub(super) short_ids: ShortIds,
-    pub(super) successors: Box<[Successor]>,
+    pub(super) successors: Successors,
     pub(super) servers: RowServers,
     pub(super) new_reads: Box<[NewRead]>,
     pub(super) state_reads: Box<[StateRead]>,

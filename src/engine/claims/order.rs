@@ -169,14 +169,13 @@ impl ClaimIndex {
         let old = reader.uses_of_row(read.previous?).first()?;
         let wanted = LookupName::certain(read.name.clone());
         let is_renaming = |owner: &Claimant| {
-            let mut successors = owner.stack.successors.iter();
+            let mut successors = owner.stack.successors.find(&wanted).into_iter();
             owner.role.action.removes_object()
                 && !owner.stack.state.is_same(&reader.state)
                 && !reader.is_apart(old.row, owner.stack, owner.object.row)
                 && successors.any(|successor| {
                     successor.doubt.is_none()
                         && successor.resource_type == read.address.resource_type
-                        && successor.name.may_match(&wanted)
                 })
         };
         let owner = self.managers_of(&old.key()).into_iter().find(is_renaming)?;

@@ -8,6 +8,7 @@ use rayon::prelude::*;
 
 use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
+use crate::inputs::project::StateIdentity;
 use crate::inputs::project::{OtherClaim, StackId};
 
 use super::facts::ObjectUse;
@@ -18,6 +19,9 @@ use super::{
     Victim, Victims, harm,
 };
 
+/// For so few users of a key, a comparison of their states in pairs is the fastest.
+const MAX_PAIRED_USERS: usize = 16;
+
 /// One use of a key, with its stack.
 #[derive(Clone, Copy)]
 pub(super) struct KeyUser<'a> {
@@ -25,6 +29,8 @@ pub(super) struct KeyUser<'a> {
     pub(super) used: &'a OverlapUse,
     /// The objects of its row.
     objects: &'a [ObjectUse],
+    /// Whether it is known that no other user of the key may have its state.
+    has_own_state: bool,
 }
 
 /// All uses of one key, sorted by stack and row. The search names them by their positions.
@@ -39,7 +45,13 @@ struct KeyUsers<'a> {
 }
 
 impl<'a> KeyUsers<'a> {
-    fn new(all: Vec<KeyUser<'a>>) -> Self {
+    fn new(mut all: Vec<KeyUser<'a>>) -> Self {
+        if all.len() > MAX_PAIRED_USERS {
+            let separate = StateIdentity::find_separate(all.iter().map(|it| &it.stack.state));
+            for (user, is_separate) in all.iter_mut().zip(separate) {
+                user.has_own_state = is_separate;
+            }
+        }
         let staying = (0..all.len()).filter(|at| all[*at].used.stays());
         let (readers, staying) =
             staying.partition(|at| all[*at].used.role() == OverlapRole::Reader);
@@ -242,6 +254,7 @@ impl<'a> KeyUser<'a> {
             stack,
             used,
             objects,
+            has_own_state: false,
         }
     }
 
@@ -389,12 +402,17 @@ impl<'a> KeyUser<'a> {
     /// Whether a use belongs to another stack on the same server, and to no duplicate of this
     /// resource.
     pub(super) fn can_meet(&self, other: &Self) -> bool {
-        !other.stack.state.is_same(&self.stack.state)
+        let has_other_state = if self.has_own_state && other.has_own_state {
+            !std::ptr::eq(self.stack, other.stack)
+        } else {
+            !other.stack.state.is_same(&self.stack.state)
+                && !self.may_repeat(other)
+                && !other.may_repeat(self)
+        };
+        has_other_state
             && !self
                 .stack
                 .is_apart(self.used.row, other.stack, other.used.row)
-            && !self.may_repeat(other)
-            && !other.may_repeat(self)
             && !self.has_identity_of(other)
     }
 

@@ -127,11 +127,8 @@ impl StackFacts {
         wanted: &LookupName,
     ) -> Option<Option<HarmDoubt>> {
         let mut doubt = None;
-        for successor in &self.successors {
-            if successor.resource_type == resource_type
-                && successor.name.may_match(wanted)
-                && !self.gets_other_id(successor, wanted)
-            {
+        for successor in self.successors.find(wanted) {
+            if successor.resource_type == resource_type && !self.gets_other_id(successor, wanted) {
                 doubt.get_or_insert(successor.doubt.as_ref()?);
             }
         }

@@ -43,7 +43,7 @@ pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
     LookupName, Move, NewAddress, NewAddresses, NewRead, OutputRead, OverlapUse, PlannedOutcome,
     PossibleRead, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig, SearchIndex,
-    SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
+    SectionTags, StackOutputs, Successor, Successors, UnknownReference, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row,
 };
 pub(crate) use model::{

@@ -67,7 +67,7 @@ pub(crate) use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub(crate) use servers::RowServers;
 pub use stack::Stack;
 pub(super) use stack::StackPlan;
-pub(crate) use successor::{Successor, SuccessorName};
+pub(crate) use successor::{Successor, SuccessorName, Successors};
 pub(super) use successor::{may_be_named, removed_types};
 pub use tags::Tag;
 pub(crate) use tags::{ResolvedTagValue, SectionTags, UnrecognizedKey};

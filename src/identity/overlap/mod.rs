@@ -231,7 +231,8 @@ impl OverlapRule {
     /// The rules for the same service that have this relation and group.
     fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
         let rules = TypeTables::all().flat_map(|tables| &tables.rules).copied();
-        rules.filter(move |other| (other.group_key, other.service) == (self.group_key, self.service))
+        rules
+            .filter(move |other| (other.group_key, other.service) == (self.group_key, self.service))
     }
 
     /// Fills in the fields that follow from the row and the file of the rule.

@@ -69,7 +69,10 @@ fn each_list_and_parent_has_a_counterpart() {
         .filter(|rule| rule.role != OverlapRole::Slot)
     {
         // Two lists that clear their entries harm each other.
-        assert!(counterparts(rule).next().is_some() || rule.clears, "{rule:?}");
+        assert!(
+            counterparts(rule).next().is_some() || rule.clears,
+            "{rule:?}"
+        );
         for other in counterparts(rule) {
             let form =
                 |rule: &OverlapRule| (rule.scope_parts.len(), rule.key.len(), rule.entry.len());

@@ -135,7 +135,7 @@ mod tests {
         "variables",
         "environment",
         "scopes",
-"provider_files",
+        "provider_files",
         "harmless_hooks",
         "stack",
         "index",
@@ -161,7 +161,14 @@ mod tests {
         );
         assert_eq!(
             names("variables = {}\n$0")[4..],
-            ["environment", "scopes", "provider_files", "harmless_hooks", "stack", "index"]
+            [
+                "environment",
+                "scopes",
+                "provider_files",
+                "harmless_hooks",
+                "stack",
+                "index"
+            ]
         );
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");

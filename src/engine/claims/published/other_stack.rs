@@ -237,7 +237,7 @@ impl FactsBuilder {
             ids: self.ids.finish(),
             searches: SearchFacts::default(),
             short_ids: ShortIds::default(),
-            successors: Box::default(),
+            successors: Default::default(),
             servers: RowServers::default(),
             new_reads: Box::default(),
             state_reads: self.state_reads.into(),

@@ -137,7 +137,9 @@ impl Evaluation<'_> {
             // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
             // provider.
             _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),
-            ValueData::Object(_) | ValueData::Partial(..) if is_kept_whole(resource, attribute) => value,
+            ValueData::Object(_) | ValueData::Partial(..) if is_kept_whole(resource, attribute) => {
+                value
+            }
             _ => Value::unknown(),
         }
     }
@@ -187,8 +189,15 @@ impl Evaluation<'_> {
 
 /// Whether the table of types says that the state repeats an argument with all its parts.
 fn is_kept_whole(resource: &MergedBlock, argument: &str) -> bool {
-    let known = resource.base().resource().and_then(|(_, name, _)| OverlapType::find(name));
-    known.is_some_and(|known| known.references().any(|it| it == (argument, Some(argument))))
+    let known = resource
+        .base()
+        .resource()
+        .and_then(|(_, name, _)| OverlapType::find(name));
+    known.is_some_and(|known| {
+        known
+            .references()
+            .any(|it| it == (argument, Some(argument)))
+    })
 }
 
 /// The tags that a provider records. It removes null entries, and may turn other values into text.

@@ -14,6 +14,7 @@ use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::{KeyGaps, UnidentifiedInstances};
+use super::lookup_name::LookupName;
 use super::mentioned_ids::{FutureUses, IdArgument};
 use super::new_address::NewAddresses;
 use super::new_read::NewRead;
@@ -26,7 +27,7 @@ use super::scopes::{NewName, ShownScope};
 use super::search::SearchableObjects;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
-use super::successor::{Successor, SuccessorIndex};
+use super::successor::{Successor, Successors};
 
 /// A planned stack.
 #[derive(Debug)]
@@ -43,7 +44,7 @@ pub struct Stack {
     pub(crate) key_gaps: KeyGaps,
     pub(in crate::engine::plan) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
-    pub(crate) successors: Box<[Successor]>,
+    pub(crate) successors: Successors,
     pub(crate) servers: RowServers,
     /// The data sources that ask for an object which they have not read before.
     pub(crate) new_reads: Box<[NewRead]>,
@@ -99,7 +100,7 @@ pub(in crate::engine::plan) struct LazyIndexes {
     /// This field and `future_uses` also list the files that their evaluation read.
     pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
     pub future_uses: OnceLock<(FutureUses, FileStamps)>,
-    unplanned_successors: OnceLock<SuccessorIndex>,
+    unplanned_successors: OnceLock<Successors>,
     pub new_addresses: OnceLock<NewAddresses>,
     pub searchable_objects: OnceLock<SearchableObjects>,
     related_removals: OnceLock<RelatedRemovals>,
@@ -148,7 +149,7 @@ impl Stack {
             new_names: plan.new_names.into(),
             key_gaps: plan.key_gaps,
             shown_scopes: plan.shown_scopes.into(),
-            successors: plan.successors.into(),
+            successors: Successors::new(plan.successors),
             servers: plan.servers,
             new_reads: plan.new_reads.into(),
             resource_configs: plan.resource_configs,
@@ -217,9 +218,9 @@ impl Stack {
     /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
         let index = &self.indexes.unplanned_successors;
-        index
-            .get_or_init(|| SuccessorIndex::new(&self.successors, &self.rows))
-            .find(id)
+        let unplanned = index.get_or_init(|| self.successors.without_rows(&self.rows));
+        let found = unplanned.find(&LookupName::certain(id)).into_iter();
+        found.filter_map(|successor| successor.address.as_ref())
     }
 
     pub(crate) fn related_removals(&self) -> &RelatedRemovals {

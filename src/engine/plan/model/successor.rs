@@ -1,7 +1,7 @@
 //! New objects that a reader may find in place of a removed one.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
 use index_vec::IndexSlice;
@@ -48,37 +48,68 @@ pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet
         .collect()
 }
 
-/// The successors that have a known name and no row, by the last segment of their name.
-#[derive(Debug)]
-pub(crate) struct SuccessorIndex(FxHashMap<String, Vec<Successor>>);
+/// The successors of one stack.
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct Successors {
+    all: Box<[Successor]>,
+    /// Their positions, by the last segment of a known name and by its hash. `None` has all others.
+    #[serde(skip)]
+    by_name: OnceLock<FxHashMap<Option<String>, Vec<usize>>>,
+}
 
-impl SuccessorIndex {
-    pub(crate) fn new(successors: &[Successor], rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
-        let rows = rows.iter().filter(|row| !row.has_only_keys());
-        let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
-        let mut by_name: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        for successor in successors {
-            if let (Some(address), SuccessorName::Known(name)) =
-                (&successor.address, &successor.name)
-                && !rows.contains(address)
-            {
-                by_name
-                    .entry(last_segment(name))
-                    .or_default()
-                    .push(successor.clone());
+impl Successors {
+    pub(crate) fn new(all: Vec<Successor>) -> Self {
+        Self {
+            all: all.into(),
+            by_name: OnceLock::new(),
+        }
+    }
+
+    /// Those that a reader may find, in their order.
+    pub(crate) fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
+        let by_name = self.by_name.get_or_init(|| self.group_by_name());
+        let groups = [None, Some(last_segment(&wanted.text))].map(|key| by_name.get(&key));
+        let positions = BTreeSet::from_iter(groups.into_iter().flatten().flatten());
+        let candidates = positions.into_iter().map(|at| &self.all[*at]);
+        candidates.filter(|it| it.name.may_match(wanted)).collect()
+    }
+
+    fn group_by_name(&self) -> FxHashMap<Option<String>, Vec<usize>> {
+        let mut groups: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        for (position, successor) in self.all.iter().enumerate() {
+            let mut add = |key| groups.entry(key).or_default().push(position);
+            if let SuccessorName::Known(name) = &successor.name {
+                add(Some(last_segment(name)));
+                add(Some(hash_name(name)));
+            } else {
+                add(None);
             }
         }
-        Self(by_name)
+        groups
     }
 
-    pub(crate) fn find(&self, id: &str) -> impl Iterator<Item = &Address> {
-        let candidates = self.0.get(&last_segment(id)).into_iter().flatten();
-        let wanted = LookupName::certain(id);
-        candidates
-            .filter(move |successor| successor.name.may_match(&wanted))
-            .filter_map(|successor| successor.address.as_ref())
+    /// Those with a known name and no row.
+    pub(super) fn without_rows(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
+        let rows = rows.iter().filter(|row| !row.has_only_keys());
+        let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
+        let unplanned = self.all.iter().filter(|successor| {
+            matches!(successor.name, SuccessorName::Known(_))
+                && successor
+                    .address
+                    .as_ref()
+                    .is_some_and(|it| !rows.contains(it))
+        });
+        Self::new(unplanned.cloned().collect())
     }
 }
+
+impl PartialEq for Successors {
+    fn eq(&self, other: &Self) -> bool {
+        self.all == other.all
+    }
+}
+
+impl Eq for Successors {}
 
 fn last_segment(name: &str) -> String {
     let mut segments = id_segments(name.trim_end_matches('.'));

@@ -1,5 +1,7 @@
 //! Decides whether two stacks have, or may have, the same state.
 
+mod separate;
+
 use std::ffi::OsStr;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
@@ -206,6 +208,7 @@ impl StateIdentity {
         }
         let reason = self.compare_backends(other);
         let reason = reason.or_else(|| self.compare_origins(other));
+        debug_assert!(reason.is_none() || !Self::find_separate([self, other].into_iter())[0]);
         reason.map_or(SameState::Different, SameState::MayBeSame)
     }
 

@@ -79,7 +79,7 @@ use crate::engine::claims::{StackDependency, Timing};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use unused_reads::find_unused_reads;
+use unused_reads::{UnusedReads, find_unused_reads};
 
 pub(crate) const CHECK: Check = Check {
     code: "dependency-cycle",
@@ -105,8 +105,8 @@ struct Cycles<'a> {
     graph: DiGraphMap<StackId, usize>,
     /// For each stack on a cycle, all stacks of that cycle.
     members: BTreeMap<StackId, Arc<[StackId]>>,
-    /// The results of [`Self::advise_deletion`].
-    deletions: RefCell<BTreeMap<StackPair, Option<String>>>,
+    /// By reader. Filled when a finding needs them.
+    unused_reads: RefCell<BTreeMap<StackId, UnusedReads>>,
 }
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -184,22 +184,21 @@ impl<'a> Cycles<'a> {
             graph: edges.collect(),
             members,
             pairs,
-            deletions: RefCell::default(),
+            unused_reads: RefCell::default(),
         }
     }
 
     /// The help for a dependency that only unused blocks make.
-    fn advise_deletion(&self, snapshot: &Snapshot, pair: StackPair) -> Option<String> {
-        let describe = || {
-            let blocks = find_unused_reads(snapshot, pair)?;
-            let blocks = join_briefly(blocks.len(), &blocks);
-            Some(format!(
-                "delete {blocks} in {}, which nothing refers to",
-                pair.0
-            ))
-        };
-        let mut known = self.deletions.borrow_mut();
-        known.entry(pair).or_insert_with(describe).clone()
+    fn advise_deletion(&self, snapshot: &Snapshot, (reader, owner): StackPair) -> Option<String> {
+        let mut known = self.unused_reads.borrow_mut();
+        let reads = known
+            .entry(reader)
+            .or_insert_with(|| find_unused_reads(snapshot, reader));
+        let blocks = reads.get(&owner)?.as_ref()?;
+        let blocks = join_briefly(blocks.len(), blocks);
+        Some(format!(
+            "delete {blocks} in {reader}, which nothing refers to"
+        ))
     }
 
     /// The path from the owner back to the reader. `None` if the search takes too long.

@@ -1,27 +1,47 @@
 //! Finds the `terraform_remote_state` blocks that are all that keeps a cycle closed.
 
+use rustc_hash::{FxHashMap, FxHashSet};
+
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::StackDependency;
 use crate::inputs::config::Module;
+use crate::inputs::project::StackId;
 use crate::language::syntax::{Body, Expression, ExpressionKind};
-
-use super::{StackPair, stack_pair};
 
 const DATA_TYPE: &str = "terraform_remote_state";
 
-/// The addresses of the data sources by which a stack depends on another. `None` unless the user can
-/// delete all of them without a further edit.
-pub(super) fn find_unused_reads(snapshot: &Snapshot, pair: StackPair) -> Option<Vec<String>> {
-    let reads = snapshot.dependencies_of(pair.0).iter();
-    let reads = reads.filter(|it| stack_pair(it) == pair && it.timing.is_planned());
-    let names = reads.map(|it| is_unused(snapshot, it)?.then(|| snapshot.reader_name(it)));
-    names
-        .collect::<Option<Vec<_>>>()
-        .filter(|it| !it.is_empty())
+type Names = FxHashSet<Box<str>>;
+
+/// For each stack that a reader depends on: the addresses of the data sources that cause this. `None`
+/// unless the user can delete all of them without a further edit.
+pub(super) type UnusedReads = FxHashMap<StackId, Option<Vec<String>>>;
+
+pub(super) fn find_unused_reads(snapshot: &Snapshot, reader: StackId) -> UnusedReads {
+    let (mut reads, mut used_names) = (UnusedReads::default(), FxHashMap::default());
+    let dependencies = snapshot.dependencies_of(reader).iter();
+    for dependency in dependencies.filter(|it| it.timing.is_planned()) {
+        let is_unused = find_block(snapshot, dependency).is_some_and(|(module, name)| {
+            let used = used_names
+                .entry(&module.directory)
+                .or_insert_with(|| list_used_names(module));
+            used.as_ref().is_some_and(|used| !used.contains(name))
+        });
+        match reads
+            .entry(dependency.owner.stack)
+            .or_insert(Some(Vec::new()))
+        {
+            Some(addresses) if is_unused => addresses.push(snapshot.reader_name(dependency)),
+            addresses => *addresses = None,
+        }
+    }
+    reads
 }
 
-/// `None` for other blocks, and if it is unknown.
-fn is_unused(snapshot: &Snapshot, dependency: &StackDependency) -> Option<bool> {
+/// The module and the name of a `terraform_remote_state` block. `None` for other blocks.
+fn find_block<'a>(
+    snapshot: &'a Snapshot,
+    dependency: &StackDependency,
+) -> Option<(&'a Module, &'a str)> {
     let location = snapshot.location(dependency.reader.row()?)?;
     let file = snapshot.file(&location.path)?;
     let block = file.block_at(location.span.start)?;
@@ -32,38 +52,44 @@ fn is_unused(snapshot: &Snapshot, dependency: &StackDependency) -> Option<bool> 
     if data_type.text != DATA_TYPE || snapshot.has_other_names(&file.path) {
         return None;
     }
-    let module = &snapshot
-        .module_node(*snapshot.nodes_of_file(file).first()?)
-        .module;
-    module.is_complete().then(|| !may_use(module, name.text))
+    let node = snapshot.module_node(*snapshot.nodes_of_file(file).first()?);
+    Some((&node.module, name.text))
 }
 
-fn may_use(module: &Module, name: &str) -> bool {
+/// The names of the blocks that a module refers to. `None` if they are unknown.
+fn list_used_names(module: &Module) -> Option<Names> {
+    let mut names = module.is_complete().then(Names::default)?;
     let files = module.files.iter();
-    let mut files = files.filter(|file| file.source().text().contains(DATA_TYPE));
-    // In JSON, `depends_on` has texts.
-    files.any(|file| {
-        let mut bodies = file.block_ids().map(|id| file.parse_body_uncached(id));
-        file.syntax().is_none() || bodies.any(|body| body_may_use(&body, name))
-    })
+    for file in files.filter(|file| file.source().text().contains(DATA_TYPE)) {
+        // In JSON, `depends_on` has texts.
+        file.syntax()?;
+        for id in file.block_ids() {
+            add_names_in_body(&file.parse_body_uncached(id), &mut names)?;
+        }
+    }
+    Some(names)
 }
 
-fn body_may_use(body: &Body, name: &str) -> bool {
-    !body.errors.is_empty()
-        || body.attributes.iter().any(|it| refers_to(&it.value, name))
-        || body.blocks.iter().any(|it| body_may_use(&it.body, name))
+/// `None` after a syntax error.
+fn add_names_in_body(body: &Body, names: &mut Names) -> Option<()> {
+    body.attributes
+        .iter()
+        .for_each(|it| add_names(&it.value, names));
+    body.blocks
+        .iter()
+        .try_for_each(|it| add_names_in_body(&it.body, names))?;
+    body.errors.is_empty().then_some(())
 }
 
-fn refers_to(expression: &Expression, name: &str) -> bool {
+fn add_names(expression: &Expression, names: &mut Names) {
     if let ExpressionKind::Attribute(source, last) = &expression.kind
         && matches!(&source.kind, ExpressionKind::Attribute(_, kind) if kind.text == DATA_TYPE)
     {
-        return last.text == name;
+        names.insert((*last.text).into());
     }
-    expression
-        .children()
-        .into_iter()
-        .any(|it| refers_to(it, name))
+    for child in expression.children() {
+        add_names(child, names);
+    }
 }
 
 #[cfg(test)]

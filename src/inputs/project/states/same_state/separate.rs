@@ -1,0 +1,59 @@
+//! Finds the stacks that certainly have their own state, without a comparison in pairs.
+
+use std::ffi::OsStr;
+use std::path::Path;
+
+use rustc_hash::FxHashMap;
+
+use crate::inputs::project::StateAddress;
+
+use super::{BackendDigest, StateIdentity, StateKey};
+
+/// A property of another stack. Each reason of [`StateIdentity::compare`] needs one of them.
+#[derive(PartialEq, Eq, Hash)]
+enum StateTrait<'a> {
+    Key(StateKey<'a>),
+    Address(&'a StateAddress),
+    /// Without a remote location, it also has the end of the stack's name.
+    Backend(BackendDigest, Option<&'a OsStr>),
+    Directory(&'a OsStr),
+    NoConfiguration,
+}
+
+impl StateIdentity {
+    /// For each position: whether that stack differs from the stacks at all others. A false result
+    /// proves nothing.
+    pub(crate) fn find_separate<'a>(states: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
+        // The position with each trait, or `None` for several.
+        let mut owners = FxHashMap::default();
+        for (position, state) in states.clone().enumerate() {
+            let modules = state
+                .modules
+                .iter()
+                .map(|it| StateTrait::Directory(it.as_os_str()));
+            let is_state_only = state.modules.is_empty() && !state.origin.is_external();
+            for offered in state.list_traits(is_state_only).chain(modules) {
+                let owner = owners.entry(offered).or_insert(Some(position));
+                owner.take_if(|owner| *owner != position);
+            }
+        }
+        let is_separate = |(position, state): (usize, &'a Self)| {
+            let mut wanted = state.list_traits(state.file.is_none());
+            wanted.all(|it| owners.get(&it).is_none_or(|owner| *owner == Some(position)))
+        };
+        states.enumerate().map(is_separate).collect()
+    }
+
+    fn list_traits(&self, with_no_configuration: bool) -> impl Iterator<Item = StateTrait<'_>> {
+        let name = Path::new(self.stack.name()).file_name();
+        let traits = [
+            Some(StateTrait::Key(self.key())),
+            self.address.as_ref().map(StateTrait::Address),
+            self.backend
+                .map(|it| StateTrait::Backend(it, name.filter(|_| !it.has_remote_location))),
+            Some(StateTrait::Directory(self.directory.as_os_str())),
+            with_no_configuration.then_some(StateTrait::NoConfiguration),
+        ];
+        traits.into_iter().flatten()
+    }
+}
