@@ -5,7 +5,6 @@
 //! joined from pieces, the text may give any id. A short id stands in the text, or its digits do.
 
 use std::cell::LazyCell;
-use std::ops::Range;
 use std::sync::{Arc, LazyLock};
 
 use regex::bytes::Regex;
@@ -38,6 +37,9 @@ const REVEALING_FUNCTIONS: [&str; 6] = [
     "strrev",
 ];
 
+/// The digits of the shortest id.
+const MIN_DIGITS: usize = 8;
+
 /// Only this many bytes of a longer template count.
 const MAX_START_LENGTH: usize = 400;
 
@@ -51,18 +53,6 @@ static FIRST_WORDS: LazyLock<Regex> = LazyLock::new(|| {
     compile(&words.join("|"))
 });
 
-/// A whole piece of text that is the start of a first word, such as `"ar"`.
-static WORD_STARTS: LazyLock<Regex> = LazyLock::new(|| {
-    let starts = word_pieces(|cut, _| 0..cut);
-    compile(&format!(r#"(^|["}}])/?({starts})($|["$%])"#))
-});
-
-/// A piece of text that begins with the end of a first word, such as `"n:aws"`.
-static WORD_ENDS: LazyLock<Regex> = LazyLock::new(|| {
-    let ends = word_pieces(|cut, length| cut..length);
-    compile(&format!(r#"(^|["}}]|%[sv])({ends})($|["$%:/])"#))
-});
-
 /// A word that ends with the digits of a short id.
 static SHORT_IDS: LazyLock<Regex> =
     LazyLock::new(|| compile(r"\b(?:[a-z0-9]+-)*[0-9a-f]{8}(?:[0-9a-f]{9})?\b"));
@@ -71,12 +61,45 @@ fn first_words() -> impl Iterator<Item = &'static str> {
     id_prefixes().map(|prefix| prefix.trim_matches([':', '/']))
 }
 
-/// The alternatives for one side of each cut through a first word. `side` gets the position of the
-/// cut and the length of the word.
-fn word_pieces(side: fn(usize, usize) -> Range<usize>) -> String {
-    let pieces =
-        first_words().flat_map(|word| (1..word.len()).map(move |cut| &word[side(cut, word.len())]));
-    Vec::from_iter(pieces.map(regex::escape)).join("|")
+/// The letters at the start of a text, if the text ends there or one of the `marks` follows.
+fn leading_letters<'a>(text: &'a [u8], marks: &[u8]) -> Option<&'a [u8]> {
+    let length = text
+        .iter()
+        .take_while(|it| it.is_ascii_alphabetic())
+        .count();
+    (length > 0 && text.get(length).is_none_or(|it| marks.contains(it))).then(|| &text[..length])
+}
+
+/// Whether some letters are the start of a first word, and whether they are the end of one.
+fn compare_with_first_words(letters: &[u8]) -> (bool, bool) {
+    static WORDS: LazyLock<Vec<&[u8]>> =
+        LazyLock::new(|| first_words().map(str::as_bytes).collect());
+    let longer = || WORDS.iter().filter(|word| word.len() > letters.len());
+    (
+        longer().any(|word| word[..letters.len()].eq_ignore_ascii_case(letters)),
+        longer().any(|word| word[word.len() - letters.len()..].eq_ignore_ascii_case(letters)),
+    )
+}
+
+/// The words with as many hexadecimal digits in a row as a short id. The search skips most bytes.
+fn find_words_with_digits(text: &str) -> impl Iterator<Item = &str> {
+    let is_in_word = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
+    let (bytes, mut position) = (text.as_bytes(), 0);
+    std::iter::from_fn(move || {
+        while let Some(other) = (bytes.get(position..position + MIN_DIGITS)?.iter())
+            .rposition(|it| !it.is_ascii_hexdigit())
+        {
+            position += other + 1;
+        }
+        let start = position
+            - bytes[..position]
+                .iter()
+                .rev()
+                .take_while(is_in_word)
+                .count();
+        position += bytes[position..].iter().take_while(is_in_word).count();
+        Some(&text[start..position])
+    })
 }
 
 fn compile(pattern: &str) -> Regex {
@@ -124,8 +147,7 @@ impl PossibleIds {
 
     fn search(&mut self, text: &str, has_references: &dyn Fn() -> bool) {
         let has_references = LazyCell::new(has_references);
-        self.has_word_start |= WORD_STARTS.is_match(text.as_bytes());
-        self.has_word_end |= WORD_ENDS.is_match(text.as_bytes());
+        self.search_word_pieces(text.as_bytes());
         for word in FIRST_WORDS.find_iter(text.as_bytes()) {
             let (before, after) = (&text[..word.start()], &text[word.end()..]);
             let is_in_name = before.ends_with(|c: char| c.is_alphanumeric() || "._".contains(c));
@@ -133,10 +155,28 @@ impl PossibleIds {
                 self.add_start(&text[word.start()..], &|| *has_references);
             }
         }
-        for word in SHORT_IDS.find_iter(text.as_bytes()) {
-            let word = &text[word.range()];
-            self.has_bare_digits |= !word.contains('-');
-            find_ids(word, &mut |id, _| _ = self.short_ids.insert(id));
+        for word in find_words_with_digits(text) {
+            for id in SHORT_IDS.find_iter(word.as_bytes()) {
+                let id = &word[id.range()];
+                self.has_bare_digits |= !id.contains('-');
+                find_ids(id, &mut |id, _| _ = self.short_ids.insert(id));
+            }
+        }
+    }
+
+    /// Finds the pieces from which a first word can be joined, such as `"ar"` and `"n:aws"`.
+    fn search_word_pieces(&mut self, text: &[u8]) {
+        let pieces = memchr::memchr3_iter(b'"', b'}', b'%', text).map(|at| match &text[at..] {
+            [b'%', b's' | b'v', rest @ ..] | [b'"' | b'}', rest @ ..] => rest,
+            _ => &[],
+        });
+        for piece in pieces.chain([text]) {
+            let piece = piece.strip_prefix(b"/").unwrap_or(piece);
+            if let Some(letters) = leading_letters(piece, b"\"$%:/") {
+                let (is_start, is_end) = compare_with_first_words(letters);
+                self.has_word_start |= is_start && leading_letters(piece, b"\"$%").is_some();
+                self.has_word_end |= is_end;
+            }
         }
     }
 
@@ -281,6 +321,9 @@ mod tests {
             ),
             (r#""subnet-${"0123abcd"}""#, true),
             (r#""subnet-0123abcd""#, false),
+            (r#"["é", "vpc-0123abcd", "0123456789abcdef0"]"#, true),
+            (r#""x_0123abcd 0123abc 111122223333""#, false),
+            (r#"["/subs", "criptions/1"]"#, true),
             (r#"zones = ["a", "b"]"#, false),
             (r#"file ("topic.txt")"#, true),
             (

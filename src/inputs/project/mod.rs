@@ -96,7 +96,7 @@ pub(crate) fn find_root(directory: &Path) -> PathBuf {
 pub struct Workspace {
     pub(crate) root: Arc<Path>,
     pub(crate) registry: Arc<IdentityRegistry>,
-    workspace_file: WorkspaceFile,
+    pub(crate) workspace_file: WorkspaceFile,
     layout: WorkspaceLayout,
     pub(crate) listing: Listing,
     /// The text of all open documents, also of those that the layout leaves out.

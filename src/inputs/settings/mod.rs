@@ -75,6 +75,13 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Whether stacks get the same inputs from both. The settings of checks do not reach them.
+    pub(crate) fn gives_same_inputs(&self, other: &Self) -> bool {
+        let [own, others] =
+            [self, other].map(|it| it.values.iter().filter(|(key, _)| *key != "checks"));
+        own.eq(others) && self.stack == other.stack && self.file_variables == other.file_variables
+    }
+
     /// Where the file sets a key, such as `checks.syntax.severity` or `stack.LABEL.tool`. `None` if
     /// an editor sets it.
     pub fn location(&self, path: &str) -> Option<&Location> {

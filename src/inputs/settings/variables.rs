@@ -11,7 +11,7 @@ const KEY: &str = "variables";
 
 /// The value of each `variables = { … }`, in the order of the file. Text that may set variables but
 /// cannot be read is an unknown value.
-#[derive(Clone, Default, Debug)]
+#[derive(Clone, Default, PartialEq, Debug)]
 pub(crate) struct FileVariables {
     pub(crate) for_all_stacks: Vec<Value>,
     by_label: HashMap<Box<str>, Vec<Value>>,

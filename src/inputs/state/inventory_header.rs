@@ -51,6 +51,7 @@ impl InventoryHeader {
         if checksum != checksum_field(content).as_bytes() {
             return None;
         }
+        // `json` has only one line, so it is not taken for a header again.
         let line = &inventory[..memchr::memchr(b'\n', inventory)?];
         let json = [line, b"\"resources\":[]}"].concat();
         let fields: HeaderFields = serde_json::from_slice(&json).ok()?;

@@ -231,18 +231,24 @@ pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
 
 fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {
     let skipped_lines = find_json(&mut json)?;
-    let (keys, length): (TopLevelKeys, _) = match str::from_utf8(json) {
-        // One check of the whole text is faster than one for each key.
-        Ok(text) => parse_object(Deserializer::from_str(text), skipped_lines)?,
-        Err(_) => parse_object(Deserializer::from_slice(json), skipped_lines)?,
-    };
-    files::check_lines_after(&json[length..])?;
-    if let Some(state) = keys.into_state()? {
-        return Ok(state);
+    // A valid header has shown the format and its version already.
+    if InventoryHeader::read(json).is_none() {
+        let (keys, length): (TopLevelKeys, _) = parse_bytes(json, skipped_lines)?;
+        files::check_lines_after(&json[length..])?;
+        if let Some(state) = keys.into_state()? {
+            return Ok(state);
+        }
     }
-    let (inventory, _): (Inventory, _) =
-        parse_object(Deserializer::from_slice(json), skipped_lines)?;
+    let (inventory, _): (Inventory, _) = parse_bytes(json, skipped_lines)?;
     Ok(inventory.into_state()?)
+}
+
+fn parse_bytes<T: FromJson>(json: &[u8], skipped_lines: usize) -> Result<(T, usize), ReadError> {
+    match str::from_utf8(json) {
+        // One check of the whole text is faster than one for each key.
+        Ok(text) => parse_object(Deserializer::from_str(text), skipped_lines),
+        Err(_) => parse_object(Deserializer::from_slice(json), skipped_lines),
+    }
 }
 
 /// Reads the output of a command, without keeping it in memory. Inventories are not supported, because

@@ -67,6 +67,14 @@ impl AnalysisCache {
             if paths.is_empty() {
                 return InputChanges::None;
             }
+            let (old, new) = (&snapshot.sources.workspace_file, &workspace.workspace_file);
+            if paths.iter().all(|path| path.ends_with(WORKSPACE_FILE))
+                && old.is_unread() == new.is_unread()
+                && old.settings.gives_same_inputs(&new.settings)
+            {
+                Arc::make_mut(&mut snapshot.sources).workspace_file = new.clone();
+                return InputChanges::None;
+            }
             if let [path] = paths[..]
                 && !path.ends_with(WORKSPACE_FILE)
                 && snapshot.sources.has_file(path)
