@@ -6,27 +6,30 @@ use std::path::Path;
 use crate::cli::{json, run};
 use crate::support::example::Example;
 
+const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/incidents");
+
 /// The name, the workspace and the expected findings of each case.
 pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, String)> {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/incidents");
-    let cases: Vec<_> = fs::read_dir(directory).unwrap().collect();
+    let cases: Vec<_> = fs::read_dir(DIRECTORY).unwrap().collect();
     assert!(!cases.is_empty());
     cases.into_iter().map(|case| {
         let path = case.unwrap().path();
-        let text = fs::read_to_string(&path).unwrap();
-        let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
-        let workspace = Example::empty();
-        workspace.write("gantrycd.hcl", "");
-        for file in files.split("\n#- ").skip(1) {
-            let (name, content) = file.split_once('\n').unwrap_or((file, ""));
-            workspace.write(name, format!("{content}\n"));
-        }
-        (
-            path.display().to_string(),
-            workspace,
-            expectations.to_owned(),
-        )
+        let (workspace, expectations) = read_incident(&path);
+        (path.display().to_string(), workspace, expectations)
     })
+}
+
+/// The workspace and the expected findings of one case.
+pub(crate) fn read_incident(file: impl AsRef<Path>) -> (Example, String) {
+    let text = fs::read_to_string(Path::new(DIRECTORY).join(file)).unwrap();
+    let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    for file in files.split("\n#- ").skip(1) {
+        let (name, content) = file.split_once('\n').unwrap_or((file, ""));
+        workspace.write(name, format!("{content}\n"));
+    }
+    (workspace, expectations.to_owned())
 }
 
 #[test]

@@ -14,7 +14,7 @@ mod graph;
 mod growth;
 mod habits;
 mod harm;
-mod incidents;
+pub(crate) mod incidents;
 mod init;
 mod inputs;
 #[cfg(target_os = "linux")]
@@ -27,6 +27,7 @@ mod next_steps;
 mod order;
 mod overlaps;
 mod plans;
+mod provider_files;
 mod providers;
 mod pull_request_formats;
 mod released;

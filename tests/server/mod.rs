@@ -8,5 +8,6 @@ mod navigation;
 mod outputs;
 mod overview;
 mod protocol;
+mod provider_files;
 mod scopes;
 mod shared_module;

@@ -1,3 +1,6 @@
+mod endpoints;
+mod readers;
+
 use crate::engine::checks;
 use crate::fixture::{Fixture, actions, check_action, hover};
 
