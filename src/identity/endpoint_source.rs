@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::endpoint::public_address;
 use super::naming::id_prefixes;
-use super::stand_in::stand_in;
+use super::stand_in::{has_stand_in, stand_in};
 use super::tables::TABLES;
 use super::template::{KeySource, KeyValues, ValueTemplate, normalize};
 use super::{ProviderBehavior, ProviderRules, normalize_azure_id};
@@ -30,6 +30,8 @@ pub(crate) struct EndpointSource {
     pub default: Option<&'static str>,
     /// The port, from the arguments of the provider block.
     pub(super) port: Option<ValueTemplate>,
+    /// The customer on the server, from the arguments of the provider block. It ends the endpoint.
+    owner: Option<ValueTemplate>,
     /// The starts of the hosts that serve many customers.
     #[serde(default)]
     shared: Vec<&'static str>,
@@ -43,6 +45,21 @@ impl EndpointSource {
     pub(crate) fn declared_scope(&self, value: &str) -> String {
         self.find_global_scope(value)
             .unwrap_or_else(|| stand_in(value))
+    }
+
+    /// The value of the setting for an endpoint. `None` if it has a label.
+    pub(crate) fn to_setting(&self, scope: &str) -> Option<String> {
+        let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
+        values.find(|it| !has_stand_in(it) && self.declared_scope(it) == scope)
+    }
+
+    /// The owner that a provider block names. `None` if its server has no owners.
+    pub(crate) fn find_owner<'a>(&self, block: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
+        Some(self.owner.as_ref()?.evaluate(block, normalize))
+    }
+
+    pub(crate) fn has_owners(&self) -> bool {
+        self.owner.is_some()
     }
 
     fn find_global_scope(&self, value: &str) -> Option<String> {

@@ -12,6 +12,7 @@ use serde::de::IgnoredAny;
 
 use super::overlap::{OverlapRule, Scopes};
 use super::tables::TypesFile;
+use super::template::ValueTemplate;
 use super::{EndpointSource, ProviderRules, ResourceType};
 
 pub(crate) use mistakes::FileMistake;
@@ -43,6 +44,7 @@ struct TypeFacts {
     noun: Option<&'static str>,
     adopts_with: Option<&'static str>,
     references: BTreeMap<&'static str, Option<&'static str>>,
+    derived: BTreeMap<&'static str, ValueTemplate>,
 }
 
 impl ProviderFile {
@@ -58,6 +60,7 @@ impl ProviderFile {
             let row = types.entry(name.into()).or_default();
             (row.noun, row.adopts_with, row.references) =
                 (facts.noun, facts.adopts_with, facts.references);
+            row.derived = facts.derived;
         }
         for rule in self.rules {
             for &name in rule.types.names() {

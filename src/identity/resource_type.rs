@@ -12,7 +12,9 @@ use super::mention::{FurtherId, IdHash, find_ids};
 use super::overlap::{OverlapRule, OverlapType};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::TypeTables;
-use super::template::{KeyInput, KeySource, KeyValues, as_flag, at_path, known, split_path};
+use super::template::{
+    KeyInput, KeySource, KeyValues, ValueTemplate, as_flag, at_path, known, normalize, split_path,
+};
 use super::{
     ArgumentLookup, DataSourceType, IdSource, IdentityKeys, Mode, OnConflict, PlacementPart,
     ProviderRules, RecordedName, RecordedNames, RowAttributes, SENSITIVE, StateRow, TagScheme,
@@ -87,6 +89,8 @@ pub(crate) struct ResourceType {
     /// The computed attributes through which blocks refer to an object. The value is the argument
     /// that the attribute repeats, or null if only a state has it.
     pub(super) references: BTreeMap<&'static str, Option<&'static str>>,
+    /// The attributes of keys that the provider computes from arguments.
+    pub(super) derived: BTreeMap<&'static str, ValueTemplate>,
     /// Its slots, lists and parents. The loader moves them and the references to `keys`.
     pub(super) overlaps: Vec<OverlapRule>,
 
@@ -232,6 +236,15 @@ impl ResourceType {
     /// Whether a search or an import can name its objects without their full id.
     pub(crate) fn is_found_by_id(&self) -> bool {
         self.search.is_some() || self.has_short_id()
+    }
+
+    /// `None` unless the provider computes the attribute from the arguments in `source`.
+    pub(crate) fn derive<'a>(
+        &self,
+        attribute: &str,
+        source: KeySource<'_, 'a>,
+    ) -> Option<KeyValues<'a>> {
+        Some(self.derived.get(attribute)?.evaluate(source, normalize))
     }
 
     /// The attributes of a new object with this id.

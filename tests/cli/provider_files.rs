@@ -23,7 +23,7 @@ fn output(workspace: &Example, arguments: &str) -> String {
 fn import_state(workspace: &Example) {
     workspace.write(
         "live/shop/backend.tf",
-        "terraform {\n  backend \"http\" {}\n}\n",
+        "terraform {\n  backend \"http\" {\n    address = \"https://states.example/shop\"\n  }\n}\n",
     );
     output(workspace, &format!("import-state live/shop {STATE}"));
     workspace.remove(STATE);

@@ -8,8 +8,7 @@ use rustc_hash::FxHashSet;
 
 use crate::engine::plan::Action;
 use crate::identity::Server;
-use crate::inputs::project::OtherClaim;
-use crate::inputs::project::StateIdentity;
+use crate::inputs::project::{OtherClaim, StateIdentity};
 
 use super::facts::StatePresence;
 use super::object_uses::Claimant;

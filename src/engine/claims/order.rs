@@ -23,7 +23,8 @@ use super::{
 /// The reason why the cause of a conflict must wait.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) enum WaitReason {
-    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave.
+    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or it
+    /// reads a slot that they are about to fill.
     Overlap(OverlapUse),
     /// It creates an object that the victim is about to destroy.
     SameObject(ObjectKey),
@@ -56,7 +57,8 @@ impl ClaimIndex {
     /// The resources that must wait until other stacks have left a parent, a list, a slot or a name.
     pub(crate) fn waiting_resources(&self) -> Vec<Conflict> {
         let uses = self.all_facts().flat_map(|facts| &*facts.overlap_uses);
-        let keys = BTreeSet::from_iter(uses.filter(|used| !used.stays()).map(|used| used.key));
+        let uses = uses.filter(|it| !it.stays() || it.is_new() && it.role() == OverlapRole::Reader);
+        let keys = BTreeSet::from_iter(uses.map(|used| used.key));
         let by_key = keys.into_iter().flat_map(|key| self.waiting_for_key(key));
         let objects = self.removed_objects.iter();
         let by_object = objects.flat_map(|object| self.waiting_for_object(object));
@@ -66,9 +68,25 @@ impl ClaimIndex {
     fn waiting_for_key(&self, key: OverlapKey) -> Vec<Conflict> {
         let users = Vec::from_iter(self.key_users(key));
         let leaving = Vec::from_iter(users.iter().filter(|user| user.is_leaving()));
+        let mut filling = Vec::from_iter(
+            users
+                .iter()
+                .filter(|it| it.used.role() == OverlapRole::Slot),
+        );
+        // Without a state, an old resource looks new.
+        if !filling
+            .iter()
+            .all(|it| it.used.action == Action::Create && it.stack.state.is_known())
+        {
+            filling.clear();
+        }
         let conflicts = users.iter().filter_map(|cause| {
             let role = cause.awaited_role(&users)?;
-            let others = leaving.iter();
+            let others = if cause.used.role() == OverlapRole::Reader {
+                filling.iter()
+            } else {
+                leaving.iter()
+            };
             let others = others.filter(|it| it.used.role() == role && cause.can_meet(it));
             let mut rows = Vec::from_iter(others.map(|other| other.row().into()));
             rows.dedup();
@@ -215,7 +233,7 @@ impl KeyUser<'_> {
         }
     }
 
-    /// The role of the uses that must end before the stack of this use is applied.
+    /// The role of the uses that must change before the stack of this use is applied.
     fn awaited_role(&self, users: &[Self]) -> Option<OverlapRole> {
         match self.used.role() {
             OverlapRole::Parent => self.used.is_removal().then_some(OverlapRole::Content),
@@ -224,7 +242,10 @@ impl KeyUser<'_> {
             }
             OverlapRole::List => self.used.stays().then_some(OverlapRole::Child),
             OverlapRole::Slot => (self.used.action == Action::Create).then_some(OverlapRole::Slot),
-            OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+            OverlapRole::Reader => {
+                (self.used.is_new() && self.used.doubt.is_none()).then_some(OverlapRole::Slot)
+            }
+            OverlapRole::Child | OverlapRole::Content => None,
         }
     }
 }

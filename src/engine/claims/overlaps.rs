@@ -8,8 +8,7 @@ use rayon::prelude::*;
 
 use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
-use crate::inputs::project::StateIdentity;
-use crate::inputs::project::{OtherClaim, StackId};
+use crate::inputs::project::{OtherClaim, StackId, StateIdentity};
 
 use super::facts::ObjectUse;
 use super::index::{FactsChange, OptionalFacts};

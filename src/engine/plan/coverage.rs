@@ -207,6 +207,7 @@ impl Stack {
             };
         }
         let uncertain = row.is_uncertain.then_some(GapReason::UnknownValue);
+        let uncertain = uncertain.or_else(|| *self.key_gaps.by_row.get(&id)?);
         let gap = self.find_configuration_gap(row).or(gap).or(uncertain);
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }

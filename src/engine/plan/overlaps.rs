@@ -3,6 +3,7 @@
 mod configuration;
 mod new_names;
 mod realms;
+mod recorded_names;
 mod row_uses;
 mod values;
 
@@ -12,6 +13,7 @@ use crate::inputs::project::RowId;
 use super::model::{OverlapUse, Stack, overlap_uses_of_row};
 
 pub(super) use configuration::StackConfiguration;
+pub(super) use recorded_names::KeyNames;
 pub(super) use row_uses::{OverlapFinder, OverlapRow, PlannedChange};
 
 impl Stack {

@@ -122,7 +122,7 @@ impl OverlapRule {
         for part in self.key.iter().chain(&self.scope_parts) {
             let values = part.evaluate(source, key_value);
             if let ([key], [Some(value)]) = (&mut keys[..], &values[..]) {
-                *key = key.with_part(value);
+                *key = self.extend_key(*key, value);
                 continue;
             }
             if values.is_empty() || keys.len() * values.len() > MAX_COMBINATIONS {
@@ -130,7 +130,7 @@ impl OverlapRule {
             }
             let extend = |key: OverlapKey| {
                 let known = values.iter().flatten();
-                known.map(move |value| key.with_part(value))
+                known.map(move |value| self.extend_key(key, value))
             };
             keys = keys.into_iter().flat_map(extend).collect();
             if keys.is_empty() {
@@ -140,6 +140,14 @@ impl OverlapRule {
         keys.sort_unstable();
         keys.dedup();
         keys
+    }
+
+    fn extend_key(&self, key: OverlapKey, part: &str) -> OverlapKey {
+        if self.joins_paths {
+            part.split_terminator('/').fold(key, OverlapKey::with_part)
+        } else {
+            key.with_part(part)
+        }
     }
 
     fn applies(&self, source: KeySource) -> bool {
@@ -320,7 +328,7 @@ fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
 }
 
 /// The normal form of a value, or the hash of that form if the value may name a person.
-fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
+pub(super) fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if is_hashed(&text) {
         return smallvec![Some(text)];
     }

@@ -144,6 +144,14 @@ pub(crate) struct OverlapRule {
     pub(super) unless: BTreeMap<&'static str, &'static str>,
     /// See [`Self::replaces`].
     replaces: Option<bool>,
+    /// Without `replaces`: the attributes of the key whose new value destroys the recorded object.
+    #[serde(default)]
+    pub replaced_by: Vec<&'static str>,
+    /// The parts of the key and of the scope form one path, so that `a/b`, `c` meets `a`, `b/c`.
+    #[serde(default)]
+    pub(super) joins_paths: bool,
+    /// For a slot: the result of a second resource, if it is not the usual one.
+    pub note: Option<&'static str>,
     /// For a list: the argument or the nested blocks with its entries.
     pub list: Option<&'static str>,
     /// The parts that tell the entries of a list apart.

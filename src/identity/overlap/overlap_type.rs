@@ -1,14 +1,14 @@
 //! The rules of one resource type, and the attributes that they need from a state.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::split_at_byte;
 use crate::identity::tables::TypeTables;
-use crate::identity::template::{NormalForm, split_path};
+use crate::identity::template::{NormalForm, split_path, unknown};
 use crate::identity::{Mode, ResourceType, RowAttributes, SENSITIVE};
 
-use super::key::{is_hashed, stored_value};
+use super::key::{is_hashed, key_value, stored_value};
 use super::{KeyValues, OverlapRole, OverlapRule, RuleId};
 
 /// Separates the elements of a recorded list.
@@ -79,6 +79,25 @@ impl OverlapType {
         let recorded = self.references().filter(|(_, argument)| argument.is_none());
         own.map(|(_, name, _)| *name)
             .chain(recorded.map(|(name, _)| name))
+    }
+
+    /// The attributes in its keys, each once.
+    pub(crate) fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
+        BTreeSet::from_iter(
+            self.rules
+                .iter()
+                .flat_map(|id| id.rule().naming_attributes()),
+        )
+        .into_iter()
+    }
+
+    /// The values of an attribute as they stand in a key.
+    pub(crate) fn normalize<'a>(&self, attribute: &str, values: KeyValues<'a>) -> KeyValues<'a> {
+        let forms = self.forms(attribute);
+        values
+            .into_iter()
+            .flat_map(|value| value.map_or_else(unknown, |it| key_value(it, forms)))
+            .collect()
     }
 
     /// The attributes whose values turn a rule off.

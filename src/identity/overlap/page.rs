@@ -74,8 +74,13 @@ fn each_list_and_parent_has_a_counterpart() {
             "{rule:?}"
         );
         for other in counterparts(rule) {
-            let form =
-                |rule: &OverlapRule| (rule.scope_parts.len(), rule.key.len(), rule.entry.len());
+            let form = |rule: &OverlapRule| {
+                (!rule.joins_paths).then_some((
+                    rule.scope_parts.len(),
+                    rule.key.len(),
+                    rule.entry.len(),
+                ))
+            };
             assert_eq!(form(rule), form(other), "{rule:?}");
         }
     }

@@ -190,7 +190,10 @@ impl ProviderFile {
     fn check_groups(&self) -> Verdict {
         let mut lengths = BTreeMap::new();
         for rule in &self.rules {
-            let (group, length) = (rule.group_in_file(), self.templates(rule).count());
+            let (group, length) = (
+                rule.group_in_file(),
+                (!rule.joins_paths).then(|| self.templates(rule).count()),
+            );
             let first = *lengths
                 .entry((rule.role.relation().as_str(), group))
                 .or_insert(length);
@@ -263,6 +266,13 @@ impl ProviderFile {
                 "Only a built-in provider can have `objects`",
             )?;
         }
+        if let Some(attribute) = self.types.values().find_map(|it| it.derived.keys().next()) {
+            return require(
+                false,
+                attribute,
+                "Only a built-in provider can have `derived`",
+            );
+        }
         for (attribute, argument) in self.types.values().flat_map(|it| &it.references) {
             require(
                 argument.is_some(),
@@ -276,6 +286,11 @@ impl ProviderFile {
                 TABLES.rules.iter().all(|it| *it.group != *group),
                 at,
                 &format!("The group `{group}` is built in"),
+            )?;
+            require(
+                !rule.joins_paths,
+                at,
+                "Only a built-in provider can have `joins_paths`",
             )?;
             let mut forms = self
                 .templates(rule)

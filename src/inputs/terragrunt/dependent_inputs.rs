@@ -7,6 +7,7 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::text::Span;
 use crate::language::eval::{
     Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate,
     try_evaluate,
@@ -17,7 +18,8 @@ use super::Unit;
 use super::scope::FileScope;
 use super::sections::{LabeledBlock, Sections, field, may_be_true};
 
-/// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`.
+/// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`. An interpolation in the
+/// `contents` of a `generate` block is an input without a name.
 #[derive(Clone, Debug)]
 pub(crate) struct DependentInput {
     pub(crate) name: Arc<str>,
@@ -30,11 +32,18 @@ pub(crate) struct DependentInput {
 }
 
 impl DependentInput {
-    fn new(scope: &FileScope, entry: &EntryExpression) -> Option<Self> {
-        let (name, _) = entry
-            .key
-            .literal()
-            .filter(|_| reads_dependency(&entry.value))?;
+    fn from_entry(scope: &FileScope, entry: &EntryExpression) -> Option<Self> {
+        let key = match &entry.key {
+            KeyExpression::Name(name) => name.span,
+            KeyExpression::Expression(key) => key.span,
+        };
+        Self::new(scope, (entry.key.literal()?.0, key), &entry.value)
+    }
+
+    fn new(scope: &FileScope, (name, key): (&str, Span), expression: &Expression) -> Option<Self> {
+        if !reads_dependency(expression) {
+            return None;
+        }
         let references = RefCell::new(Vec::new());
         let resolve = |root: &str, names: &[&str]| {
             let resolved = scope.resolve(root, names)?;
@@ -48,14 +57,11 @@ impl DependentInput {
             resolve: &resolve,
             budget: &scope.context.budget,
         };
-        evaluate(&entry.value, &recording, &scope.file.path);
+        evaluate(expression, &recording, &scope.file.path);
         Some(Self {
             name: name.into(),
-            key: scope.file.location(match &entry.key {
-                KeyExpression::Name(name) => name.span,
-                KeyExpression::Expression(key) => key.span,
-            }),
-            expression: entry.value.clone(),
+            key: scope.file.location(key),
+            expression: expression.clone(),
             references: references.take(),
             mocked_dependencies: Vec::new(),
         })
@@ -104,7 +110,20 @@ pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<Depen
     };
     let entries = objects.iter().flat_map(Expression::entries);
     entries
-        .filter_map(|entry| DependentInput::new(scope, entry))
+        .filter_map(|entry| DependentInput::from_entry(scope, entry))
+        .collect()
+}
+
+/// The same for the `generate` blocks of one file.
+pub(super) fn find_dependent_pieces(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
+    let blocks = body
+        .blocks("generate")
+        .filter(|_| scope.file.mentions_outputs);
+    let pieces = blocks
+        .filter_map(|it| it.body.attribute("contents"))
+        .flat_map(|it| it.children());
+    pieces
+        .filter_map(|it| DependentInput::new(scope, ("", it.span), it))
         .collect()
 }
 
@@ -123,6 +142,16 @@ pub(super) fn take_effective_inputs(sections: &mut Sections) -> Box<[DependentIn
         Some(KeyLookup::Entry(entry)) => entry.key_location.as_ref() == Some(&input.key),
         _ => false,
     });
+    with_mocks(inputs, sections)
+}
+
+pub(super) fn take_dependent_pieces(sections: &mut Sections) -> Box<[DependentInput]> {
+    let mut pieces = std::mem::take(&mut sections.dependent_pieces);
+    pieces.retain(|_| sections.inputs_without_defaults.is_none());
+    with_mocks(pieces, sections)
+}
+
+fn with_mocks(mut inputs: Vec<DependentInput>, sections: &Sections) -> Box<[DependentInput]> {
     for input in &mut inputs {
         let mocked = sections.dependencies.iter().filter(|it| mocks_may_win(it));
         input.mocked_dependencies = mocked.map(|block| block.label.clone()).collect();

@@ -98,6 +98,7 @@ impl Sections {
             drop_merged_inputs(&mut self.dependent_inputs, inherited);
         }
         parent.dependent_inputs.extend(self.dependent_inputs);
+        parent.dependent_pieces.extend(self.dependent_pieces);
         let inputs = match (parent.inputs, self.inputs) {
             (Some(parent), Some(child)) => Some(merge_values(&parent, &child)),
             (parent, child) => child.or(parent),
@@ -127,6 +128,7 @@ impl Sections {
             inputs,
             inputs_without_defaults: None,
             dependent_inputs: parent.dependent_inputs,
+            dependent_pieces: parent.dependent_pieces,
             download_directory: self.download_directory.or(parent.download_directory),
             generate,
             remote_state: self.remote_state.or(parent.remote_state),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::language::eval::{Location, Value, ValueData, ValueEntry, ValueOrigin};
 use crate::language::syntax::{Body, NestedBlock};
 
-use super::dependent_inputs::{DependentInput, find_dependent_inputs};
+use super::dependent_inputs::{DependentInput, find_dependent_inputs, find_dependent_pieces};
 use super::exclusion::UnitExclusion;
 use super::file::label;
 use super::gap::UnitGap;
@@ -38,6 +38,7 @@ pub(super) struct Sections {
     /// The inputs without the defaults of features, if the unit reads such a default.
     pub(super) inputs_without_defaults: Option<Value>,
     pub(super) dependent_inputs: Vec<DependentInput>,
+    pub(super) dependent_pieces: Vec<DependentInput>,
     pub(super) download_directory: Option<Value>,
     pub(super) generate: Vec<LabeledBlock>,
     pub(super) remote_state: Option<Located>,
@@ -64,6 +65,7 @@ impl Sections {
         let mut sections = Self {
             inputs: scope.attribute(body, "inputs"),
             dependent_inputs: find_dependent_inputs(scope, body),
+            dependent_pieces: find_dependent_pieces(scope, body),
             download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
             exclusion: UnitExclusion::read(scope, body),

@@ -16,7 +16,7 @@ use super::arguments::{VariableArgument, find_environment, find_variable_argumen
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, DependencyRead, UnitDependencies};
-use super::dependent_inputs::{DependentInput, take_effective_inputs};
+use super::dependent_inputs::{DependentInput, take_dependent_pieces, take_effective_inputs};
 use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::{PathEntry, TrackedFile};
 use super::gap::UnitGap;
@@ -58,6 +58,8 @@ pub(crate) struct Unit {
     /// The same without the defaults of features. `None` if the unit reads no such default.
     pub(crate) inputs_without_defaults: Option<Value>,
     pub(crate) dependent_inputs: Box<[DependentInput]>,
+    /// The pieces of generated code that read outputs.
+    pub(crate) dependent_pieces: Box<[DependentInput]>,
     /// The environment variables for Terraform, from the settings and from `extra_arguments`.
     pub(crate) environment: Value,
     /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
@@ -180,6 +182,7 @@ impl Unit {
 
     fn from_sections(context: &UnitContext, mut sections: Sections, fallback: Location) -> Self {
         let dependent_inputs = take_effective_inputs(&mut sections);
+        let dependent_pieces = take_dependent_pieces(&mut sections);
         if let Some(gap) = sections.gap {
             context.add_gap(gap);
         }
@@ -235,6 +238,7 @@ impl Unit {
             inputs: sections.inputs.unwrap_or_else(no_inputs),
             inputs_without_defaults: sections.inputs_without_defaults,
             dependent_inputs,
+            dependent_pieces,
             template: files.own_directory,
             generated: files.generated,
             local_source: files.local_source,

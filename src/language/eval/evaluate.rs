@@ -233,9 +233,7 @@ impl Evaluator<'_> {
             ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
                 self.eval_traversal(expression, frame)
             }
-            ExpressionKind::Index(source, key) => {
-                self.finish_operation(self.eval_index(source, key, frame), None)
-            }
+            ExpressionKind::Index(source, key) => self.eval_index(source, key, frame),
             ExpressionKind::Splat(splat) => {
                 self.finish_operation(self.eval_splat(splat, frame), None)
             }

@@ -23,6 +23,11 @@ pub trait Scope {
         false
     }
 
+    /// The value of a reference that stands for an unknown piece of generated code.
+    fn fill_hole(&self, _span: Span) -> Option<Value> {
+        None
+    }
+
     /// The mark for a reference without a known value, which results that depend on it get too.
     /// `span` is the reference in its file.
     fn mark_unknown(&self, _root: &str, _names: &[&str], _span: Span) -> Marks {

@@ -37,6 +37,7 @@ impl Evaluator<'_> {
     ) -> EvalResult {
         let (value, reference) = self.eval_path(source, frame)?;
         let element = index(&value, &self.eval(key, frame)?)?;
+        self.note_missing_part(&element);
         Ok(self.add_reference_step(element, reference, source.span))
     }
 
@@ -99,7 +100,12 @@ impl Evaluator<'_> {
                 (self.get_attributes(resolved.value, rest)?, reference)
             }
             None if self.scope.lacks_variable(variable) => return Err(EvalError),
-            None => (self.unsupported(), None),
+            None => (
+                self.scope
+                    .fill_hole(expression.span)
+                    .unwrap_or_else(|| self.unsupported()),
+                None,
+            ),
         };
         if !value.is_known() && !value.marks.has_references() {
             value.marks |= self.scope.mark_unknown(variable, &names, expression.span);
@@ -110,11 +116,16 @@ impl Evaluator<'_> {
     fn get_attributes(&self, mut value: Value, names: &[&str]) -> EvalResult {
         for name in names {
             value = attribute(&value, name)?;
-            if !value.is_known() {
-                self.note_possible_error();
-            }
+            self.note_missing_part(&value);
         }
         Ok(value)
+    }
+
+    /// An unknown element or attribute may not exist. One with known parts does.
+    fn note_missing_part(&self, part: &Value) {
+        if matches!(part.data, ValueData::Unknown(_)) {
+            self.note_possible_error();
+        }
     }
 
     /// Adds a reference step to the origin of everything in `value`.

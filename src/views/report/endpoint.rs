@@ -44,9 +44,15 @@ impl EndpointReport {
                 quote(id),
                 quote(resource)
             ),
+            Endpoint::Known(url, _) if self.source.has_owners() => {
+                format!("{}, from its provider block", quote(url))
+            }
             Endpoint::Known(url, EndpointProof::Url) => format!("{}, from {argument}", quote(url)),
             Endpoint::Known(url, EndpointProof::Default) => {
                 format!("{}, because {argument} is not set", quote(url))
+            }
+            Endpoint::Unnamed | Endpoint::Unknown if self.source.has_owners() => {
+                unknown("its provider has no known owner on a public server")
             }
             Endpoint::Unnamed => unknown("its provider has no public address"),
             Endpoint::Unknown => unknown("the address of its provider leads to no known object"),

@@ -295,7 +295,7 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         }
         GapReason::UnknownEndpoint => Remedy::advise(match gap.extent.causes.first() {
             Some(key) => format!(
-                "set `scopes = {{ {} = \"NAME\" }}` in {WORKSPACE_FILE}",
+                "set `scopes = {{ {} = \"NAME\" }}` in {WORKSPACE_FILE} for all stacks that share it",
                 format_key(&ScopeKey::new(key, None))
             ),
             None => "name it in a provider block of the root module".to_owned(),

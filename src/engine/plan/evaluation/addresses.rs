@@ -5,10 +5,12 @@
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::model::{Endpoint, EndpointProof};
+use crate::identity::ProviderBehavior as _;
 use crate::identity::template::{KeyInput, KeyValues, at_path, split_path};
 use crate::identity::{EndpointObject, EndpointSource};
 use crate::inputs::settings::ScopeSetting;
@@ -46,36 +48,54 @@ impl Evaluation<'_> {
             ServingBlock::Implicit => None,
             ServingBlock::Unknown => return Endpoint::Unknown,
         };
-        match setting.map(|it| &it.value) {
-            Some(None) => Endpoint::TurnedOff,
-            // One scope cannot stand for all instances of `for_each`.
-            Some(Some(value))
-                if block.is_none_or(|it| matches!(it.repetition, Repetition::Single)) =>
-            {
-                Endpoint::Known(
-                    source.declared_scope(value).into(),
-                    EndpointProof::Setting(value.clone()),
-                )
+        let declared = match setting.map(|it| &it.value) {
+            Some(None) => return Endpoint::TurnedOff,
+            value => value.and_then(Option::as_ref),
+        };
+        let owner = source.find_owner(&|input| self.provider_input(block, input));
+        // One scope cannot stand for all instances of `for_each`.
+        let is_single = block.is_none_or(|it| matches!(it.repetition, Repetition::Single));
+        let Some(value) = declared.filter(|_| is_single) else {
+            return match (self.read_address(source, block), owner.as_deref()) {
+                (Endpoint::Known(server, proof), Some([Some(owner)])) => {
+                    Endpoint::Known(with_owner(&server, owner), proof)
+                }
+                (Endpoint::Known(..), Some([])) => Endpoint::Unnamed,
+                (Endpoint::Known(..), Some(_)) => Endpoint::Unknown,
+                (endpoint, _) => endpoint,
+            };
+        };
+        let scope = match owner.as_deref() {
+            Some([Some(owner)]) if !owner.eq_ignore_ascii_case(value) => {
+                Some(with_owner(&source.declared_scope(value), owner))
             }
-            _ => self.read_address(source, block),
+            // The label is the name of the owner.
+            Some(_) if !source.is_scope_id(value) => (self.read_address(source, block).scope())
+                .map(|it| with_owner(it, &value.to_lowercase())),
+            _ => None,
+        };
+        let scope = scope.unwrap_or_else(|| source.declared_scope(value).into());
+        Endpoint::Known(scope, EndpointProof::Setting(value.clone()))
+    }
+
+    fn provider_input<'v>(&self, block: Option<&BlockInstance>, input: KeyInput) -> KeyValues<'v> {
+        match (block, input) {
+            (Some(block), KeyInput::Attribute(path)) => at_path(&self.argument_at(block, path), ""),
+            _ => KeyValues::new(),
         }
     }
 
     fn read_address(&self, source: &EndpointSource, block: Option<&BlockInstance>) -> Endpoint {
-        let read = |path: Option<&str>| match block.zip(path) {
-            Some((block, path)) => self.argument_at(block, path),
-            None => Value::null(Type::Unknown),
-        };
         let from_url = |url: &str, proof| {
-            let scope = source.public_scope(url, &|input| match input {
-                KeyInput::Attribute(path) => at_path(&read(Some(path)), ""),
-                _ => KeyValues::new(),
-            });
+            let scope = source.public_scope(url, &|input| self.provider_input(block, input));
             scope.map_or(Endpoint::Unnamed, |scope| {
                 Endpoint::Known(scope.into(), proof)
             })
         };
-        let address = read(source.argument);
+        let address = match block.zip(source.argument) {
+            Some((block, path)) => self.argument_at(block, path),
+            None => Value::null(Type::Unknown),
+        };
         match address.to_visible_text() {
             _ if address.is_opaque() => find_object(source, &address).unwrap_or(Endpoint::Unknown),
             _ if address.is_null() => {
@@ -115,6 +135,14 @@ impl Evaluation<'_> {
             &paths,
         ))
     }
+}
+
+/// A declared URL can have the owner already.
+fn with_owner(server: &str, owner: &str) -> Arc<str> {
+    let end = format!("/{owner}");
+    [server.strip_suffix(&end).unwrap_or(server), &end]
+        .concat()
+        .into()
 }
 
 /// A template may add only a scheme and a port to the address.

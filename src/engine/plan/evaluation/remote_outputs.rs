@@ -1,7 +1,10 @@
 //! Evaluates the outputs that a stack reads from the states of other stacks.
 
+use std::path::Path;
+
+use crate::base::text::Span;
 use crate::engine::plan::outputs::OutputSource;
-use crate::inputs::project::ReadableState;
+use crate::inputs::project::{ReadableState, StateAddress};
 use crate::language::eval::{Marks, Value};
 
 use super::{BlockInstance, Evaluation};
@@ -39,6 +42,29 @@ impl Evaluation<'_> {
         };
         let value = self.inputs.needs_outputs(name).then(from_outputs);
         value.flatten().or_else(|| self.inputs.input(name))
+    }
+
+    /// The address that Terragrunt writes into a generated file, from an output of a dependency.
+    pub(super) fn generated_address(&self, path: &Path, span: Span) -> Option<Value> {
+        let unit = self
+            .stack
+            .unit
+            .as_ref()
+            .filter(|_| self.follows_addresses)?;
+        let generated = unit.generated.iter().find(|it| *it.file.path == *path)?;
+        let written = generated.locate_piece(span.start)?;
+        let piece = unit
+            .dependent_pieces
+            .iter()
+            .find(|it| it.location() == *written)?;
+        let outputs = |directory: &Path| {
+            let address = StateAddress::Unit(directory.to_owned());
+            self.read_outputs(self.stack.readable_states.get(&address)?, false)
+        };
+        piece
+            .evaluate(unit, &outputs, self.budget())
+            .ok()
+            .filter(Value::is_opaque)
     }
 
     /// The value of an output of the root module.

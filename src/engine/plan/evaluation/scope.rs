@@ -91,6 +91,10 @@ impl Scope for EvaluationScope<'_> {
         }
     }
 
+    fn fill_hole(&self, span: Span) -> Option<Value> {
+        self.evaluation.generated_address(&self.file.path, span)
+    }
+
     fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
         self.collect_reference(root, names, span)
     }

@@ -269,6 +269,12 @@ impl PlacedProvider {
         self.setting.is_some() && self.set_scope().is_none()
     }
 
+    /// `NAME` or `NAME.ALIAS`. `None` for a block of a called module.
+    pub(in crate::engine::plan) fn key_in_state(&self) -> Option<String> {
+        let key = self.scope_key.as_ref()?;
+        Some(key.as_str().replacen(key.provider(), self.rules.name, 1))
+    }
+
     /// The key that the settings lack. One scope cannot stand for all instances of `for_each`.
     pub(in crate::engine::plan) fn missing_scope(&self) -> Option<&ScopeKey> {
         let is_repeated = matches!(self.key, Some((_, _, Some(_))));

@@ -88,7 +88,7 @@ pub(crate) struct UnidentifiedInstances {
     pub reason: GapReason,
 }
 
-/// The reasons why the resources of providers without identities have no key.
+/// The reasons why the resources of providers without identities have no key, or no certain one.
 #[derive(Default, Debug)]
 pub(crate) struct KeyGaps {
     /// `None` if the user turns the comparison off.

@@ -272,7 +272,7 @@ fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<
     let units = stack
         .unit
         .iter()
-        .filter(|it| !it.dependent_inputs.is_empty());
+        .filter(|it| !it.dependent_inputs.is_empty() || !it.dependent_pieces.is_empty());
     let dependencies = units.flat_map(|unit| &unit.dependencies);
     let addresses = dependencies
         .map(|dependency| StateAddress::Unit(dependency.directory.to_path_buf()))

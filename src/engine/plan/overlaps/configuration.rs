@@ -10,8 +10,8 @@ use rustc_hash::FxHashMap;
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
 use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
-use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::{Address, Mode, ModulePath};
+use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+use crate::identity::{Address, Mode, ModulePath, ResourceType};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::RowId;
 
@@ -73,7 +73,7 @@ impl<'a> StackConfiguration<'a> {
             return values::unknown();
         };
         let resource = evaluation.block_instance(module, block, &address.key);
-        read_path(evaluation, &resource, path)
+        read_attribute(evaluation, &resource, address, path)
     }
 
     pub(in crate::engine::plan) fn argument<'v>(
@@ -199,9 +199,25 @@ impl<'a> StackConfiguration<'a> {
 
 fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> KeyValues<'v> {
     match evaluation.resource_at(address) {
-        Some(resource) => read_path(evaluation, &resource, path),
+        Some(resource) => read_attribute(evaluation, &resource, address, path),
         None => values::unknown(),
     }
+}
+
+/// An argument, or an attribute that the provider derives from arguments.
+pub(super) fn read_attribute<'v>(
+    evaluation: &Evaluation,
+    resource: &BlockInstance,
+    address: &Address,
+    path: &str,
+) -> KeyValues<'v> {
+    let derived = ResourceType::find(&address.resource_type).derive(path, &|input| match input {
+        KeyInput::Attribute(name) if !resource.block.may_ignore_path(name) => {
+            read_path(evaluation, resource, name)
+        }
+        _ => values::unknown(),
+    });
+    derived.unwrap_or_else(|| read_path(evaluation, resource, path))
 }
 
 fn read_path<'v>(evaluation: &Evaluation, block: &BlockInstance, path: &str) -> KeyValues<'v> {

@@ -16,7 +16,7 @@ use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in};
+use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in, stand_in};
 use crate::identity::template::as_flag;
 use crate::identity::{Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE};
 use crate::inputs::project::RowId;
@@ -158,11 +158,23 @@ impl<'a> RowReader<'a, '_> {
             scope.set(source(input).into_iter().next().flatten());
             values::known(Some(UNKNOWN_PART))
         });
-        let scope = scope.take().filter(|it| is_slot || has_stand_in(it))?;
+        let scope = self
+            .declared_label()
+            .map(Into::into)
+            .or(scope.take())
+            .filter(|it| is_slot || has_stand_in(it))?;
         Some(KeyScope {
             scope: scope.into(),
             unscoped_key: keys.first().copied().filter(|_| is_slot),
         })
+    }
+
+    /// The stand-in for the label of an endpoint. It keeps the key in this repository, also if the
+    /// label may be the name of an owner.
+    fn declared_label(&self) -> Option<String> {
+        self.provider.endpoint()?;
+        let value = self.placement(PlacementPart::Declared).pop()??;
+        (!self.provider.behavior.is_scope_id(&value)).then(|| stand_in(&value))
     }
 
     fn is_scope(&self, input: KeyInput) -> bool {
@@ -276,9 +288,23 @@ impl<'a> RowReader<'a, '_> {
         match self.row.resolved.change.action {
             Action::Destroy | Action::Replace => Action::Destroy,
             // A new value of an argument replaces the object, which the planner does not know.
-            Action::Keep | Action::Update if rule.replaces() && !is_protected() => Action::Destroy,
+            Action::Keep | Action::Update if self.is_replaced(rule) && !is_protected() => {
+                Action::Destroy
+            }
             _ => Action::Forget,
         }
+    }
+
+    /// Whether the edit of a key makes the provider replace the object.
+    fn is_replaced(&self, rule: &OverlapRule) -> bool {
+        let is_edited = |path: &&'static str| {
+            let input = KeyInput::Attribute(path);
+            OverlapType::find(&rule.resource_type).is_some_and(|known| {
+                known.normalize(path, self.planned(input))
+                    != known.normalize(path, self.recorded(input))
+            })
+        };
+        rule.replaces() || rule.replaced_by.iter().any(is_edited)
     }
 
     /// Corrects a destruction that leaves a slot or a parent as it is.

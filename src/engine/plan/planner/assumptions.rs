@@ -9,9 +9,9 @@ use index_vec::IndexVec;
 
 use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
 use crate::engine::plan::model::{ScopeKey, Stack, StackPlan, TagMention};
-use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
 use crate::engine::plan::tag_support::takes_tags;
-use crate::identity::overlap::OverlapType;
+use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
 use crate::identity::{
     Address, Identity, Mode, PlacementPart, ProviderRules, RowAttributes, SENSITIVE, StateRow,
@@ -37,10 +37,19 @@ impl Planner<'_> {
         let claims = BTreeMap::from_iter(claims);
         let assumed = addresses.iter().filter_map(|address| {
             let mut row = self.assume_row(address, claims.get(address).copied())?;
+            if let Some(key) = self.find_configuration_key(address) {
+                row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
+            }
             add_key_attributes(&configuration, address, &mut row.attributes);
             Some(row)
         });
         assumed.collect()
+    }
+
+    fn find_configuration_key(&self, address: &Address) -> Option<String> {
+        ProviderRules::for_type(&address.resource_type).endpoint()?;
+        let resource = self.evaluation.resource_at(address)?;
+        self.evaluation.placed_provider(&resource)?.key_in_state()
     }
 
     /// `planned` is the identity of the new resource.
@@ -168,7 +177,8 @@ fn compare_row(
     match record {
         Some(row) if !has_other_id(evaluation, row) => {
             let change = find_id_change(evaluation, row, NameProof::KnownValues, || Some(instance));
-            change.is_none().then_some(true)
+            (change.is_none() && KeyNames::compare(evaluation, row, address) == KeyNames::Equal)
+                .then_some(true)
         }
         _ => Some(false),
     }

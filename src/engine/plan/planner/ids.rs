@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlannedObject};
+use crate::engine::plan::overlaps::KeyNames;
 use crate::identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
     ResourceType, RowAttributes, StateRow,
@@ -62,6 +63,7 @@ pub(super) fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     })
     .is_some_and(|change| change != IdChange::Unknown)
         || contradicts_id(evaluation, row)
+        || KeyNames::compare(evaluation, row, &row.address) == KeyNames::Different
 }
 
 fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {

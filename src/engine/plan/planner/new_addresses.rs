@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::model::{Action, Move, NewAddress, NewAddresses, Stack};
+use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{ResourceId, RowId};
 
@@ -42,6 +43,7 @@ impl Planner<'_> {
         };
         let mut found = search.take_renamed_calls();
         found.extend(search.renamed_resources());
+        found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
         found
     }
 
@@ -74,6 +76,25 @@ impl Planner<'_> {
         });
         created
     }
+}
+
+/// The destroyed rows whose slot a new resource of another type cannot fill while their object exists.
+/// Neither a `moved` block nor a `removed` block alone lets that apply succeed.
+fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
+    let slots = |action| {
+        let uses = stack.overlap_uses.iter();
+        uses.filter(move |it| it.action == action && it.role() == OverlapRole::Slot)
+    };
+    let type_of = |row| &stack.address(row).resource_type;
+    let failing = slots(Action::Create).filter(|it| it.effect == OverlapEffect::Fails);
+    let new_types = FxHashMap::from_iter(failing.map(|it| (it.key, type_of(it.row))));
+    slots(Action::Destroy)
+        .filter(move |it| {
+            new_types
+                .get(&it.key)
+                .is_some_and(|new| *new != type_of(it.row))
+        })
+        .map(|used| used.row)
 }
 
 fn find_namesakes<'a>(stack: &'a Stack, destroyed: &[RowId]) -> FxHashMap<RowId, &'a Address> {

@@ -36,6 +36,11 @@ impl GeneratedFile {
         ))
     }
 
+    /// The expression or the text in the template that gives the piece at an offset.
+    pub(crate) fn locate_piece(&self, offset: u32) -> Option<&Location> {
+        self.piece_at(offset).map(|(_, piece)| &piece.location)
+    }
+
     fn piece_at(&self, offset: u32) -> Option<&(Span, TextPiece)> {
         let position = self.pieces.partition_point(|(span, _)| span.end <= offset);
         self.pieces.get(position).or(self.pieces.last())

@@ -12,6 +12,7 @@ use crate::engine::checks::{Check, Finding};
 use crate::engine::claims::{Conflict, RowOrStack, RowRef};
 use crate::engine::plan::{Action, OverlapUse, object_noun};
 use crate::identity::overlap::OverlapRelation;
+use crate::identity::{ProviderBehavior as _, ProviderRules};
 use crate::language::eval::Location;
 
 use super::harm_wording::describe_change;
@@ -94,12 +95,25 @@ impl<'a> OverlapWording<'a> {
 
     /// A finding at the cause, with the victims as its related locations. `verb` says what they do.
     pub(super) fn finding(&self, check: &Check, title: String, verb: &str) -> Finding {
-        check
-            .finding(self.location.clone(), title)
+        let finding = check.finding(self.location.clone(), title);
+        (self.describe_endpoint().into_iter())
+            .fold(finding, Finding::with_detail)
             .with_notes(self.describe_shared_block())
             .with_victims(self.conflict, |victim| {
                 format!("{} {verb}", self.snapshot.describe_party(victim.party))
             })
+    }
+
+    fn describe_endpoint(&self) -> Option<String> {
+        let (snapshot, cause) = (self.snapshot, self.cause);
+        let noun = ProviderRules::for_type(&snapshot.address(cause).resource_type)
+            .endpoint()?
+            .scope_noun();
+        Some(if self.used.has_label() {
+            format!("`scopes` gives these stacks one {noun}")
+        } else {
+            format!("the {noun} is {}", self.used.scope()?.scope)
+        })
     }
 
     /// A note that names the stacks, if the block of a module does not show them.

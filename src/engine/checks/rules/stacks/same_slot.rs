@@ -72,7 +72,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     };
     let finding = wording
         .finding(&CHECK, title(wording, wording.conflict.harm?), verb)
-        .with_note(describe_slot(wording));
+        .with_note(describe_slot(wording))
+        .with_notes(used.rule().note.map(String::from));
 
     Some(match used.action {
         Action::Destroy => {

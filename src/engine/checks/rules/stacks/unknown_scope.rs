@@ -139,14 +139,11 @@ impl ScopeWording<'_> {
         let scope = match self.collision.other_scope {
             OtherScope::Unknown(_) => self.new_label(self.collision.other),
             OtherScope::Known(scope) => {
-                let label = self.taken.iter().find(|label| {
-                    scope
-                        == match self.behavior.endpoint_source() {
-                            Some(source) => source.declared_scope(label),
-                            None => stand_in(label),
-                        }
-                });
-                label.map_or(scope, |label| label).to_owned()
+                let label = self.taken.iter().find(|label| stand_in(label) == scope);
+                match (label, self.behavior.endpoint_source()) {
+                    (None, Some(source)) => source.to_setting(scope)?,
+                    _ => label.map_or(scope, |label| label).to_owned(),
+                }
             }
         };
         self.fix("the same", "as", [&scope, &scope])

@@ -8,8 +8,8 @@ use smallvec::SmallVec;
 use crate::engine::plan::model::{
     Action, Doubt, Endpoint, GapReason, KeyGaps, OverlapUse, StackContext,
 };
-use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::overlaps::realms::RealmFinder;
+use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
 use crate::identity::overlap::{MissingPart, OverlapRole, OverlapRule, OverlapType};
 use crate::identity::{IdentityRegistry, Mode, ProviderRules};
 use crate::inputs::state::InventoryFact;
@@ -113,6 +113,11 @@ impl<'a> OverlapFinder<'a> {
             });
         }
         if !found.is_empty() {
+            if found.iter().all(|it| it.stays()) && self.may_get_other_name(row) {
+                self.gaps
+                    .by_row
+                    .insert(row.position, Some(GapReason::UnknownValue));
+            }
             return;
         }
         let source = |input| match row.record {
@@ -146,6 +151,20 @@ impl<'a> OverlapFinder<'a> {
             None => return,
         };
         self.gaps.by_row.insert(row.position, reason);
+    }
+
+    /// Whether a variable may give a recorded object another key.
+    fn may_get_other_name(&self, row: &OverlapRow) -> bool {
+        let configuration = self.configuration.filter(|_| self.stack.plan.is_none());
+        configuration
+            .zip(row.record)
+            .is_some_and(|(configuration, record)| {
+                KeyNames::compare(
+                    configuration.evaluations.with_defaults,
+                    &record.row,
+                    row.address,
+                ) != KeyNames::Equal
+            })
     }
 
     /// Records that the next apply may create any object of a type.

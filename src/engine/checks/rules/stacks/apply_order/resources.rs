@@ -1,4 +1,4 @@
-//! A resource must wait until other stacks no longer use its object.
+//! A resource must wait until other stacks no longer use its object, or have created it.
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
@@ -30,6 +30,11 @@ pub(super) fn finding(
             format!("this {noun}"),
             format!("this apply fails, or the other stack then destroys the {noun}"),
         ),
+        Some(OverlapRole::Reader) => (
+            "create",
+            format!("this {noun}"),
+            "this data source finds nothing".to_owned(),
+        ),
         Some(OverlapRole::List) => (
             "manage",
             format!("{} here", with_article(noun)),
@@ -48,9 +53,14 @@ pub(super) fn finding(
     };
     let stacks = conflict.victim_stacks();
     let first = join_briefly(stacks.len(), &stacks);
+    let still = if role == Some(OverlapRole::Reader) {
+        ""
+    } else {
+        "still "
+    };
     let title = match stacks.len() {
-        1 => format!("Apply {first} first: it still {verb}s {object}"),
-        _ => format!("Apply {first} first: they still {verb} {object}"),
+        1 => format!("Apply {first} first: it {still}{verb}s {object}"),
+        _ => format!("Apply {first} first: they {still}{verb} {object}"),
     };
     let mut conflict = conflict.clone();
     for victim in conflict.victims.to_mut() {

@@ -1,3 +1,4 @@
+mod edited_keys;
 mod endpoints;
 mod readers;
 

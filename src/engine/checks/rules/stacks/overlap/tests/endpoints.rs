@@ -84,8 +84,8 @@ fn another_or_an_unknown_cluster_never_meets() {
 fn the_address_arrives_through_a_module_or_a_remote_state() {
     let module = format!(
         "module \"m\" {{\n  source = \"../m\"\n}}\n#- m/main.tf\n{}\
-         output \"host\" {{\n  value = data.aws_eks_cluster.x.endpoint\n}}\n",
-        cluster_lookup("\"prod\"")
+         output \"host\" {{\n  value = try(data.aws_eks_cluster.x[0].endpoint, null)\n}}\n",
+        cluster_lookup("\"prod\"\n  count = 1")
     );
     assert_meets(&(provider("host = module.m.host") + &module), true);
     let state = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
@@ -198,5 +198,90 @@ fn a_url_reaches_other_repositories_and_a_label_does_not() {
             stack(mark),
             stack("")
         ));
+    }
+}
+
+#[test]
+fn a_recorded_name_refutes_the_default_of_the_address() {
+    let stack = [
+        "variable \"env\" {\n  default = \"dev\"\n}\n",
+        &provider("host = \"https://${var.env}.acme.example\""),
+        &block(
+            "kubernetes_secret",
+            "metadata {;name = \"s\";namespace = var.env;}",
+        )
+        .replace("\"s\"", "NAME"),
+        &namespace(""),
+    ]
+    .concat();
+    let secret =
+        |name, env| format!("kubernetes_secret.x .metadata.name={name} .metadata.namespace={env}");
+    let [a, b] = ["\"a\"", "\"b\""].map(|name| stack.replace("NAME", name));
+    for (env, expected) in [("dev", FAILS), ("prod", "")] {
+        assert_harm(
+            [&a, &format!("{NAMESPACE}\n{}", secret("a", "dev"))],
+            [&b, &secret("b", env)],
+            expected,
+        );
+    }
+}
+
+#[test]
+fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
+    let output = "dependency.a.outputs.host";
+    let generate = |host: &str| {
+        let code = provider(&format!("host = \"${{{host}}}\""));
+        format!(
+            "generate \"p\" {{\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = <<E\n{code}E\n}}"
+        )
+    };
+    let with_variable = provider("host = var.host") + "variable \"host\" {}\n";
+    for (code, unit, meets) in [
+        (
+            &*with_variable,
+            format!("inputs = {{ host = {output} }}"),
+            true,
+        ),
+        ("", generate(output), true),
+        ("", generate(&format!("lower({output})")), false),
+    ] {
+        let dependency = "dependency \"a\" {\n  config_path = \"../a\"\n}";
+        assert_meets(
+            &format!("{code}#- a/terragrunt.hcl\n#- b/terragrunt.hcl\n{dependency}\n{unit}"),
+            meets,
+        );
+    }
+}
+
+#[test]
+fn the_owner_on_github_is_written_or_declared() {
+    let stack = |owner| {
+        format!(
+            "provider \"github\" {{\n  owner = {owner}\n}}\n{}",
+            block("github_team", "name = \"ops\"")
+        )
+    };
+    for (owner, declared, expected) in [
+        ("\"Acme\"", "", FAILS),
+        ("null", "", ""),
+        ("var.unknown", "github = \"acme\"", FAILS),
+        ("null", "github = \"https://api.github.com/acme\"", FAILS),
+        (
+            "\"acme\"",
+            "github = \"https://api.github.com/acme\"",
+            FAILS,
+        ),
+        ("\"acme\"", "github = \"sandbox\"", ""),
+        ("\"labs\"", "github = \"acme\"", ""),
+    ] {
+        let b = format!(
+            "{}#- gantrycd.hcl\nstack \"b\" {{\n  scopes = {{ {declared} }}\n}}",
+            stack(owner)
+        );
+        assert_harm(
+            [&stack("\"acme\""), "github_team.x .name=ops"],
+            [&b, ""],
+            expected,
+        );
     }
 }

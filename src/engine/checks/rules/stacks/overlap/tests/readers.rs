@@ -9,7 +9,7 @@ use super::{block, forget, workspace};
 const OWNER: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=default";
 const READER: &str = "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
 
-fn in_cluster(blocks: &str) -> String {
+pub(super) fn in_cluster(blocks: &str) -> String {
     provider("host = \"https://k8s.acme.example\"") + blocks
 }
 
@@ -34,15 +34,11 @@ fn a_reader_is_harmed_only_if_its_slot_stays_empty() {
     for (a, b, expected) in [
         (String::new(), reader(old), Some(Severity::Warning)),
         (secret(new), reader(old), Some(Severity::Warning)),
-        (
-            String::new(),
-            reader("var.name"),
-            Some(Severity::Information),
-        ),
+        (String::new(), reader("var.name"), Some(Severity::Warning)),
         (
             other_block("var.name"),
             reader(old),
-            Some(Severity::Information),
+            Some(Severity::Warning),
         ),
         (secret(old), reader(old), None),
         (secret(new), reader(new), None),
@@ -73,4 +69,12 @@ fn a_reader_in_another_repository_counts() {
     let a = in_cluster(&secret("\"db-2\"").replace("\"x\" {", mark));
     let text = workspace([&a, OWNER], [&in_cluster(&reader("\"db\"")), READER]);
     check(&text.replace("#- b/", "#- github.com/acme/payments/b/"));
+}
+
+#[test]
+fn a_new_reader_waits_for_a_new_slot() {
+    let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
+    check(&workspace([&a, OWNER], [&b, ""]));
+    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply a first: it creates this secret";
+    check(&workspace([&a, ""], [&b.replace("\"x\" {", mark), ""]));
 }

@@ -1,0 +1,97 @@
+//! An edit gives a resource without an identity another key.
+
+use crate::engine::checks;
+use crate::fixture::Fixture;
+
+use super::readers::in_cluster;
+use super::{assert_harm, block, workspace};
+
+#[test]
+fn only_some_attributes_replace_the_object() {
+    let provider = "provider \"github\" {\n  owner = \"acme\"\n}\n".to_owned();
+    let secret = block("github_actions_environment_secret", "");
+    let b = [
+        &*(provider.clone() + &secret),
+        "github_actions_environment_secret.x .repository=shop .environment=prod",
+    ];
+    for (repository, name, expected) in [
+        ("shop", "live", "a destroys-parent destroys"),
+        ("store", "prod", ""),
+    ] {
+        let body = format!("repository = {repository:?};environment = {name:?}");
+        let a = provider.clone() + &block("github_repository_environment", &body);
+        assert_harm(
+            [
+                &a,
+                "github_repository_environment.x .repository=shop .environment=prod",
+            ],
+            b,
+            expected,
+        );
+    }
+}
+
+#[test]
+fn the_names_of_a_manifest_come_from_its_yaml() {
+    let manifest = |kind, metadata| {
+        let body =
+            format!("yaml_body = <<E;---;apiVersion: v1;kind: {kind};metadata: {{ {metadata} }};E");
+        let source = "terraform {\n  required_providers {\n    kubectl = { source = \"alekc/kubectl\" }\n  }\n}\n";
+        in_cluster(&block("kubectl_manifest", &body)).replace("kubernetes", "kubectl") + source
+    };
+    let owner = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
+    let content = "kubectl_manifest.x .api_version=v1 .kind=Secret .name=s .namespace=shop";
+    for (a, b, expected) in [
+        ("name: shop", "name: s, namespace: shop", ""),
+        (
+            "name: store",
+            "name: s, namespace: shop",
+            "a destroys-parent destroys",
+        ),
+        ("name: store", "name: s, namespace: store", ""),
+        ("name: [", "name: s, namespace: shop", ""),
+    ] {
+        assert_harm(
+            [&manifest("Namespace", a), owner],
+            [&manifest("Secret", b), content],
+            expected,
+        );
+    }
+    let namespace = manifest("Namespace", "name: shop");
+    assert_harm(
+        [&namespace, owner],
+        [&namespace, ""],
+        "b same-slot takes-over",
+    );
+}
+
+#[test]
+fn no_fix_keeps_an_object_that_another_type_would_fail_to_create() {
+    let b = in_cluster(&block("kubernetes_secret", ""));
+    for (name, has_fix) in [("shop", false), ("store", true)] {
+        let a = in_cluster(&block(
+            "kubernetes_namespace_v1",
+            &format!("metadata {{;name = {name:?};}}"),
+        ));
+        let fixture = Fixture::new(&workspace(
+            [&a, "kubernetes_namespace.x .metadata.name=shop"],
+            [
+                &b,
+                "kubernetes_secret.x .metadata.name=s .metadata.namespace=shop",
+            ],
+        ));
+        let snapshot = fixture.snapshot();
+        let findings = checks::run(&snapshot, &Default::default());
+        let finding = findings
+            .iter()
+            .find(|it| it.code == "destroys-parent")
+            .unwrap();
+        assert_eq!(
+            finding
+                .fixes(&snapshot)
+                .iter()
+                .any(|it| it.title.starts_with("Keep")),
+            has_fix
+        );
+    }
+}

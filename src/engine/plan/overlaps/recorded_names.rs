@@ -1,0 +1,56 @@
+//! Compares the names in the keys of a row with its block. Without an id, only these show whether
+//! the defaults of variables are in use.
+
+use crate::engine::plan::evaluation::Evaluation;
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, Mode, ProviderRules, StateRow};
+
+use super::configuration::read_attribute;
+use super::values;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::engine::plan) enum KeyNames {
+    /// Also if they are attributes of other resources, which have their own prediction.
+    Equal,
+    /// One needs a variable whose value is unknown.
+    Unknown,
+    Different,
+}
+
+impl KeyNames {
+    /// `address` is that of the block. The row of a cloud has its names in its id, and is skipped.
+    pub(in crate::engine::plan) fn compare(
+        evaluation: &Evaluation,
+        row: &StateRow,
+        address: &Address,
+    ) -> Self {
+        if address.mode == Mode::Data
+            || ProviderRules::for_type(&address.resource_type).has_identities()
+        {
+            return Self::Equal;
+        }
+        let known = OverlapType::find(&address.resource_type);
+        let Some((known, resource)) = known.zip(evaluation.resource_at(address)) else {
+            return Self::Equal;
+        };
+        let paths = known
+            .naming_attributes()
+            .filter(|path| !resource.block.may_ignore_path(path));
+        let results = paths.filter_map(|path| {
+            let recorded =
+                known.normalize(path, OverlapType::recorded_values(&row.attributes, path));
+            let [Some(_)] = &recorded[..] else {
+                return None;
+            };
+            let configured =
+                known.normalize(path, read_attribute(evaluation, &resource, address, path));
+            if configured.contains(&None) {
+                let marks = evaluation.argument_at(&resource, path).all_marks();
+                return marks.has_unknown_input().then_some(Self::Unknown);
+            }
+            (configured.len() == 1 && values::differs(&configured, &recorded))
+                .then_some(Self::Different)
+        });
+        results.max().unwrap_or(Self::Equal)
+    }
+}
