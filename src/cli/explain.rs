@@ -192,11 +192,12 @@ impl ExplainArgs {
     }
 
     fn render_check(&self, check: &Check) -> String {
+        let page = check.standalone_page();
         if !self.is_json() {
-            return check.page.to_owned();
+            return page.to_owned();
         }
         let severity = check.severity.as_str();
-        let check = json!({ "code": check.code, "severity": severity, "page": check.page });
+        let check = json!({ "code": check.code, "severity": severity, "page": page });
         self.document(json!({ "asked": "check", "check": check }))
     }
 

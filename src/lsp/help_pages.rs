@@ -21,7 +21,7 @@ static PAGES: LazyLock<HashMap<&str, Uri>> = LazyLock::new(|| {
     };
     let pages = checks::ALL.iter().filter_map(|check| {
         let name = format!("{}.md", check.code);
-        let path = write_file(&directory, &name, check.page).ok()?;
+        let path = write_file(&directory, &name, check.standalone_page()).ok()?;
         Some((check.code, uri_of(&path)?))
     });
     pages.collect()

@@ -41,12 +41,13 @@ fn bash_completes_commands_and_codes() {
 
 #[test]
 fn a_code_is_explained_without_a_workspace() {
-    let (directory, page) = (
-        Example::empty(),
-        include_str!("../../docs/checks/same-slot.md"),
+    let directory = Example::empty();
+    let page = include_str!("../../docs/checks/same-slot.md").replace(
+        "[change that, or accept a finding](../checks.md#accept-a-finding)",
+        "change that, or accept a finding (manual: `docs/checks.md#accept-a-finding`)",
     );
     let explained = run(directory.root(), &["explain", "same-slot"]);
-    assert_eq!((explained.code, explained.out.as_str()), (Some(0), page));
+    assert_eq!((explained.code, &explained.out), (Some(0), &page));
     let document = json(&run(
         directory.root(),
         &["explain", "same-slot", "--format=json"],

@@ -55,11 +55,12 @@ pub(super) fn log(checked: &CheckReport) -> Value {
 }
 
 fn rule(check: &Check) -> Value {
+    let page = check.standalone_page();
     json!({
         "id": check.code,
         "shortDescription": { "text": check.summary() },
         "fullDescription": { "text": full_description(check) },
-        "help": { "text": check.page, "markdown": check.page },
+        "help": { "text": page, "markdown": page },
         "defaultConfiguration": { "level": level(check.severity) },
     })
 }

@@ -19,6 +19,7 @@ mod rules;
 mod settings;
 mod shared_files;
 mod stack_findings;
+mod standalone_pages;
 mod state_age;
 #[cfg(test)]
 mod tests;
@@ -59,8 +60,8 @@ use stack_findings::StackFindings;
 pub struct Check {
     /// The stable code.
     pub code: &'static str,
-    /// The help page, in Markdown.
-    pub page: &'static str,
+    /// The page of the manual, in Markdown. Outputs use [`Self::standalone_page`].
+    page: &'static str,
     /// The default severity.
     pub severity: Severity,
     scope: CheckScope,
@@ -111,7 +112,8 @@ impl Check {
 
     /// What the check finds and why it matters: the introduction of its help page, in Markdown.
     pub(crate) fn description(&self) -> &'static str {
-        let text = self.page.split_once("\n\n").map_or("", |(_, it)| it);
+        let page = self.standalone_page();
+        let text = page.split_once("\n\n").map_or("", |(_, it)| it);
         let end = text.find("\n\nIts severity is");
         &text[..end.unwrap_or(text.len())]
     }
