@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use crate::base::text::{Source, count_noun, escape_control_characters, join_names};
 use crate::engine::analysis::{Snapshot, analyze};
+use crate::engine::checks::has_settings_errors;
 use crate::inputs::project::WORKSPACE_FILE;
 use crate::views::setup::{Advisor, Proposal, SettingsEdit};
 
@@ -28,6 +29,8 @@ enum InitError {
         "{WORKSPACE_FILE} cannot be read completely, so it was not changed. `gantrycd-ls check` says why"
     )]
     Unreadable,
+    #[error("{WORKSPACE_FILE} has errors, so it was not changed. `gantrycd-ls check` shows them")]
+    Invalid,
     #[error(
         "new settings would break {WORKSPACE_FILE}, so it is unchanged. Add them yourself:\n{0}"
     )]
@@ -39,6 +42,10 @@ enum InitError {
 pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     let before = super::load_workspace(&arguments.path)?.snapshot;
     require_readable_settings(&before).map_err(|it| it.to_string())?;
+    // The proposal would overlook each setting that is ignored for a mistake.
+    if has_settings_errors(&before) {
+        return Err(InitError::Invalid.to_string());
+    }
     let mut proposal = Proposal::new(&before);
     let (edit, after) = propose(&mut proposal, &before).map_err(|it| it.to_string())?;
     let result = if edit.blocks.is_empty() {

@@ -120,3 +120,18 @@ fn it_leaves_settings_alone_that_it_cannot_read() {
         assert_eq!(std::fs::read(workspace.path("gantrycd.hcl")).unwrap(), old);
     }
 }
+
+#[test]
+fn it_refuses_settings_with_a_mistake_but_not_an_unknown_stack() {
+    let workspace = workspace();
+    for old in ["exclud = [\"net\"]\n", "stack \"net\" {\n  tool =\n}\n"] {
+        workspace.write("gantrycd.hcl", old);
+        let done = run(workspace.root(), &["init"]);
+        assert_eq!(done.code, Some(2), "{done:?}");
+        assert!(done.err.contains("so it was not changed"), "{done:?}");
+        assert_eq!(workspace.read("gantrycd.hcl"), old);
+    }
+    workspace.write("gantrycd.hcl", "stack \"gone\" {}\n");
+    assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
+    assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
+}
