@@ -31,7 +31,7 @@ const LISTS_PER_LINE: usize = 25;
 #[derive(clap::Args)]
 #[command(group(ArgGroup::new("which").args(["stacks", "all", "changed"])))]
 #[command(group(
-    ArgGroup::new("what").required(true).multiple(true).args(["stacks", "all", "changed", "modules"])
+    ArgGroup::new("what").multiple(true).args(["stacks", "all", "changed", "modules"])
 ))]
 pub(super) struct RefreshArgs {
     /// Names of stacks as `status` prints them, globs, or directories: `network@blue`, `live/*`, `.`
@@ -40,7 +40,8 @@ pub(super) struct RefreshArgs {
     /// All stacks with a backend other than `local`, or a `cloud` block
     #[arg(long)]
     all: bool,
-    /// Like --all, but only stacks without a cached state, or with configuration that is newer than it
+    /// Like --all, but only stacks without a cached state, or with configuration that is newer
+    /// than it. This is the default
     #[arg(long)]
     changed: bool,
     /// Download the remote modules of all stacks, or of the named ones. This fetches no state,
@@ -59,11 +60,11 @@ pub(super) struct RefreshArgs {
     /// Replace a cached state even if it is newer or has another lineage, or if the backend has no
     /// state. For a named stack whose directory is gone, delete the cached state. With --modules,
     /// also download the pinned versions that are stored
-    #[arg(long)]
+    #[arg(long, requires = "what")]
     force: bool,
     /// Also run `init` for uninitialised stacks that cannot be read without a write. Their
     /// backends create an empty state if there is none
-    #[arg(long)]
+    #[arg(long, requires = "what")]
     init: bool,
     #[command(flatten)]
     workspace: DirectoryArgs,
@@ -186,6 +187,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         let resolve = |it: &String| resolve_argument(&snapshot, &arguments.workspace.directory, it);
         StackFilter::Named(names.iter().map(resolve).collect())
     };
+    let is_only_changed = matches!(which, StackFilter::Changed);
     let workspaces = match &arguments.workspaces[..] {
         [] if arguments.all_workspaces || settings.all_workspaces => WorkspaceFilter::All,
         [] => WorkspaceFilter::Known,
@@ -201,7 +203,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     )
     .map_err(|it| it.to_string())?;
     if targets.is_empty() {
-        super::print(if arguments.changed {
+        super::print(if is_only_changed {
             "nothing to refresh: the cached states of all remote stacks are newer than their \
              configuration\n"
         } else {

@@ -277,11 +277,26 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         unknown.err,
         "error: no stack of this workspace is called live/c: did you mean live/a?\n"
     );
-    let none = world.run(&["refresh"]);
-    assert_eq!(none.code, Some(2));
     let set = "states {\n  all_workspaces = true\n}\n";
     world.workspace.write("gantrycd.hcl", set);
     assert_eq!(names(&["live/b"]), ["live/b", "live/b@dev"]);
+}
+
+#[test]
+fn without_a_selection_only_changed_stacks_are_fetched() {
+    let world = World::new(&["a", "b"]);
+    world.run(&["refresh", "a"]);
+    for option in ["--force", "--init"] {
+        assert_eq!(world.run(&["refresh", option]).code, Some(2));
+    }
+    assert!(world.cached("b").is_none());
+
+    let first = world.run(&["refresh"]);
+    assert_eq!(first.code, Some(0), "{first:?}");
+    assert_eq!(first.stack_messages().len(), 1, "{first:?}");
+    assert!(world.cached("b").is_some());
+    let second = world.run(&["refresh"]);
+    assert!(second.out.contains("are newer than"), "{second:?}");
 }
 
 #[test]
