@@ -159,7 +159,8 @@ pub(super) async fn list_workspaces(
         &["run", "--", "workspace", "list"],
         deadline,
     )
-    .await?;
+    .await
+    .map_err(explain_mocks)?;
     let output = String::from_utf8_lossy(&output);
     let names = output
         .lines()

@@ -68,6 +68,9 @@ pub(super) fn failure_kind(stderr: &str) -> FailureKind {
     kind.map_or(FailureKind::Failed, |(kind, _)| *kind)
 }
 
+/// The starts of the paragraphs that Terragrunt prints after the message of a failed program.
+const TERRAGRUNT_TRAILERS: [&str; 2] = ["* Failed to execute", "exit status "];
+
 /// The first error in a tool's output on one line, with its explanation and without secrets.
 /// `secrets` are masked wherever they appear.
 pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
@@ -81,7 +84,10 @@ pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
         None => {
             // JSON can be a state
             let mut prose = paragraphs.iter().filter(|it| !it.starts_with(['{', '[']));
-            prose.next_back().cloned().unwrap_or_default()
+            let is_trailer = |text: &str| TERRAGRUNT_TRAILERS.iter().any(|it| text.starts_with(it));
+            let last = prose.clone().next_back();
+            let message = prose.rfind(|paragraph| !is_trailer(paragraph));
+            message.or(last).cloned().unwrap_or_default()
         }
     };
     truncate(&mask_secrets(&shown, secrets))
@@ -231,6 +237,15 @@ mod tests {
         ] {
             assert_eq!(failure_kind(stderr), expected, "{stderr}");
         }
+    }
+
+    #[test]
+    fn terragrunt_does_not_hide_the_message_of_the_tool() {
+        let stderr = "workspaces not supported\nERRO[0000] error occurred:\n\n\
+                      * Failed to execute \"tofu workspace list\" in .\n  \
+                      workspaces not supported\n  \n  exit status 1\n\n";
+        assert!(summarize(stderr, &[]).starts_with("workspaces not supported"));
+        assert_eq!(summarize("exit status 1\n", &[]), "exit status 1");
     }
 
     #[test]
