@@ -257,7 +257,8 @@ fn page() -> String {
          {head}{in_file}\n\
          ## In an editor\n\n\
          An editor can also set `checks`, `variables` and `states`, except for `states.external`. Its \
-         settings win over the file, key by key. In the `settings.json` of VS Code:\n\n\
+         settings win over the file, key by key, except over those of a `stack` block. In the \
+         `settings.json` of VS Code:\n\n\
          ```json\n{{\n{editor}\n}}\n```\n\n\
          The plugin for Neovim takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. \
          Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\n\

@@ -174,7 +174,8 @@ static TABLE: &[SettingsKey] = &[
             command names none. Otherwise the default workspace and those with a cached state are \
             fetched.", Bool(false)),
         key("max_age_days", "If a finding depends on a cached state that is older than this many \
-            days, it says how old the state is. Without this setting, no finding does.",
+            days, it says how old the state is. `--require-states` refuses such a state. \
+            The default is no limit.",
             Number(0..=u64::MAX)),
         key("refresh_on_save", "Whether saving a file fetches the states of its stacks. The \
             server runs tools by itself only if this or the interval is set. A repository can set \
@@ -209,7 +210,7 @@ static TABLE: &[SettingsKey] = &[
     key("stack", "Settings of one stack. The label is the name of the stack: its directory \
         relative to the workspace root, with `@NAME` for a backend file or a Terraform workspace \
         other than `default`. A glob selects many stacks. Only one block counts for a stack: that \
-        with its exact name, else the last glob that matches. `scopes` are an exception: those of \
+        with its exact name, else the last glob that matches. `scopes` and `backend_config` of \
         all matching blocks count, and a block with only `scopes` hides no other block.",
         Block(Some(SettingsLabel::Stack), &[
             key("tool", "The tool that fetches the state of this stack.", Word(TOOLS, &[])),

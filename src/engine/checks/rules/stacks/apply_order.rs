@@ -6,7 +6,8 @@
 //! - deletes a parent or an object that the state of another stack still uses, and that stack's next
 //!   apply ends the use
 //! - writes a list, while another stack is about to delete its own entry there
-//! - creates an object or fills a slot that another stack is about to destroy
+//! - creates an object or fills a slot that another stack is about to destroy. This needs the states
+//!   of both.
 //! - reads an output that the other stack declares, but its state lacks. A state also lacks each
 //!   output whose value is null.
 //! - asks by name or id for an object that only the next apply of another stack creates

@@ -7,6 +7,8 @@
 //!
 //! # Example
 //!
+//! The directory is a stack; its resources are left out.
+//!
 //! ```hcl
 //! #- emulators/alice/main.tf
 //! provider "aws" {

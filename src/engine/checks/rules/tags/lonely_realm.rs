@@ -5,6 +5,8 @@
 //!
 //! # Example
 //!
+//! Each directory is a stack; its resources are left out.
+//!
 //! ```hcl
 //! #- a/main.tf
 //! provider "aws" {
