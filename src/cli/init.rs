@@ -29,8 +29,6 @@ enum InitError {
         "{WORKSPACE_FILE} cannot be read completely, so it was not changed. `gantrycd-ls check` says why"
     )]
     Unreadable,
-    #[error("{WORKSPACE_FILE} has errors, so it was not changed. `gantrycd-ls check` shows them")]
-    Invalid,
     #[error(
         "new settings would break {WORKSPACE_FILE}, so it is unchanged. Add them yourself:\n{0}"
     )]
@@ -42,9 +40,10 @@ enum InitError {
 pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     let before = super::load_workspace(&arguments.path)?.snapshot;
     require_readable_settings(&before).map_err(|it| it.to_string())?;
-    // The proposal would overlook each setting that is ignored for a mistake.
     if has_settings_errors(&before) {
-        return Err(InitError::Invalid.to_string());
+        super::print_message(format!(
+            "warning: {WORKSPACE_FILE} has errors, so some settings are ignored. `gantrycd-ls check` shows them"
+        ));
     }
     let mut proposal = Proposal::new(&before);
     let (edit, after) = propose(&mut proposal, &before).map_err(|it| it.to_string())?;

@@ -122,16 +122,19 @@ fn it_leaves_settings_alone_that_it_cannot_read() {
 }
 
 #[test]
-fn it_refuses_settings_with_a_mistake_but_not_an_unknown_stack() {
+fn it_warns_about_a_mistake_in_the_settings() {
     let workspace = workspace();
-    for old in ["exclud = [\"net\"]\n", "stack \"net\" {\n  tool =\n}\n"] {
+    for (old, warns) in [
+        ("exclud = [\"net\"]\n", true),
+        ("stack \"gone\" {}\n", false),
+    ] {
         workspace.write("gantrycd.hcl", old);
         let done = run(workspace.root(), &["init"]);
-        assert_eq!(done.code, Some(2), "{done:?}");
-        assert!(done.err.contains("so it was not changed"), "{done:?}");
-        assert_eq!(workspace.read("gantrycd.hcl"), old);
+        assert_eq!(
+            (done.code, done.err.contains("has errors")),
+            (Some(0), warns),
+            "{done:?}"
+        );
+        assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
     }
-    workspace.write("gantrycd.hcl", "stack \"gone\" {}\n");
-    assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
-    assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
 }

@@ -90,7 +90,6 @@ fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
     );
 }
 
-/// Each form of a mock, with an owner that has other outputs.
 #[test]
 fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
     let Some(units) = AppliedUnits::create() else {
@@ -102,6 +101,7 @@ fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
     assert!(refreshed.out.contains("2 of 2 stacks"), "{refreshed:?}");
 }
 
+/// Each form of a mock, with an owner that has other outputs.
 #[test]
 fn a_mock_counts_exactly_when_terragrunt_uses_it() {
     let Some(units) = AppliedUnits::refreshed() else {
