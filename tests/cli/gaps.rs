@@ -147,7 +147,7 @@ fn no_problems_needs_everything_compared() {
 #[test]
 fn the_summary_has_three_reasons_and_always_the_missing_states() {
     let workspace = fresh_clone();
-    let blocks = "resource \"helm_release\" \"h\" {\n  count = 5\n}\n\
+    let blocks = "resource \"okta_group\" \"h\" {\n  count = 5\n}\n\
         resource \"aws_sqs_queue\" \"q\" {\n  count = 4\n  name = \"q${count.index}\"\n}\n";
     write_stack(&workspace, "c", blocks);
     let text = run(workspace.root(), &["check"]).out;

@@ -32,7 +32,7 @@ pub(crate) struct FileMistake {
 /// A part of the file's text, and its mistake.
 pub(super) type WrongWord = (&'static str, String);
 
-type Verdict = Result<(), WrongWord>;
+type FirstMistake = Result<(), WrongWord>;
 
 impl FileMistake {
     pub(super) fn at_word(text: &str, (word, message): WrongWord) -> Self {
@@ -68,7 +68,7 @@ impl FileMistake {
     }
 }
 
-fn require(holds: bool, word: &'static str, message: &str) -> Verdict {
+fn require(holds: bool, word: &'static str, message: &str) -> FirstMistake {
     if holds {
         Ok(())
     } else {
@@ -84,7 +84,7 @@ fn is_name(text: &str) -> bool {
 }
 
 impl ProviderFile {
-    pub(super) fn check(&self) -> Verdict {
+    pub(super) fn check(&self) -> FirstMistake {
         let name = self.provider;
         require(
             is_name(name) && !name.contains('_'),
@@ -130,7 +130,7 @@ impl ProviderFile {
             .chain(scope.into_iter().flatten())
     }
 
-    fn check_rule(&self, rule: &OverlapRule) -> Verdict {
+    fn check_rule(&self, rule: &OverlapRule) -> FirstMistake {
         use OverlapEffect::{Adopts, AdoptsIfEqual, Deletes, DeletesOrFails, Empty, Fails, Shares};
         let at = self.anchor(rule);
         require(!rule.types.names().is_empty(), at, "A rule has no `type`")?;
@@ -187,7 +187,7 @@ impl ProviderFile {
         })
     }
 
-    fn check_groups(&self) -> Verdict {
+    fn check_groups(&self) -> FirstMistake {
         let mut lengths = BTreeMap::new();
         for rule in &self.rules {
             let (group, length) = (
@@ -206,7 +206,7 @@ impl ProviderFile {
     }
 
     /// A state keeps one hash of each attribute.
-    fn check_hashes(&self) -> Verdict {
+    fn check_hashes(&self) -> FirstMistake {
         let mut uses: BTreeMap<_, Vec<(&str, &[NormalForm])>> = BTreeMap::new();
         for rule in &self.rules {
             let scope = rule.scope.iter().flat_map(|name| &self.scopes[name]);
@@ -237,7 +237,7 @@ impl ProviderFile {
     }
 
     /// A pull request can add a file. It must neither change a built-in rule, nor print a state's values.
-    pub(super) fn check_limits_of_users(&self) -> Verdict {
+    pub(super) fn check_limits_of_users(&self) -> FirstMistake {
         let is_taken = |name: &str| {
             ProviderRules::built_in().any(|it| it.name == name || it.scope_name() == name)
                 || is_type_without_objects(&format!("{name}_"))

@@ -9,6 +9,7 @@ use serde::de::{MapAccess, SeqAccess};
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key, json_object};
+use super::known_names::{KnownNames, NameKind};
 use super::properties::hide_properties;
 use crate::identity::mention::{ID_ATTRIBUTES, find_own_ids};
 use crate::identity::naming::is_name_argument;
@@ -213,7 +214,11 @@ impl Field<SensitivityMarks> {
             (Field::Absent, _) => false,
             (Field::Value(SensitivityMarks::Whole(is_sensitive)), _)
             | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
-            (Field::Value(SensitivityMarks::List(false)), _) => false,
+            // Nested blocks are a list. For tags, a list is malformed.
+            (Field::Value(SensitivityMarks::List(false)), [name, ..]) => matches!(
+                KnownNames::current().find(name),
+                Some((_, NameKind::TagKey))
+            ),
             (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
                 parts.get(*name).is_some_and(|part| part.covers(rest))
             }

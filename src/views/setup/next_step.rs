@@ -135,6 +135,8 @@ impl<'a> Advisor<'a> {
                 "the files of {name} are not read, so {IMPORT_ADVICE}"
             ))
             .with_command("gantrycd-ls import-state STACK FILE")
+        } else if steps.is_empty() && stacks().any(has_older_copy) {
+            Remedy::refresh(RefreshScope::Changed)
         } else if stacks().any(|stack| lacks_arguments(stack)) {
             let text = format!(
                 "describe the options `-backend-config` with `backend_config` in {WORKSPACE_FILE}. `gantrycd-ls status` lists the missing arguments"
@@ -144,6 +146,10 @@ impl<'a> Advisor<'a> {
             Remedy::advise("`gantrycd-ls status` says why").with_command("gantrycd-ls status")
         }
     }
+}
+
+fn has_older_copy(stack: &LazyStack) -> bool {
+    !stack.origin.is_external() && stack.state.iter().any(|it| it.file.is_from_older_release())
 }
 
 /// Names the environment variables of the units whose module or state address is not known, as a

@@ -284,3 +284,25 @@ fn a_topic_moves_between_stacks_with_one_label() {
     repository.write("c/main.tf", TOPIC);
     assert!(has_duplicate("c"));
 }
+
+#[test]
+fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
+    let providers = "provider \"kubernetes\" {\n  host = \"https://a.acme.example\"\n}\n\
+        provider \"kubernetes\" {\n  alias = \"dr\"\n  host = \"https://b.acme.example\"\n}\n";
+    let stack = |kind: &str, provider: &str, metadata: &str| {
+        format!(
+            "{providers}resource \"kubernetes_{kind}\" \"x\" {{\n  provider = {provider}\n  metadata {{\n{metadata}\n  }}\n}}\n"
+        )
+    };
+    let secret = stack(
+        "secret",
+        "kubernetes.dr",
+        "name = \"db\"\nnamespace = \"shop\"",
+    );
+    for (provider, count) in [("kubernetes.dr", 1), ("kubernetes", 0)] {
+        let namespace = stack("namespace", provider, "name = \"shop\"");
+        let repository = Repository::new(&[("a", &namespace), ("b", &secret)]);
+        repository.write("a/main.tf", providers);
+        assert_eq!(repository.new_findings().len(), count, "{provider}");
+    }
+}

@@ -138,6 +138,7 @@ impl StackConfiguration<'_> {
             let records = self
                 .stack
                 .stored_state()
+                .or(self.stack.state.as_ref())
                 .into_iter()
                 .flat_map(|it| it.file.rows.iter());
             let keys = records.filter_map(|record| {

@@ -27,7 +27,10 @@ fn finding(wording: &OverlapWording) -> Finding {
             Severity::Warning,
             "a data source then gives empty values, without an error",
         ),
-        _ => (Severity::Error, "a plan with such a data source then fails"),
+        _ => (
+            Severity::Error,
+            "a plan with such a data source then usually fails",
+        ),
     };
     let finding = wording
         .finding(&CHECK, title, "reads it")
