@@ -180,8 +180,14 @@ export async function appears(element) {
 
 /** Opens the view of stacks. */
 export async function openStacks(page) {
-  // The badge covers the icon.
-  await page.locator('.activitybar .action-label[aria-label^="gantrycd"]').first().click({ force: true });
+  const item = page.locator('.activitybar .action-item:has(.action-label[aria-label^="gantrycd"])').first();
+  // The badge covers the icon, so the click is forced. It misses while the workbench still moves.
+  await waitUntil('the view of gantrycd', async () => {
+    if (await item.getAttribute('aria-selected') === 'true') return true;
+    await item.click({ force: true });
+    await page.waitForTimeout(1000);
+    return false;
+  });
 }
 
 /** Runs a command of the command palette by its title. */
