@@ -32,6 +32,8 @@ pub(crate) struct EndpointSource {
     pub(super) port: Option<ValueTemplate>,
     /// The customer on the server, from the arguments of the provider block. It ends the endpoint.
     owner: Option<ValueTemplate>,
+    /// A start of the host that selects no other server.
+    optional_prefix: Option<&'static str>,
     /// The starts of the hosts that serve many customers.
     #[serde(default)]
     shared: Vec<&'static str>,
@@ -80,6 +82,12 @@ impl EndpointSource {
         let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._:/~%".contains(it);
         if !scope.chars().all(is_plain) || self.shared.iter().any(|it| scope.starts_with(it)) {
             return None;
+        }
+        if let Some(rest) = self.optional_prefix.and_then(|it| scope.strip_prefix(it)) {
+            scope = rest.to_owned();
+        }
+        if self.has_owners() {
+            scope.make_ascii_lowercase();
         }
         if let Some(port) = self.port.as_ref().filter(|_| !scope.contains(':'))
             && let Some(port) = port.evaluate(block, normalize).pop()

@@ -79,7 +79,9 @@ fn the_same_keys_and_rows_are_published() {
     });
     assert!(old.len() > 1000, "{}", old.len());
     // A later version may publish more.
-    let (lost, added) = (&old - &new, &new - &old);
+    let (mut lost, added) = (&old - &new, &new - &old);
+    // Its name has a `/`. The released key had only the last part, so that `a/app` met `b/app`.
+    lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));
     assert!(lost.is_empty(), "lost: {lost:#?}, added: {added:#?}");
 }
 

@@ -214,13 +214,17 @@ impl Field<SensitivityMarks> {
             (Field::Absent, _) => false,
             (Field::Value(SensitivityMarks::Whole(is_sensitive)), _)
             | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
-            // Nested blocks are a list. For tags, a list is malformed.
-            (Field::Value(SensitivityMarks::List(false)), [name, ..]) => matches!(
-                KnownNames::current().find(name),
-                Some((_, NameKind::TagKey))
-            ),
             (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
-                parts.get(*name).is_some_and(|part| part.covers(rest))
+                match parts.get(*name) {
+                    // Nested blocks are a list. For tags, a list is malformed.
+                    Some(Field::Value(SensitivityMarks::List(false))) => {
+                        matches!(
+                            KnownNames::current().find(name),
+                            Some((_, NameKind::TagMap))
+                        ) && !rest.is_empty()
+                    }
+                    part => part.is_some_and(|part| part.covers(rest)),
+                }
             }
             _ => true,
         }

@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use super::evidence::{Effects, UNCONFIRMED, recording_name, rule_name, table_rules};
 use super::{apply, read_configuration, recorded_attributes};
 use crate::real_provider::cloud::{self, Cloud};
-use crate::real_provider::{check, items, text};
+use crate::real_provider::{check, text};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
@@ -28,6 +28,12 @@ fn record_the_effects_of_common_types() {
 #[ignore = "takes a quarter of an hour"]
 fn record_the_effects_of_rare_types() {
     record_effects("rare");
+}
+
+#[test]
+#[ignore = "takes a few minutes"]
+fn record_the_effects_of_unnamed_slots() {
+    record_effects("unnamed");
 }
 
 fn record_effects(batch: &'static str) {
@@ -188,7 +194,7 @@ impl Run {
     /// The `change` of each resource in a plan, by address.
     fn plan(&self, stack: &str) -> Json {
         let plan = self.cloud.plan(&self.workspace.path(stack), &[]);
-        let changes = items(&plan["resource_changes"]).iter();
+        let changes = plan["resource_changes"].as_array().into_iter().flatten();
         changes
             .map(|entry| (text(&entry["address"]).to_owned(), entry["change"].clone()))
             .collect()
@@ -215,16 +221,17 @@ impl Run {
     fn record(&mut self, address: &str, role: &str, effect: Option<&str>, cause: &str) {
         let (resource_type, label) = address.split_once('.').unwrap();
         let group = label.split("__").next().unwrap();
-        let rule = table_rules().into_iter().find(|rule| {
-            let own_group = rule["group"]
+        let mut rules = table_rules();
+        rules.retain(|rule| rule["type"] == resource_type && rule["role"] == role);
+        let named = rules.iter().find(|rule| {
+            rule["group"]
                 .as_str()
                 .unwrap_or(resource_type)
-                .replace(' ', "_");
-            rule["type"] == resource_type
-                && rule["role"] == role
-                && (role == "slot" || own_group == group)
+                .replace(' ', "_")
+                == group
         });
-        let name = rule_name(&rule.unwrap_or_else(|| panic!("{address} has no rule as a {role}")));
+        let rule = named.or(rules.first().filter(|_| role == "slot"));
+        let name = rule_name(rule.unwrap_or_else(|| panic!("{address} has no rule as a {role}")));
         let known = self
             .effects
             .entry(name)

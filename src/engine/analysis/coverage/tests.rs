@@ -107,6 +107,11 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         ),
         (vpc.to_owned(), "0/2; no-state 2"),
         (
+            "provider \"github\" {\n  owner = \"acme\"\n}\n\
+             resource \"github_actions_secret\" \"s\" {\n  repository = \"shop\"\n  secret_name = sensitive(\"A\")\n}".to_owned(),
+            "0/1; unknown-value 1; no-state 0",
+        ),
+        (
             "resource \"okta_group\" \"n\" {}".to_owned(),
             "0/1; unsupported-provider 1 okta; no-state 0",
         ),

@@ -55,22 +55,27 @@ impl Evaluation<'_> {
         let owner = source.find_owner(&|input| self.provider_input(block, input));
         // One scope cannot stand for all instances of `for_each`.
         let is_single = block.is_none_or(|it| matches!(it.repetition, Repetition::Single));
+        let address = || self.read_address(source, block);
+        let proven = || match (address(), owner.as_deref()) {
+            (Endpoint::Known(server, proof), Some([Some(owner)])) => {
+                Endpoint::Known(with_owner(&server, owner), proof)
+            }
+            (Endpoint::Known(..), Some([])) => Endpoint::Unnamed,
+            (Endpoint::Known(..), Some(_)) => Endpoint::Unknown,
+            (endpoint, _) => endpoint,
+        };
         let Some(value) = declared.filter(|_| is_single) else {
-            return match (self.read_address(source, block), owner.as_deref()) {
-                (Endpoint::Known(server, proof), Some([Some(owner)])) => {
-                    Endpoint::Known(with_owner(&server, owner), proof)
-                }
-                (Endpoint::Known(..), Some([])) => Endpoint::Unnamed,
-                (Endpoint::Known(..), Some(_)) => Endpoint::Unknown,
-                (endpoint, _) => endpoint,
-            };
+            return proven();
         };
         let scope = match owner.as_deref() {
             Some([Some(owner)]) if !owner.eq_ignore_ascii_case(value) => {
                 Some(with_owner(&source.declared_scope(value), owner))
             }
+            // The label only repeats the block.
+            Some([Some(_)]) if address().scope().is_some() => return proven(),
             // The label is the name of the owner.
-            Some(_) if !source.is_scope_id(value) => (self.read_address(source, block).scope())
+            Some(_) if !source.is_scope_id(value) => address()
+                .scope()
                 .map(|it| with_owner(it, &value.to_lowercase())),
             _ => None,
         };
@@ -80,7 +85,9 @@ impl Evaluation<'_> {
 
     fn provider_input<'v>(&self, block: Option<&BlockInstance>, input: KeyInput) -> KeyValues<'v> {
         match (block, input) {
-            (Some(block), KeyInput::Attribute(path)) => at_path(&self.argument_at(block, path), ""),
+            (Some(block), KeyInput::Attribute(path) | KeyInput::Provider(path)) => {
+                at_path(&self.argument_at(block, path), "")
+            }
             _ => KeyValues::new(),
         }
     }

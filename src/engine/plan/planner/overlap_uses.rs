@@ -41,8 +41,9 @@ impl Planner<'_> {
             if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
                 uses.truncate(count);
             }
-            // The new resource gets no row, so its block takes the reason.
+            // A new resource without a use gets no row, so its block takes the reason.
             if is_new
+                && uses.len() == count
                 && finder.gaps.by_row.remove(&id) == Some(Some(GapReason::UnknownEndpoint))
                 && let Ok(at) = plan
                     .unidentified

@@ -112,18 +112,26 @@ impl<'a> OverlapFinder<'a> {
                 Doubt::UnknownName(row.address.to_string().into())
             });
         }
+        let source = |input| match row.record {
+            Some(_) => reader.recorded(input),
+            None => reader.planned(input),
+        };
         if !found.is_empty() {
-            if found.iter().all(|it| it.stays()) && self.may_get_other_name(row) {
+            let mut unused = known
+                .rules
+                .iter()
+                .filter(|id| found.iter().all(|it| it.rule != **id));
+            let lacks_slot = unused.any(|id| {
+                id.rule().role == OverlapRole::Slot
+                    && id.rule().find_missing_part(&source).is_some()
+            });
+            if lacks_slot || found.iter().all(|it| it.stays()) && self.may_get_other_name(row) {
                 self.gaps
                     .by_row
                     .insert(row.position, Some(GapReason::UnknownValue));
             }
             return;
         }
-        let source = |input| match row.record {
-            Some(_) => reader.recorded(input),
-            None => reader.planned(input),
-        };
         let parts = known
             .rules
             .iter()

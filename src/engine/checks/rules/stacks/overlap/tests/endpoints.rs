@@ -265,7 +265,7 @@ fn the_owner_on_github_is_written_or_declared() {
         ("\"Acme\"", "", FAILS),
         ("null", "", ""),
         ("var.unknown", "github = \"acme\"", FAILS),
-        ("null", "github = \"https://api.github.com/acme\"", FAILS),
+        ("null", "github = \"https://github.com/Acme\"", FAILS),
         (
             "\"acme\"",
             "github = \"https://api.github.com/acme\"",

@@ -1,0 +1,1 @@
+# This batch has no parents.
