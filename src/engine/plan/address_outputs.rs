@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use crate::identity::{EndpointObject, IdentityRegistry};
+use crate::identity::IdentityRegistry;
 use crate::inputs::project::{AddressOutputs, ModuleTree, StackInput};
 use crate::language::eval::{Value, ValueEntry};
 
@@ -32,13 +32,6 @@ pub(crate) fn with_address_outputs(input: StackInput, registry: &IdentityRegistr
 }
 
 fn may_offer_address(tree: &ModuleTree) -> bool {
-    let mut blocks = tree
-        .distinct_modules()
-        .flat_map(|module| module.resources());
     tree.root_module().outputs.names().next().is_some()
-        && blocks.any(|it| {
-            it.base()
-                .resource()
-                .is_some_and(|(_, name, _)| EndpointObject::find(name).is_some())
-        })
+        && tree.distinct_modules().any(|it| it.has_endpoint_object)
 }

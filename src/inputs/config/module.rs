@@ -12,7 +12,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use crate::base::cache::Digest;
 use crate::base::files::file_name;
 use crate::base::text::split_at_byte;
-use crate::identity::Mode;
+use crate::identity::{EndpointObject, Mode};
 use crate::language::syntax::NestedBlock;
 
 use super::facts::ModuleFacts;
@@ -38,6 +38,8 @@ pub struct Module {
     resources: Box<[MergedBlock]>,
     /// The index of the first `data` block in `resources`.
     first_data_source: usize,
+    /// Whether one of them can be the cluster or server of a provider.
+    pub(crate) has_endpoint_object: bool,
     /// Hashes of mode, type and name with the index of the resource, sorted.
     resource_hashes: Box<[(u32, u32)]>,
     /// `provider` blocks, in order.
@@ -137,6 +139,7 @@ impl Module {
             has_invalid_blocks: false,
             resources: Box::default(),
             first_data_source: 0,
+            has_endpoint_object: false,
             resource_hashes: Box::default(),
             providers: Vec::new(),
             calls: NamedBlocks::default(),
@@ -213,6 +216,9 @@ impl Module {
     fn set_resources(&mut self, mut resources: Vec<(ResourceName, BlockRef)>) {
         resources.sort_by_key(|(name, _)| *name);
         self.first_data_source = resources.partition_point(|(name, _)| name.0 == Mode::Managed);
+        self.has_endpoint_object = resources
+            .iter()
+            .any(|(name, _)| EndpointObject::find(name.1).is_some());
         let hashes = resources.iter().map(|(name, _)| hash_resource(*name));
         self.resource_hashes = hashes.zip(0..).collect();
         self.resource_hashes.sort_unstable();
