@@ -18,7 +18,7 @@ use super::{
     Victim, Victims, harm,
 };
 
-/// For so few users of a key, a comparison of their states in pairs is the fastest.
+/// Up to this number of users of a key, comparing their states in pairs is fastest.
 const MAX_PAIRED_USERS: usize = 16;
 
 /// One use of a key, with its stack.
@@ -28,7 +28,7 @@ pub(super) struct KeyUser<'a> {
     pub(super) used: &'a OverlapUse,
     /// The objects of its row.
     objects: &'a [ObjectUse],
-    /// Whether it is known that no other user of the key may have its state.
+    /// Whether this stack certainly shares its state with no other user of the key.
     has_own_state: bool,
 }
 

@@ -22,7 +22,7 @@ const MAX_BYTES: usize = 256 * 1024;
 /// All versions so far. Of several for one provider, the last one counts.
 static FILES: RwLock<Vec<&UserFile>> = RwLock::new(Vec::new());
 
-/// The length of [`FILES`]. Each row of a state asks for it, which must need no lock.
+/// The length of [`FILES`]. It is atomic, so that reading a state takes no lock for each row.
 static COUNT: AtomicUsize = AtomicUsize::new(0);
 
 /// One valid version of a user's file.
@@ -40,7 +40,7 @@ impl UserFile {
         read_all(texts).map(Result::err)
     }
 
-    /// Lets the valid files count from now on. Returns their digests.
+    /// Registers the valid files for the whole process. Returns their digests.
     pub(crate) fn add_all<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<u64> {
         let valid = read_all(texts).flatten();
         valid
@@ -92,7 +92,7 @@ impl UserFile {
         COUNT.load(Ordering::Acquire)
     }
 
-    /// Stands for the files, and for the numbers of their rules.
+    /// A digest of all loaded files and of the ids of their rules.
     pub(crate) fn digest_all() -> Digest {
         Digest::new(Vec::from_iter(
             FILES

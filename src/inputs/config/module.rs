@@ -38,7 +38,7 @@ pub struct Module {
     resources: Box<[MergedBlock]>,
     /// The index of the first `data` block in `resources`.
     first_data_source: usize,
-    /// Whether one of them can be the cluster or server of a provider.
+    /// Whether a block in `resources` can be the cluster or server of a provider.
     pub(crate) has_endpoint_object: bool,
     /// Hashes of mode, type and name with the index of the resource, sorted.
     resource_hashes: Box<[(u32, u32)]>,

@@ -70,7 +70,7 @@ fn leading_letters<'a>(text: &'a [u8], marks: &[u8]) -> Option<&'a [u8]> {
     (length > 0 && text.get(length).is_none_or(|it| marks.contains(it))).then(|| &text[..length])
 }
 
-/// Whether some letters are the start of a first word, and whether they are the end of one.
+/// Whether `letters` is a proper prefix of an id's first word, and whether it is a proper suffix.
 fn compare_with_first_words(letters: &[u8]) -> (bool, bool) {
     static WORDS: LazyLock<Vec<&[u8]>> =
         LazyLock::new(|| first_words().map(str::as_bytes).collect());

@@ -10,7 +10,7 @@ use crate::identity::{Address, Mode, ProviderRules, SENSITIVE, StateRow};
 
 const DATA_PREFIX: &str = "data.";
 
-/// By `TYPE` or `data.TYPE`. It has a type of a cloud only if that needs an attribute.
+/// By `TYPE` or `data.TYPE`. A cloud's resource type is listed only if it needs an attribute.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct KeptAttributes(BTreeMap<String, Vec<String>>);
 

@@ -27,7 +27,7 @@ struct ObjectAddress {
 }
 
 impl<'a> Evaluations<'a> {
-    /// Both evaluations again, for [`Self::prove_in`]. They follow the addresses of objects.
+    /// Copies both evaluations for [`Self::prove_in`]. The copies track cluster and server addresses.
     pub(in crate::engine::plan) fn with_addresses(&self) -> [Evaluation<'a>; 2] {
         [self.with_defaults, self.without_defaults].map(|it| Evaluation {
             follows_addresses: true,

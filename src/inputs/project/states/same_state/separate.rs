@@ -9,7 +9,7 @@ use crate::inputs::project::StateAddress;
 
 use super::{BackendDigest, StateIdentity, StateKey};
 
-/// A property of another stack. Each reason of [`StateIdentity::compare`] needs one of them.
+/// A property through which [`StateIdentity::compare`] can find that two stacks may share a state.
 #[derive(PartialEq, Eq, Hash)]
 enum StateTrait<'a> {
     Key(StateKey<'a>),
@@ -21,7 +21,7 @@ enum StateTrait<'a> {
 }
 
 impl StateIdentity {
-    /// For each position: whether that stack differs from the stacks at all others. A false result
+    /// For each position: whether that stack shares its state with no other one. A false result
     /// proves nothing.
     pub(crate) fn find_separate<'a>(states: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         // The position with each trait, or `None` for several.

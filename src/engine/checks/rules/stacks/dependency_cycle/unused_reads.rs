@@ -61,7 +61,7 @@ fn list_used_names(module: &Module) -> Option<Names> {
     let mut names = module.is_complete().then(Names::default)?;
     let files = module.files.iter();
     for file in files.filter(|file| file.source().text().contains(DATA_TYPE)) {
-        // In JSON, `depends_on` has texts.
+        // Give up on a JSON file, because its `depends_on` has strings instead of references.
         file.syntax()?;
         for id in file.block_ids() {
             add_names_in_body(&file.parse_body_uncached(id), &mut names)?;
