@@ -16,6 +16,11 @@ impl BodyCache {
         self.0.lock().get(index).cloned().flatten()
     }
 
+    /// Like [`Self::get`], without a new reference. It holds the lock during `read`.
+    pub(super) fn read<T>(&self, index: usize, read: impl FnOnce(&Body) -> T) -> Option<T> {
+        self.0.lock().get(index)?.as_deref().map(read)
+    }
+
     /// Returns the cached body if another thread was faster.
     pub(super) fn insert(&self, index: usize, body: Body) -> Arc<Body> {
         let mut bodies = self.0.lock();

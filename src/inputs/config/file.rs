@@ -310,6 +310,18 @@ impl ConfigFile {
             })
     }
 
+    /// The value of an argument of a block. Faster than through [`Self::body`].
+    #[inline]
+    pub(super) fn attribute(&self, block: BlockId, name: &str) -> Option<Arc<Expression>> {
+        if !self.outline(block).may_have(name) {
+            return None;
+        }
+        let find = |body: &Body| body.attribute(name).cloned();
+        self.bodies
+            .read(block.index(), find)
+            .unwrap_or_else(|| find(&self.body(block)))
+    }
+
     /// The first call for a block parses its body.
     #[inline]
     pub(super) fn outline(&self, block: BlockId) -> BlockOutline {

@@ -78,7 +78,7 @@ impl MergedBlock {
         let find = |part: &'a BlockRef| {
             Some(Argument {
                 file: &part.file,
-                value: part.body_with(name)?.attribute(name)?.clone(),
+                value: part.file.attribute(part.id(), name)?,
             })
         };
         let overridden = self.overrides.iter().rev().find_map(find);

@@ -65,6 +65,9 @@ impl TypeConstraint {
         if target == Type::Unknown {
             return Value::unknown();
         }
+        if target == Type::Text && value.as_text().is_some() && budget.spend_stack_steps(1) {
+            return value.clone();
+        }
         let attributes = Cell::new(0);
         let filled = self.add_defaults(value, &attributes);
         let fits = budget.check(Limit::ValueSize, attributes.get())

@@ -158,8 +158,11 @@ impl Evaluator<'_> {
         text: &mut TemplateText,
     ) -> Result<(), EvalError> {
         text.marks |= value.marks;
-        let converted = convert(value, &Type::Text)?;
-        if text.pieces.is_none() && !text.is_unknown && has_branches(&converted) {
+        let converted = match value.data {
+            ValueData::Text(_) => value,
+            _ => &convert(value, &Type::Text)?,
+        };
+        if text.pieces.is_none() && !text.is_unknown && has_branches(converted) {
             let start = PieceText::Value(text.text.as_str().into(), None);
             text.pieces = Some(vec![TextPiece::new(start, self.location(span))]);
         }
@@ -169,7 +172,7 @@ impl Evaluator<'_> {
             _ => self.set_unknown(text),
         }
         if let Some(pieces) = &mut text.pieces {
-            let added = TextPiece::split(&converted, &self.location(span));
+            let added = TextPiece::split(converted, &self.location(span));
             if self.reserve_values(added.len()) {
                 pieces.extend(added);
             } else {

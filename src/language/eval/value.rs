@@ -500,6 +500,9 @@ impl Value {
 
     /// The value as a text, converted if necessary. `None` if it is sensitive.
     pub(crate) fn to_visible_text(&self) -> Option<Arc<str>> {
+        if let ValueData::Text(text) = &self.data {
+            return (!self.is_sensitive()).then(|| text.clone());
+        }
         match convert(self, &Type::Text).ok()?.data {
             ValueData::Text(text) if !self.is_sensitive() => Some(text),
             _ => None,
@@ -621,9 +624,11 @@ impl ValueEntry {
 
 /// Sorts entries by key and keeps the last one of each key.
 fn sort_entries(mut entries: Vec<ValueEntry>) -> Arc<[ValueEntry]> {
-    entries.reverse();
-    entries.sort_by(|a, b| a.key.cmp(&b.key));
-    entries.dedup_by(|a, b| a.key == b.key);
+    if !entries.is_sorted_by(|a, b| a.key < b.key) {
+        entries.reverse();
+        entries.sort_by(|a, b| a.key.cmp(&b.key));
+        entries.dedup_by(|a, b| a.key == b.key);
+    }
     entries.into()
 }
 

@@ -50,6 +50,7 @@ impl HclFile {
         for index in items.clone() {
             self.add_space_comments(index, &mut comments);
             match self.index.block(index) {
+                Some((span, ..)) if !may_have_comment(self.source.slice(span)) => {}
                 Some((span, body, _)) => {
                     let body_start = body.map_or(span.end, |body| body.start) as usize;
                     let observer = BlockComments {
@@ -205,4 +206,10 @@ impl BlockComments<'_> {
             behind.trim_ascii_start().starts_with(b"=")
         })
     }
+}
+
+fn may_have_comment(text: &str) -> bool {
+    let text = text.as_bytes();
+    let mut starts = memchr::memchr2_iter(b'#', b'/', text);
+    starts.any(|at| matches!(text[at..], [b'#', ..] | [b'/', b'/' | b'*', ..]))
 }

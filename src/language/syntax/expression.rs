@@ -6,7 +6,6 @@
 use std::sync::Arc;
 
 use compact_str::CompactString;
-use smallvec::SmallVec;
 
 use crate::base::text::Span;
 
@@ -301,7 +300,13 @@ impl Body {
     /// Adds an error for each attribute whose name occurred before.
     pub(super) fn add_repeated_errors(&mut self) {
         let names = self.attributes.iter().map(|attribute| &attribute.name);
-        let mut names: SmallVec<[_; 16]> = names.map(|name| (&*name.text, name.span)).collect();
+        // In a short body, a comparison of all pairs is faster than sorting.
+        let is_first =
+            |(at, name): (usize, &Name)| names.clone().take(at).all(|it| it.text != name.text);
+        if names.len() <= 16 && names.clone().enumerate().all(is_first) {
+            return;
+        }
+        let mut names: Vec<_> = names.map(|name| (&*name.text, name.span)).collect();
         names.sort_unstable();
         let repeated = names.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let errors = repeated.map(|pair| SyntaxError::RepeatedAttribute(pair[1].1));

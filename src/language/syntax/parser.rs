@@ -352,8 +352,10 @@ impl<'a> Parser<'a> {
     }
 
     fn is_keyword(&mut self, word: &str) -> bool {
-        let next = self.peek_word();
-        next.is_some_and(|span| self.source.slice(span) == word)
+        self.peek() == word.bytes().next()
+            && self
+                .peek_word()
+                .is_some_and(|span| self.source.slice(span) == word)
     }
 
     fn eat_keyword(&mut self, word: &str) -> bool {

@@ -44,11 +44,16 @@ impl Parser<'_> {
     }
 
     fn parse_conditional(&mut self) -> ParseResult<Expression> {
-        let first = self.parse_operand()?;
+        let first = self.parse_operand();
         // Nearly all expressions end here.
-        if matches!(self.peek(), None | Some(b'\n' | b',' | b')' | b']' | b'}')) {
-            return Ok(first);
+        if first.is_err() || matches!(self.peek(), None | Some(b'\n' | b',' | b')' | b']' | b'}')) {
+            return first;
         }
+        self.parse_after_operand(first?)
+    }
+
+    /// Parses the operators and the conditional after the `first` operand.
+    fn parse_after_operand(&mut self, first: Expression) -> ParseResult<Expression> {
         let predicate = self.parse_operation(first)?;
         if !self.eat(b'?') {
             return Ok(predicate);
@@ -124,6 +129,19 @@ impl Parser<'_> {
 
     /// Parses a term with its signs and its traversal.
     fn parse_operand(&mut self) -> ParseResult<Expression> {
+        if matches!(self.peek(), Some(b'-' | b'!')) {
+            return self.parse_signed_operand();
+        }
+        let term = self.parse_term();
+        match self.text.get(self.pos) {
+            Some(b',' | b')' | b']' | b'}') => term,
+            Some(b'\n') if self.newline_is_token => term,
+            _ => self.parse_traversal(term?),
+        }
+    }
+
+    #[cold]
+    fn parse_signed_operand(&mut self) -> ParseResult<Expression> {
         let mut signs = Vec::new();
         loop {
             let sign = match self.peek() {
@@ -473,16 +491,8 @@ impl Parser<'_> {
         start: &mut usize,
         key: &mut Option<KeyExpression>,
     ) -> ParseResult<Expression> {
-        let read = self.parse_expression()?;
+        *key = Some(self.parse_key()?);
         let height = self.height;
-        let span = read.span;
-        *key = Some(match read.kind {
-            ExpressionKind::Bool(_) | ExpressionKind::Null | ExpressionKind::Variable(_) => {
-                let text = self.source.slice(span).into();
-                KeyExpression::Name(Name { text, span })
-            }
-            _ => KeyExpression::Expression(read),
-        });
         match (self.peek(), self.peek_second()) {
             (Some(b'='), Some(b'=' | b'>')) | (Some(b':'), Some(b':')) => {
                 return Err(self.missing_error("`=`"));
@@ -502,6 +512,30 @@ impl Parser<'_> {
         }
         self.height = height.max(self.height);
         Ok(value)
+    }
+
+    fn parse_key(&mut self) -> ParseResult<KeyExpression> {
+        let is_key = |parser: &Self, word: Span| {
+            let rest = &parser.text[word.range().end..];
+            rest[rest.iter().take_while(|byte| **byte == b' ').count()..].starts_with(b"= ")
+        };
+        let span = match self.peek_word() {
+            // Nearly all keys have this form.
+            Some(word) if is_key(self, word) && self.depth < super::MAX_DEPTH => {
+                (self.pos, self.height) = (word.range().end, 1);
+                word
+            }
+            _ => match self.parse_expression()? {
+                Expression {
+                    kind:
+                        ExpressionKind::Bool(_) | ExpressionKind::Null | ExpressionKind::Variable(_),
+                    span,
+                } => span,
+                other => return Ok(KeyExpression::Expression(other)),
+            },
+        };
+        let text = self.source.slice(span).into();
+        Ok(KeyExpression::Name(Name { text, span }))
     }
 
     fn parse_for(&mut self, open: usize, closer: u8) -> ParseResult<Expression> {

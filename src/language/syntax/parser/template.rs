@@ -120,6 +120,7 @@ impl Parser<'_> {
         if let Some(plain) = self.parse_plain_string(quote) {
             return Ok(plain);
         }
+        self.pos = inner;
         let mut tokens = TemplateTokens::default();
         tokens.start_literal(inner);
         loop {
@@ -147,21 +148,45 @@ impl Parser<'_> {
         }
     }
 
-    /// Most strings have neither escapes nor templates, and need no tokens.
+    /// Most strings have only text without escapes and references such as `${var.name}`. They need no
+    /// tokens. After `None`, the position is anywhere in the string.
     fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
-        let (start, rest) = (quote + 1, self.text.get(quote + 1..)?);
         let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
-        let length = rest.iter().position(is_special)?;
-        if rest[length] != b'"' || length == 0 {
+        let (mut parts, mut height) = (Vec::new(), 0);
+        loop {
+            let start = self.pos;
+            self.pos += self.text.get(start..)?.iter().position(is_special)?;
+            let is_last = self.text[self.pos] == b'"';
+            if self.pos > start {
+                let span = Span::new(start, self.pos);
+                // Most strings have one part.
+                parts.reserve_exact(usize::from(is_last));
+                parts.push(TemplatePart::Literal(self.source.slice(span).into(), span));
+            }
+            if is_last {
+                break;
+            }
+            parts.push(TemplatePart::Interpolation(self.parse_plain_reference()?));
+            height = height.max(self.height);
+        }
+        self.add_level(height).ok()?;
+        let inner = Span::new(quote + 1, self.pos);
+        self.pos += 1;
+        Some(self.template_expression(quote, inner, parts, false))
+    }
+
+    /// Parses `${a.b}`, if it has only names and dots. So it adds no error, also if it fails.
+    fn parse_plain_reference(&mut self) -> Option<Expression> {
+        let inner = self.text[self.pos..].strip_prefix(b"${")?;
+        let length = inner
+            .iter()
+            .position(|byte| !super::IN_WORD[usize::from(*byte)] && *byte != b'.')?;
+        if inner[length] != b'}' {
             return None;
         }
-        let inner = Span::new(start, start + length);
-        let parts = vec![TemplatePart::Literal(
-            self.source.slice(inner).into(),
-            inner,
-        )];
-        (self.pos, self.height) = (start + length + 1, 1);
-        Some(self.template_expression(quote, inner, parts, false))
+        self.pos += "${".len();
+        let reference = self.parse_expression().ok()?;
+        self.eat(b'}').then_some(reference)
     }
 
     fn template_expression(
