@@ -109,15 +109,18 @@ impl ClaimIndex {
             .iter()
             .flat_map(|it| differing_entries(&it.old, &it.new));
         let new = changes
-            .iter()
-            .flat_map(|it| differing_entries(&it.new, &it.old));
+            .par_iter()
+            .map(|it| Vec::from_iter(differing_entries(&it.new, &it.old)));
         let old_entries = SortedEntries::new(old.clone().collect());
-        let new_entries = SortedEntries::new(new.collect());
+        let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
         self.key_entries.replace(&old_entries, &new_entries);
 
         let old_keys = old.map(|entry| entry.hash.into());
         let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
-        let shared = shared.iter().flatten().map(|entry| entry.hash.into());
+        let shared = shared
+            .iter()
+            .flat_map(|it| it.chunk_by(|a, b| a.hash == b.hash));
+        let shared = shared.map(|entries| entries[0].hash.into());
         let keys: BTreeSet<_> = shared
             .filter(|key| self.has_several_stacks(*key))
             .chain(old_keys.filter(|key| self.overlaps.contains_key(key)))

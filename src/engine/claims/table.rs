@@ -2,7 +2,6 @@
 //!
 //! It consists of sorted shards, and an update copies only the shards that change.
 
-use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
@@ -45,12 +44,13 @@ pub(super) fn object_hash(id: &str, realm: Option<&Realm>, resource_type: &str) 
     FxBuildHasher.hash_one(id) << 32 | FxBuildHasher.hash_one((realm, resource_type)) >> 32
 }
 
-/// Entries in the order of a table.
+/// Entries in the order of a table, each once.
 pub(super) struct SortedEntries(Vec<ClaimEntry>);
 
 impl SortedEntries {
     pub(super) fn new(mut entries: Vec<ClaimEntry>) -> Self {
         entries.par_sort_unstable();
+        entries.dedup();
         Self(entries)
     }
 
@@ -110,16 +110,21 @@ impl ClaimTable {
 
     /// Removes `old` and inserts `new`.
     pub(super) fn replace(&mut self, old: &SortedEntries, new: &SortedEntries) {
-        let mut changes: BTreeMap<usize, (&[ClaimEntry], &[ClaimEntry])> = BTreeMap::new();
-        for (shard, part) in old.by_shard() {
-            changes.entry(shard).or_default().0 = part;
-        }
+        let mut changes =
+            Vec::from_iter(old.by_shard().map(|(shard, part)| (shard, (part, &[][..]))));
+        let old_count = changes.len();
         for (shard, part) in new.by_shard() {
-            changes.entry(shard).or_default().1 = part;
+            match changes[..old_count].binary_search_by_key(&shard, |(shard, _)| *shard) {
+                Ok(position) => changes[position].1.1 = part,
+                Err(_) => changes.push((shard, (&[], part))),
+            }
         }
-        let changes = Vec::from_iter(changes.into_iter().filter(|(_, (old, new))| old != new));
+        changes.retain(|(_, (old, new))| old != new);
         let changes = changes.into_par_iter().with_min_len(SHARDS_PER_TASK);
         let shards = changes.map(|(shard, (old, new))| {
+            if self.0[shard].is_empty() {
+                return (shard, Arc::from(new));
+            }
             let kept = self.0[shard].iter();
             let kept = kept.filter(|entry| old.binary_search(entry).is_err());
             let mut entries: Vec<_> = kept.chain(new).copied().collect();
