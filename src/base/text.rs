@@ -20,7 +20,7 @@ pub(crate) use change::TextChange;
 pub(crate) use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub(crate) use key_hash::KeyHash;
 pub(crate) use lists::{MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with};
-pub(crate) use split::split_at_byte;
+pub(crate) use split::{find_substring, split_at_byte};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

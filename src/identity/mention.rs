@@ -18,10 +18,11 @@ use siphasher::sip::SipHasher13;
 
 use super::CLOUDS;
 use super::tables::TABLES;
+use crate::base::text::find_substring;
 
 pub use attributes::{can_mention, is_echo};
 pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
-pub(crate) use document::{FoundId, IdFinder, is_unrepresentable, may_contain_id};
+pub(crate) use document::{FoundId, IdFinder, MIN_DIGITS, is_unrepresentable, may_contain_id};
 pub(super) use own_ids::FurtherId;
 pub(crate) use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
@@ -155,8 +156,8 @@ pub(super) struct IdSuffix {
 
 impl IdSuffix {
     fn find_start(&self, id: &str) -> Option<usize> {
-        let name = id.find(self.name_after)? + self.name_after.len();
-        Some(name + id[name..].find(self.cut_at)?)
+        let name = find_substring(id, self.name_after)? + self.name_after.len();
+        Some(name + find_substring(&id[name..], self.cut_at)?)
     }
 }
 

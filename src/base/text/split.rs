@@ -21,6 +21,20 @@ fn find_byte(bytes: &[u8], wanted: u8) -> Option<usize> {
     Some(bytes.len() - rest.len() + rest.iter().position(|byte| *byte == wanted)?)
 }
 
+/// Like [`str::find`], which needs longer to prepare its search than this needs for a short text.
+#[inline]
+pub(crate) fn find_substring(text: &str, word: &str) -> Option<usize> {
+    let (text, word) = (text.as_bytes(), word.as_bytes());
+    let Some(&first) = word.first() else {
+        return Some(0);
+    };
+    let mut start = find_byte(text, first)?;
+    while !text[start..].starts_with(word) {
+        start += 1 + find_byte(&text[start + 1..], first)?;
+    }
+    Some(start)
+}
+
 #[cfg(test)]
 mod tests {
     use super::split_at_byte;
@@ -32,6 +46,14 @@ mod tests {
                 let text = "a".repeat(length) + rest;
                 assert_eq!(split_at_byte(&text, b':'), text.split_once(':'));
             }
+        }
+    }
+
+    #[test]
+    fn a_word_is_found_where_the_standard_library_finds_it() {
+        let text = "arn:aws:s3:::é/stream/stream/x:";
+        for word in ["", ":::", "/stream/x", "é", "x:", ":y", "x::"] {
+            assert_eq!(super::find_substring(text, word), text.find(word), "{word}");
         }
     }
 }

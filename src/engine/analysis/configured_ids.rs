@@ -35,8 +35,10 @@ impl Snapshot {
         }
         let stacks = self.stacks.iter_lazy().filter(|it| it.plan.is_none());
         let stacks = Vec::from_iter(stacks.filter(|stack| {
+            // With a cache, a result from the planning must be stored for the next run.
             stack.configured_ids.get().is_none()
-                && !losses.iter().all(|lost| stack.is_known_to_lack(lost))
+                && (self.outputs.cache.is_some()
+                    || !losses.iter().all(|lost| stack.is_known_to_lack(lost)))
         }));
         let ids = Vec::from_iter(losses.iter().flat_map(|lost| &lost.ids).copied());
         let (digest, ids) = (Digest::new(&ids), Arc::new(FxHashSet::from_iter(ids)));

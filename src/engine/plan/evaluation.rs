@@ -39,12 +39,12 @@ use compact_str::CompactString;
 use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
 
-use crate::base::text::Span;
+use crate::base::text::{Source, Span};
 use crate::identity::ModulePath;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
-use crate::language::syntax::{BlockId, Expression};
+use crate::language::syntax::{BlockId, Expression, parse_expression};
 
 use super::model::{DataFiles, FileStamps, StackContext, UnknownReference};
 
@@ -215,6 +215,29 @@ impl<'a> Evaluation<'a> {
         expression: &Expression,
     ) -> Value {
         self.evaluate_in_loop((instance, repetition), file, &[], expression)
+    }
+
+    /// Evaluates a text such as `var.name`. The result may lack its origin.
+    pub(super) fn evaluate_reference(
+        &self,
+        instance: InstanceId,
+        file: &ConfigFile,
+        reference: &str,
+    ) -> Value {
+        let symbol = match reference
+            .split_once('.')
+            .filter(|(_, name)| !name.contains('.'))
+        {
+            Some(("var", name)) => ModuleSymbol::Variable(name.into()),
+            Some(("local", name)) => ModuleSymbol::Local(name.into()),
+            _ => {
+                let expression =
+                    parse_expression(&Source::new(reference), Span::new(0, reference.len()));
+                return self.evaluate_expression(instance, &Repetition::Single, file, &expression);
+            }
+        };
+        self.symbol_value(instance, symbol)
+            .unwrap_or_else(Value::unknown)
     }
 
     /// Evaluates an expression for one element of the loops around it.

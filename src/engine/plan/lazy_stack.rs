@@ -204,10 +204,15 @@ impl LazyStack {
             return lost.ids.iter().any(|id| ids.binary_search(id).is_ok());
         }
         if !self.is_absent(lost) {
-            self.possible_ids
-                .get_or_init(|| find_possible_ids(&self.evaluation_context()));
+            self.search_possible_ids();
         }
         !self.is_known_to_lack(lost)
+    }
+
+    /// Does the slow part of [`Self::may_configure`].
+    pub(crate) fn search_possible_ids(&self) {
+        self.possible_ids
+            .get_or_init(|| find_possible_ids(&self.evaluation_context()));
     }
 
     /// Whether an earlier search shows that no argument has one of the ids.

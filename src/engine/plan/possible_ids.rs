@@ -2,19 +2,17 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::base::text::{Source, Span};
 use crate::inputs::config::{ConfigFile, PossibleIds, ReferencedText};
 use crate::inputs::project::StackInput;
 use crate::language::eval::Value;
-use crate::language::syntax::parse_expression;
 
-use super::evaluation::{Evaluation, InstanceId, Repetition};
+use super::evaluation::{Evaluation, InstanceId};
 use super::model::StackContext;
 
 /// The ids for the values that the variables and locals have in this stack.
 pub(super) fn find_possible_ids(stack: &StackContext) -> PossibleIds {
     let mut ids = find_literal_ids(stack);
-    let Some(tree) = &stack.tree else {
+    let Some(tree) = stack.tree.as_ref().filter(|_| !ids.contains_all()) else {
         return ids;
     };
     let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
@@ -77,8 +75,7 @@ fn evaluate_reference(
     file: &ConfigFile,
     reference: &str,
 ) -> ReferencedText {
-    let expression = parse_expression(&Source::new(reference), Span::new(0, reference.len()));
-    let value = evaluation.evaluate_expression(instance, &Repetition::Single, file, &expression);
+    let value = evaluation.evaluate_reference(instance, file, reference);
     match value.to_visible_text() {
         Some(text) => ReferencedText::Known(text),
         None if value.is_known() => ReferencedText::Any,

@@ -49,9 +49,8 @@ struct ComputedAttributes {
 fn find_table(resource_type: &str) -> Option<&'static ComputedAttributes> {
     static TABLES: [OnceLock<ComputedAttributes>; CLOUDS.len()] =
         [const { OnceLock::new() }; CLOUDS.len()];
-    let provider = ProviderRules::for_type(resource_type);
-    let position = CLOUDS.iter().position(|it| it.name == provider.name)?;
-    let ids = provider.ids.as_ref()?;
+    let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
+    let ids = CLOUDS[position].ids.as_ref()?;
     Some(TABLES[position].get_or_init(|| {
         serde_json::from_str((ids.computed)()).expect("the table ships with the build")
     }))
@@ -89,9 +88,13 @@ pub(crate) fn can_mention_nested(resource_type: &str, block: &str, attribute: &s
 /// Whether the ids at any depth below a key are no mentions. The spelling of the key does not matter.
 pub(crate) fn is_ignored_key(key: &str) -> bool {
     let is_in = |words: &[&str], word: &[u8]| {
-        words
-            .iter()
-            .any(|it| word.eq_ignore_ascii_case(it.as_bytes()))
+        // The length and the first letter exclude nearly all words.
+        let is_word = |it: &[u8]| {
+            it.len() == word.len()
+                && it[0] == word[0].to_ascii_lowercase()
+                && it.eq_ignore_ascii_case(word)
+        };
+        words.iter().any(|it| is_word(it.as_bytes()))
     };
     let key = key.strip_suffix("_all").unwrap_or(key);
     let mut words = split_words(key).peekable();
@@ -106,10 +109,19 @@ pub(crate) fn is_ignored_key(key: &str) -> bool {
 
 /// Splits `snake_case`, `kebab-case` and `CamelCase`.
 fn split_words(key: &str) -> impl Iterator<Item = &[u8]> {
-    let parts = key
-        .as_bytes()
-        .split(|byte| matches!(byte, b'_' | b'-' | b':'));
-    parts.flat_map(|part| part.chunk_by(|a, b| !(a.is_ascii_lowercase() && b.is_ascii_uppercase())))
+    let is_separator = |byte: &u8| matches!(byte, b'_' | b'-' | b':');
+    let mut rest = key.as_bytes();
+    std::iter::from_fn(move || {
+        rest = &rest[rest.iter().position(|byte| !is_separator(byte))?..];
+        let is_end = |pair: &[u8]| {
+            is_separator(&pair[1]) || pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase()
+        };
+        let length = rest
+            .windows(2)
+            .position(is_end)
+            .map_or(rest.len(), |at| at + 1);
+        rest.split_off(..length)
+    })
 }
 
 /// Whether the provider fills an attribute from other resources. It stays stale after they are

@@ -16,7 +16,8 @@ const MAX_DEPTH: usize = 48;
 /// No id is shorter than `i-0123abcd`.
 const MIN_LENGTH: usize = 10;
 
-const MIN_DIGITS: usize = 8;
+/// The digits of the shortest id.
+pub(crate) const MIN_DIGITS: usize = 8;
 
 /// An id in a value.
 pub(crate) struct FoundId {
@@ -34,8 +35,8 @@ pub(crate) fn may_contain_id(json: &[u8]) -> bool {
         digits.is_some_and(|it| it.iter().all(u8::is_ascii_hexdigit))
     };
     json.len() >= MIN_LENGTH
-        && (memchr::memchr2_iter(b'/', b'-', json).any(|at| json[at] == b'/' || has_digits(at))
-            || ARN.find(json).is_some())
+        && (ARN.find(json).is_some()
+            || memchr::memchr2_iter(b'/', b'-', json).any(|at| json[at] == b'/' || has_digits(at)))
 }
 
 /// Reads any value, and keeps only its ids. The result says whether the value was null.
@@ -62,10 +63,14 @@ impl<'a> IdFinder<'a> {
         }
     }
 
+    #[inline]
     fn add_text(&mut self, text: &str) {
-        if text.len() < MIN_LENGTH {
-            return;
+        if text.len() >= MIN_LENGTH {
+            self.add_long_text(text);
         }
+    }
+
+    fn add_long_text(&mut self, text: &str) {
         if matches!(text.as_bytes().trim_ascii_start(), [b'{' | b'[', ..]) {
             return self.add_document(text);
         }
@@ -90,8 +95,12 @@ impl<'a> IdFinder<'a> {
     }
 
     /// Applies the key of a member to the ids of its value, which begin at `start`.
+    #[inline]
     pub(crate) fn finish_member(&mut self, key: &str, start: usize) {
-        if self.found.len() > start && is_ignored_key(key) {
+        if self.found.len() == start {
+            return;
+        }
+        if is_ignored_key(key) {
             self.found.truncate(start);
         }
         for found in self.found[start..]

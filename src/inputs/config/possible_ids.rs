@@ -10,6 +10,7 @@ use std::sync::{Arc, LazyLock};
 use regex::bytes::Regex;
 use rustc_hash::FxHashSet;
 
+use crate::identity::mention::MIN_DIGITS;
 use crate::identity::naming::id_prefixes;
 use crate::identity::{IdHash, find_ids};
 
@@ -37,9 +38,6 @@ const REVEALING_FUNCTIONS: [&str; 6] = [
     "strrev",
 ];
 
-/// The digits of the shortest id.
-const MIN_DIGITS: usize = 8;
-
 /// Only this many bytes of a longer template count.
 const MAX_START_LENGTH: usize = 400;
 
@@ -56,6 +54,16 @@ static FIRST_WORDS: LazyLock<Regex> = LazyLock::new(|| {
 /// A word that ends with the digits of a short id.
 static SHORT_IDS: LazyLock<Regex> =
     LazyLock::new(|| compile(r"\b(?:[a-z0-9]+-)*[0-9a-f]{8}(?:[0-9a-f]{9})?\b"));
+
+/// Whether a text may have a `for` or a `dynamic` block. Much faster than [`HIDING_NAMES`].
+fn may_have_loop(text: &str) -> bool {
+    let mut words = memchr::memmem::find_iter(text.as_bytes(), "for");
+    text.contains("dynamic")
+        || words.any(|at| {
+            !text[at + "for".len()..]
+                .starts_with(|it: char| it.is_ascii_alphanumeric() || it == '_')
+        })
+}
 
 fn first_words() -> impl Iterator<Item = &'static str> {
     id_prefixes().map(|prefix| prefix.trim_matches([':', '/']))
@@ -128,7 +136,9 @@ impl PossibleIds {
     /// Searches the text of a configuration file.
     pub(super) fn find(text: &str) -> Self {
         let mut ids = Self::default();
-        ids.search(text, &|| !HIDING_NAMES.is_match(text.as_bytes()));
+        ids.search(text, &|| {
+            !may_have_loop(text) || !HIDING_NAMES.is_match(text.as_bytes())
+        });
         ids.may_reveal = text.contains("\\u") || text.contains("\\U");
         for parenthesis in memchr::memchr_iter(b'(', text.as_bytes()) {
             let before = text[..parenthesis].trim_end();
@@ -197,6 +207,14 @@ impl PossibleIds {
         }
     }
 
+    /// Whether the texts may mention every object.
+    pub(crate) fn contains_all(&self) -> bool {
+        self.may_reveal
+            || self.has_bare_digits
+            || self.has_word_start && self.has_word_end
+            || self.has_first_word && self.may_rewrite
+    }
+
     /// Whether [`Self::add_templates`] adds anything for this file.
     pub(crate) fn has_templates(&self) -> bool {
         !self.templates.is_empty()
@@ -212,8 +230,10 @@ impl PossibleIds {
             .templates
             .iter()
             .filter_map(|template| fill_template(template, &mut resolve));
-        self.starts
-            .extend(starts.map(|start| start.to_ascii_lowercase().into()));
+        for mut start in starts {
+            start.make_ascii_lowercase();
+            self.starts.insert(start.as_str().into());
+        }
     }
 
     /// Adds everything but the templates of a file.
@@ -240,11 +260,9 @@ impl PossibleIds {
                     None => id.starts_with(&**start),
                 })
         };
-        self.may_reveal
-            || self.has_bare_digits
-            || self.has_word_start && self.has_word_end
+        self.contains_all()
             || ids.iter().any(|id| self.short_ids.contains(id))
-            || self.has_first_word && (self.may_rewrite || full_id.is_none_or(has_full_id))
+            || self.has_first_word && full_id.is_none_or(has_full_id)
     }
 }
 

@@ -7,6 +7,8 @@ use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspa
 use rustc_hash::FxHashSet;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 use super::discovery::{DiscoveredStack, StackUpdates};
 use super::inputs::InputChanges;
@@ -101,6 +103,7 @@ impl AnalysisCache {
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
         let recompute_count = stacks.stacks.len();
+        let (are_all, has_loss) = (stacks.are_all, AtomicBool::new(false));
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
@@ -124,8 +127,13 @@ impl AnalysisCache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
+            has_loss.fetch_or(!facts.ids.lost.is_empty(), Relaxed);
             // The facts read some bodies, so this must follow them.
             if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
+                // The checks would parse the bodies again to search for the lost id.
+                if are_all && has_loss.load(Relaxed) {
+                    stack.search_possible_ids();
+                }
                 stack.drop_root_bodies();
             }
             (Arc::new(stack), Some(Arc::new(facts)))
