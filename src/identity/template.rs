@@ -197,6 +197,9 @@ pub(crate) fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
                 .flat_map(|element| at_path(element, path))
                 .collect()
         }
+        ValueData::Text(text) if name.is_empty() => {
+            known((!text.is_empty()).then(|| String::from(&**text)))
+        }
         _ if name.is_empty() => match value.to_visible_text() {
             Some(text) => known(Some(String::from(&*text)).filter(|text| !text.is_empty())),
             None => unknown(),

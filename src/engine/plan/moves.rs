@@ -3,6 +3,7 @@
 //! Like Terraform, it applies block after block before it looks at the configuration:
 //! <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go>.
 
+use std::borrow::Cow;
 use std::collections::{BTreeSet, HashSet};
 
 use rustc_hash::FxHashMap;
@@ -189,20 +190,20 @@ fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Optio
 /// not move a module that has no rows of its own.
 pub(super) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Option<ModulePath> {
     let tree = stack.tree.as_ref()?;
-    let mut steps = path.steps().to_vec();
+    let mut steps = Cow::Borrowed(path.steps());
     let mut node = tree.find(path)?;
-    for (depth, (_, key)) in steps.iter_mut().enumerate().rev() {
+    for (depth, (_, key)) in path.steps().iter().enumerate().rev() {
         let (caller, call) = tree.nodes()[node].caller.as_ref()?;
         if let Some(new_key) = recounted_key(call, key)
             && stack
                 .records()
                 .any(|record| record.row.address.module.steps() == &path.steps()[..=depth])
         {
-            *key = new_key;
+            steps.to_mut()[depth].1 = new_key;
         }
         node = *caller;
     }
-    (steps != path.steps()).then(|| steps.into_iter().collect())
+    matches!(steps, Cow::Owned(_)).then(|| steps.iter().cloned().collect())
 }
 
 impl MoveBlock {

@@ -52,7 +52,7 @@ pub(crate) fn find_endpoint(
     };
     let inputs = inputs_of_plan(stack, plan);
     let evaluation = Evaluation::new(tree, &inputs, stack);
-    let evaluations = Evaluations::new([&evaluation; 2], |_, _| false);
+    let evaluations = Evaluations::new([&evaluation; 2], |_, _, _| false);
     StackConfiguration::new(stack, &stack.rows, &evaluations, false).explain_endpoint(address)
 }
 

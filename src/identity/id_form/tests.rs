@@ -166,6 +166,24 @@ google_pubsub_topic.old .id=projects/acme-prod/topics/{recorded}
 }
 
 #[test]
+fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
+    for (recorded, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
+        let text = format!(
+            r#"
+#- a/main.tf
+variable "region" {{ default = "eu-west-1" }}
+provider "aws" {{ region = var.region }}
+resource "aws_sns_topic" "old" {{ name = "sales" }}
+resource "aws_s3_bucket" "new" {{ bucket = "shop-${{var.region}}" }}
+#- a/terraform.tfstate
+aws_sns_topic.old arn=arn:aws:sns:{recorded}:111122223333:sales
+"#
+        );
+        assert_eq!(new_ids(&text).len(), count, "{recorded}");
+    }
+}
+
+#[test]
 fn two_stacks_without_states_have_one_bucket() {
     check(
         r#"

@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
+use crate::base::text::split_at_byte;
 use crate::identity::stand_in::has_lookup_stand_in;
 use crate::identity::template::{NormalForm, ValueTemplate, normalize};
 use crate::identity::{IdHash, PlacementPart, Realm};
@@ -117,7 +118,7 @@ impl OverlapRule {
         if !self.applies(source) {
             return SmallVec::new();
         }
-        let mut keys: SmallVec<[_; 1]> = smallvec![self.group_key];
+        let mut keys = SmallVec::from([self.group_key]);
         // The scope is last, because a placement can be slow to find.
         for part in self.key.iter().chain(&self.scope_parts) {
             let values = part.evaluate(source, key_value);
@@ -137,8 +138,10 @@ impl OverlapRule {
                 break;
             }
         }
-        keys.sort_unstable();
-        keys.dedup();
+        if keys.len() > 1 {
+            keys.sort_unstable();
+            keys.dedup();
+        }
         keys
     }
 
@@ -200,8 +203,8 @@ impl OverlapRule {
     }
 
     /// The entries that a child, or one element of a list, stands for.
-    pub(crate) fn entries(&self, source: KeySource) -> Vec<ListEntry> {
-        let mut entries = vec![ListEntry::WITHOUT_PARTS];
+    pub(crate) fn entries(&self, source: KeySource) -> SmallVec<[ListEntry; 1]> {
+        let mut entries = SmallVec::from([ListEntry::WITHOUT_PARTS]);
         for (position, part) in self.entry.iter().enumerate() {
             let mut values = part.evaluate(source, entry_value);
             if values.is_empty() || entries.len() * values.len() > MAX_COMBINATIONS {
@@ -289,7 +292,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
 /// Whether a value may name a person.
 fn is_personal(text: &str, forms: &[NormalForm]) -> bool {
     forms.contains(&NormalForm::Hash)
-        || text.contains('@') && !text.ends_with(".gserviceaccount.com")
+        || split_at_byte(text, b'@').is_some() && !text.ends_with(".gserviceaccount.com")
 }
 
 /// The text that stands for a recorded value in memory and in inventories.
@@ -371,7 +374,7 @@ mod tests {
         assert_eq!(key(child), OverlapKey(0x8a95503eb0be8986));
         assert_eq!(key(content), OverlapKey(0x19c656f63dfa2507));
         assert_eq!(
-            child.rule().entries(&source),
+            child.rule().entries(&source)[..],
             [ListEntry([0x9d6b5d61, u32::MAX, u32::MAX, u32::MAX])]
         );
         assert_eq!(child.stable_id(), 0x7b690b8b);

@@ -4,19 +4,26 @@
 //! use a default only if nothing shows that the stack gets other values. For an existing object,
 //! its state is stronger evidence than any default.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
+
+use rustc_hash::FxHashSet;
 
 use crate::engine::plan::model::Footprint;
 use crate::identity::StateRow;
+use crate::inputs::project::RowId;
 
 use super::Evaluation;
+
+/// Whether an evaluation certainly gives a row another id than the recorded one.
+type IdTest = fn(&Evaluation, &StateRow, are_names_confirmed: bool) -> bool;
 
 /// The two evaluations of a stack. They are the same one if no variable needs its default.
 pub(in crate::engine::plan) struct Evaluations<'a> {
     pub with_defaults: &'a Evaluation<'a>,
     pub without_defaults: &'a Evaluation<'a>,
-    /// Whether an evaluation certainly gives a row another id than the recorded one.
-    has_other_id: fn(&Evaluation, &StateRow) -> bool,
+    has_other_id: IdTest,
+    /// The rows whose names need no default, and are the recorded ones.
+    confirmed_rows: RefCell<FxHashSet<RowId>>,
     /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is slow.
     are_contradicted: OnceCell<bool>,
 }
@@ -24,12 +31,13 @@ pub(in crate::engine::plan) struct Evaluations<'a> {
 impl<'a> Evaluations<'a> {
     pub fn new(
         [with_defaults, without_defaults]: [&'a Evaluation<'a>; 2],
-        has_other_id: fn(&Evaluation, &StateRow) -> bool,
+        has_other_id: IdTest,
     ) -> Self {
         Self {
             with_defaults,
             without_defaults,
             has_other_id,
+            confirmed_rows: RefCell::default(),
             are_contradicted: OnceCell::new(),
         }
     }
@@ -39,15 +47,25 @@ impl<'a> Evaluations<'a> {
         !std::ptr::eq(self.with_defaults, self.without_defaults)
     }
 
+    /// Notes that no default can change the names of a row. They then need no second evaluation.
+    pub(crate) fn confirm_names(&self, row: RowId) {
+        self.confirmed_rows.borrow_mut().insert(row);
+    }
+
     /// Whether a result counts. One that may need a default does not if the inputs of the stack are
     /// partial, or if its recorded ids contradict the defaults.
     pub(crate) fn accepts(&self, needs_no_default: bool) -> bool {
         let stack = self.with_defaults.stack;
-        let contradicts = |row| {
-            (self.has_other_id)(self.with_defaults, row)
-                && !(self.has_other_id)(self.without_defaults, row)
+        let contradicts = |id, row| {
+            let is_confirmed = self.confirmed_rows.borrow().contains(&id);
+            (self.has_other_id)(self.with_defaults, row, is_confirmed)
+                && !(self.has_other_id)(self.without_defaults, row, is_confirmed)
         };
-        let are_contradicted = || stack.records().any(|record| contradicts(&record.row));
+        let are_contradicted = || {
+            stack
+                .records_enumerated()
+                .any(|(id, record)| contradicts(id, &record.row))
+        };
         needs_no_default
             || !stack.completeness.inputs.is_partial()
                 && (stack.state.is_none() || !*self.are_contradicted.get_or_init(are_contradicted))

@@ -40,8 +40,8 @@ pub(crate) type InstancePaths = Vec<(InstanceId, ModulePath)>;
 pub(crate) enum Repetition {
     /// The block has neither `count` nor `for_each`.
     Single,
-    /// The instance with this key.
-    Keyed(InstanceKey, EachObject),
+    /// The instance with this key. It has no `each` if only the key is known.
+    Keyed(InstanceKey, Option<Rc<EachObject>>),
     /// Any instance.
     Unknown,
 }
@@ -60,16 +60,6 @@ pub(crate) struct EachObject {
     pub(super) value: Value,
     /// The location of the key in the configuration.
     pub(super) key_origin: Option<ValueOrigin>,
-}
-
-impl EachObject {
-    /// For an instance of which only the key is known.
-    fn unknown() -> Self {
-        Self {
-            value: Value::unknown(),
-            key_origin: None,
-        }
-    }
 }
 
 /// All instances of a block.
@@ -263,7 +253,7 @@ impl Evaluation<'_> {
         };
         let each = match known.and_then(|it| it.get(key)) {
             Some(Repetition::Keyed(_, each)) => each.clone(),
-            _ => EachObject::unknown(),
+            _ => None,
         };
         Repetition::Keyed(key.clone(), each)
     }
@@ -305,6 +295,9 @@ impl Evaluation<'_> {
     }
 
     fn evaluate_instances(&self, instance: InstanceId, block: &MergedBlock) -> BlockInstances {
+        if block.is_certainly_single() {
+            return self.single_instance.clone();
+        }
         let evaluated = |it: Argument| self.evaluate(instance, &Repetition::Single, it);
         // In a called module, the block itself is already counted.
         let fits = |count: usize| {
@@ -315,8 +308,7 @@ impl Evaluation<'_> {
             let known = count.as_integer().filter(|_| !count.is_sensitive());
             return match known.filter(|count| usize::try_from(*count).is_ok_and(fits)) {
                 Some(count) => {
-                    let keyed =
-                        |index| Repetition::Keyed(InstanceKey::Index(index), EachObject::unknown());
+                    let keyed = |index| Repetition::Keyed(InstanceKey::Index(index), None);
                     (0..count).map(keyed).collect()
                 }
                 None => BlockInstances::Unknown,
@@ -368,10 +360,10 @@ impl BlockInstances {
             let value = value.clone();
             Repetition::Keyed(
                 InstanceKey::Name(name.into()),
-                EachObject {
+                Some(Rc::new(EachObject {
                     value,
                     key_origin: key,
-                },
+                })),
             )
         };
         match &each.data {

@@ -39,8 +39,11 @@ impl Evaluation<'_> {
         name: &str,
     ) -> Value {
         let block = instance.block;
-        if block.attribute(name).is_some() || !block.is_complete() {
-            return self.argument(instance, name);
+        if let Some(argument) = block.attribute(name) {
+            return self.evaluate(instance.module_instance, &instance.repetition, argument);
+        }
+        if !block.is_complete() {
+            return Value::unknown();
         }
         let mut objects = Vec::new();
         for (file, nested) in block

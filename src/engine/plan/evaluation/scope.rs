@@ -51,13 +51,15 @@ impl Scope for EvaluationScope<'_> {
             }
             ("each", ["key", ..]) => match self.repetition {
                 Repetition::Keyed(InstanceKey::Name(name), each) => one(Value {
-                    origin: each.key_origin.clone(),
+                    origin: each.as_ref().and_then(|it| it.key_origin.clone()),
                     ..Value::text(name)
                 }),
                 _ => None,
             },
             ("each", ["value", ..]) => match self.repetition {
-                Repetition::Keyed(InstanceKey::Name(_), each) => one(each.value.clone()),
+                Repetition::Keyed(InstanceKey::Name(_), each) => one(each
+                    .as_ref()
+                    .map_or_else(Value::unknown, |it| it.value.clone())),
                 _ => None,
             },
             ("count", ["index", ..]) => match self.repetition {

@@ -86,8 +86,9 @@ impl<'a> RowReader<'a, '_> {
             Some(_) => rule.keys(&recorded),
             None => Keys::new(),
         };
-        let hidden = self.find_hidden_ids(rule, old.is_empty());
-        old.extend(hidden.into_iter().map(|id| rule.key_of_hidden_id(id)));
+        for id in self.find_hidden_ids(rule, old.is_empty()) {
+            old.push(rule.key_of_hidden_id(id));
+        }
         if old.is_empty() && !self.is_new_object() {
             return;
         }
@@ -111,7 +112,7 @@ impl<'a> RowReader<'a, '_> {
                 (OverlapRole::List, Some(entries)) if new.contains(&key) => entries.clone(),
                 (OverlapRole::List, _) if action == Action::Destroy && rule.clears => Vec::new(),
                 (OverlapRole::List, _) => continue,
-                (OverlapRole::Child, _) => rule.entries(source),
+                (OverlapRole::Child, _) => rule.entries(source).into_vec(),
                 _ => Vec::new(),
             };
             let description = (!old.contains(&key)).then(|| rule.describe(source));

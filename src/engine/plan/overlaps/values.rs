@@ -1,7 +1,5 @@
 //! Turns recorded attributes and evaluated arguments into the values of keys.
 
-use std::borrow::Cow;
-
 use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
 pub(super) use crate::identity::template::{at_path, known, split_path, unknown};
 use crate::identity::{IdOrigin, Identity, ProviderRules, StateRow};
@@ -34,22 +32,31 @@ pub(super) fn provider_id(claim: Option<&Identity>) -> KeyValues<'_> {
 
 /// The entries of a list. Those of a map are its keys. `None` if the list is not set, or unknown.
 pub(super) fn list_entries(rule: &OverlapRule, list: &Value) -> Option<Vec<ListEntry>> {
-    let keys = || Vec::from_iter(list.entries().iter().map(|entry| Value::text(&entry.key)));
-    let elements: Cow<[Value]> = match &list.data {
+    match &list.data {
         _ if list.is_sensitive() => return None,
-        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => list.elements().into(),
-        ValueData::Null(_) if rule.always => Cow::default(),
-        ValueData::Object(_) | ValueData::Map(..) => keys().into(),
-        ValueData::Partial(partial) if partial.all_keys_known() => keys().into(),
+        ValueData::Tuple(_)
+        | ValueData::List(..)
+        | ValueData::Set(..)
+        | ValueData::Object(_)
+        | ValueData::Map(..) => {}
+        ValueData::Null(_) if rule.always => {}
+        ValueData::Partial(partial) if partial.all_keys_known() => {}
         _ => return None,
-    };
-    let entries = elements.iter().flat_map(|element| {
-        rule.entries(&|input| match input {
+    }
+    let mut entries = Vec::with_capacity(list.children().count());
+    for element in list.elements() {
+        entries.extend(rule.entries(&|input| match input {
             KeyInput::Attribute(path) => at_path(element, path),
             _ => unknown(),
-        })
-    });
-    Some(entries.collect())
+        }));
+    }
+    for entry in list.entries() {
+        entries.extend(rule.entries(&|input| match input {
+            KeyInput::Attribute(".") => known(Some(&*entry.key).filter(|key| !key.is_empty())),
+            _ => unknown(),
+        }));
+    }
+    Some(entries)
 }
 
 /// Whether a configured value certainly names another object than the recorded one. Providers may

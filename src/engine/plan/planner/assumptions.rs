@@ -18,7 +18,7 @@ use crate::identity::{
 };
 
 use super::Planner;
-use super::ids::{NameProof, find_id_change, has_other_id};
+use super::ids::{IdChange, NameProof, find_id_change, has_other_id};
 use super::lookup_names::is_instantiated;
 
 impl Planner<'_> {
@@ -175,9 +175,10 @@ fn compare_row(
         return None;
     }
     match record {
-        Some(row) if !has_other_id(evaluation, row) => {
+        Some(row) if !has_other_id(evaluation, row, false) => {
             let change = find_id_change(evaluation, row, NameProof::KnownValues, || Some(instance));
-            (change.is_none() && KeyNames::compare(evaluation, row, address) == KeyNames::Equal)
+            (matches!(change, None | Some(IdChange::Equal))
+                && KeyNames::compare(evaluation, row, address) == KeyNames::Equal)
                 .then_some(true)
         }
         _ => Some(false),

@@ -36,8 +36,11 @@ impl Planner<'_> {
             (Some(IdChange::Renames(argument)), false) => {
                 Some((Action::Rename, PlanReason::Renamed(argument)))
             }
-            (None | Some(IdChange::Unknown), true) => Some((Action::Replace, PlanReason::Tainted)),
-            (None | Some(IdChange::Unknown), false) | (Some(IdChange::OtherPlacement), _) => None,
+            (None | Some(IdChange::Unknown | IdChange::Equal), true) => {
+                Some((Action::Replace, PlanReason::Tainted))
+            }
+            (None | Some(IdChange::Unknown | IdChange::Equal), false)
+            | (Some(IdChange::OtherPlacement), _) => None,
         };
         let mut outcome = self.tagged_outcome(resource, new_id);
         let change = &mut outcome.change;
@@ -52,7 +55,10 @@ impl Planner<'_> {
             Some(IdChange::Unknown) => {
                 outcome.is_uncertain = self.may_get_other_name(row, resource.address);
             }
-            Some(IdChange::OtherPlacement) | None => {}
+            Some(IdChange::Equal) if resource.row.extras.moved_to.is_none() => {
+                self.evaluations.confirm_names(resource.at)
+            }
+            Some(IdChange::OtherPlacement | IdChange::Equal) | None => {}
         }
         outcome
     }

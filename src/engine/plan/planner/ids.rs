@@ -2,6 +2,8 @@
 
 use std::cell::LazyCell;
 
+use smallvec::SmallVec;
+
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlannedObject};
 use crate::engine::plan::overlaps::KeyNames;
 use crate::identity::{
@@ -12,7 +14,7 @@ use crate::language::eval::{Type, Value};
 
 use super::Planner;
 
-/// A difference between the id of a recorded object and its configuration.
+/// The difference between the id of a recorded object and its configuration.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum IdChange {
     /// This argument forces a replacement.
@@ -24,6 +26,15 @@ pub(super) enum IdChange {
     OtherPlacement,
     /// No difference is certain, but a name is unknown.
     Unknown,
+    /// Each name is the recorded one, or the block ignores it.
+    Equal,
+}
+
+impl IdChange {
+    /// Whether the block certainly gives another id.
+    pub(super) fn is_difference(self) -> bool {
+        !matches!(self, Self::Unknown | Self::Equal)
+    }
 }
 
 /// The values that count as proof of another name.
@@ -32,6 +43,8 @@ pub(super) enum NameProof {
     KnownValues,
     /// Also an unknown value whose known parts exclude the recorded name.
     KnownParts,
+    /// Names are not compared: the evaluation without defaults has confirmed them.
+    Confirmed,
 }
 
 impl Planner<'_> {
@@ -57,11 +70,20 @@ pub(super) fn has_predictable_id(resource_type: &str) -> bool {
     ResourceType::find(resource_type).has_predictable_id()
 }
 
-pub(super) fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
-    find_id_change(evaluation, row, NameProof::KnownValues, || {
+pub(super) fn has_other_id(
+    evaluation: &Evaluation,
+    row: &StateRow,
+    are_names_confirmed: bool,
+) -> bool {
+    let proof = if are_names_confirmed {
+        NameProof::Confirmed
+    } else {
+        NameProof::KnownValues
+    };
+    find_id_change(evaluation, row, proof, || {
         evaluation.resource_at(&row.address)
     })
-    .is_some_and(|change| change != IdChange::Unknown)
+    .is_some_and(IdChange::is_difference)
         || contradicts_id(evaluation, row)
         || KeyNames::compare(evaluation, row, &row.address) == KeyNames::Different
 }
@@ -79,7 +101,7 @@ fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     ResourceType::find(&row.address.resource_type).contradicts_id(row, &argument, &placement)
 }
 
-/// Compares the id of a row with its block. `None` if it has no names, or if all are equal.
+/// Compares the id of a row with its block. `None` without names, a block or a provider.
 pub(super) fn find_id_change<'a>(
     evaluation: &Evaluation,
     row: &StateRow,
@@ -88,9 +110,12 @@ pub(super) fn find_id_change<'a>(
 ) -> Option<IdChange> {
     let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
     let known = ResourceType::find(&row.address.resource_type);
-    let names = known.recorded_names(row);
-    if names.is_empty() || row.address.mode == Mode::Data {
-        return None;
+    let mut names = SmallVec::new();
+    if proof != NameProof::Confirmed {
+        names = known.recorded_names(row);
+        if names.is_empty() || row.address.mode == Mode::Data {
+            return None;
+        }
     }
     let comparison = IdComparison {
         evaluation,
@@ -127,7 +152,11 @@ pub(super) fn find_id_change<'a>(
         }
         rename = Some(IdChange::Renames(argument));
     }
-    rename.or(has_unknown_name.then_some(IdChange::Unknown))
+    rename.or(Some(if has_unknown_name {
+        IdChange::Unknown
+    } else {
+        IdChange::Equal
+    }))
 }
 
 /// A recorded row and the instance of its block.

@@ -20,7 +20,7 @@ impl<'a> ObjectResolver<'a> {
         let (stack, uses_tags) = (self.stack, self.uses_tags());
         // The plan has the values of all variables.
         let evaluations =
-            evaluation.map(|evaluation| Evaluations::new([evaluation; 2], |_, _| false));
+            evaluation.map(|evaluation| Evaluations::new([evaluation; 2], |_, _, _| false));
         let configuration = evaluations.as_ref().map(|evaluations| {
             StackConfiguration::new(stack, &resolved.rows, evaluations, uses_tags)
         });

@@ -58,7 +58,7 @@ impl Planner<'_> {
         };
         let resource = || Some(certain_block.clone());
         let id_change = find_id_change(certain, row, NameProof::KnownParts, resource);
-        if id_change.is_some_and(|change| change != IdChange::Unknown) {
+        if id_change.is_some_and(IdChange::is_difference) {
             return None;
         }
         let mut likeness = Likeness::default();
