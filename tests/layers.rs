@@ -9,6 +9,7 @@ use regex::Regex;
 const LAYERS: &[&str] = &[
     "base/limits",
     "base/durations",
+    "base/pool",
     "base/text",
     "base/files",
     "base/cache",

@@ -4,4 +4,5 @@ pub(crate) mod cache;
 pub(crate) mod durations;
 pub(crate) mod files;
 pub mod limits;
+pub(crate) mod pool;
 pub mod text;

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use clap::ArgGroup;
 use indicatif::ProgressBar;
 
+use crate::base::pool::run_in_pool;
 use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::identity::IdentityRegistry;
@@ -115,7 +116,9 @@ impl RefreshEnd {
 
 /// Downloads states, and then modules: a copy of a branch must not be older than the state.
 pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
-    let (snapshot, older) = load_snapshots(arguments)?;
+    let (snapshot, older) = run_in_pool(|| load_snapshots(arguments))?;
+    // The end of the process frees the memory much faster.
+    std::mem::forget(snapshot.clone());
     let mut end = RefreshEnd::Done;
     if !arguments.modules || arguments.all || arguments.changed {
         end = refresh_states(arguments, snapshot.clone())?;

@@ -1,5 +1,8 @@
 //! Addresses of resource instances, such as `module.a["k"].data.aws_s3_bucket.b[0]`.
 
+mod plain;
+
+use std::fmt::Write;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -64,6 +67,18 @@ impl ModulePath {
         &self.0
     }
 
+    fn write(&self, to: &mut impl Write) -> std::fmt::Result {
+        for (at, (name, key)) in self.0.iter().enumerate() {
+            write_step(
+                to,
+                if at == 0 { "module" } else { ".module" },
+                name,
+                key.as_ref(),
+            )?;
+        }
+        Ok(())
+    }
+
     /// Parses `module.a["k"].module.b`. An empty text is the root module.
     pub fn parse(text: &str) -> Option<Self> {
         if text.is_empty() {
@@ -97,6 +112,33 @@ pub struct Address {
 }
 
 impl Address {
+    /// Like `to_string`, with one allocation.
+    pub(crate) fn to_text(&self) -> String {
+        let mut text = String::with_capacity(96);
+        _ = self.write(&mut text);
+        text
+    }
+
+    /// Whether [`Self::parse`] certainly finds it again in its text. That holds for ASCII names.
+    pub(crate) fn is_plain(&self) -> bool {
+        let is_name = |name: &str| plain::split_name(name).is_some_and(|(_, rest)| rest.is_empty());
+        is_name(&self.resource_type)
+            && is_name(&self.name)
+            && !matches!(&*self.resource_type, "module" | "data")
+            && !matches!(self.key, Some(InstanceKey::Index(..0)))
+    }
+
+    fn write(&self, to: &mut impl Write) -> std::fmt::Result {
+        if !self.module.0.is_empty() {
+            self.module.write(to)?;
+            to.write_char('.')?;
+        }
+        if self.mode == Mode::Data {
+            to.write_str("data.")?;
+        }
+        write_step(to, &self.resource_type, &self.name, self.key.as_ref())
+    }
+
     /// Parses an address as Terraform prints it.
     pub fn parse(text: &str) -> Option<Self> {
         let parts = AddressParts::parse(text)?;
@@ -122,6 +164,13 @@ pub(crate) struct AddressParts {
 
 impl AddressParts {
     fn parse(text: &str) -> Option<Self> {
+        match plain::split_steps(text) {
+            Some(names) => Self::from_names(&names),
+            None => Self::parse_as_hcl(text),
+        }
+    }
+
+    fn parse_as_hcl(text: &str) -> Option<Self> {
         let expression = parse_expression(&Source::new(text), Span::new(0, text.len()));
         Self::from_expression(&expression, &mut |key| {
             InstanceKey::from_literal(key).map(Some)
@@ -157,7 +206,10 @@ impl AddressParts {
             }
         }
         names.reverse();
-        let mut rest = &names[..];
+        Self::from_names(&names)
+    }
+
+    fn from_names(mut rest: &[(&str, Option<InstanceKey>)]) -> Option<Self> {
         let mut module = Vec::new();
         while let [("module", None), (name, key), behind @ ..] = rest {
             module.push(((*name).into(), key.clone()));
@@ -194,7 +246,7 @@ impl std::fmt::Display for InstanceKey {
                 '"' => f.write_str("\\\"")?,
                 '\\' => f.write_str("\\\\")?,
                 '$' | '%' if name[at + 1..].starts_with('{') => write!(f, "{c}{c}")?,
-                c if is_printable(c) => write!(f, "{c}")?,
+                c if is_printable(c) => f.write_char(c)?,
                 c if (c as u32) < 0x10000 => write!(f, "\\u{:04x}", c as u32)?,
                 c => write!(f, "\\U{:08x}", c as u32)?,
             }
@@ -210,32 +262,28 @@ fn is_printable(c: char) -> bool {
     !format && !c.is_control() && (c == ' ' || !c.is_whitespace())
 }
 
+/// Writes `KIND.NAME[KEY]`.
+fn write_step(
+    to: &mut impl Write,
+    kind: &str,
+    name: &str,
+    key: Option<&InstanceKey>,
+) -> std::fmt::Result {
+    to.write_str(kind)?;
+    to.write_char('.')?;
+    to.write_str(name)?;
+    key.map_or(Ok(()), |key| write!(to, "{key}"))
+}
+
 impl std::fmt::Display for ModulePath {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for (at, (name, key)) in self.0.iter().enumerate() {
-            let dot = if at == 0 { "" } else { "." };
-            write!(f, "{dot}module.{name}")?;
-            if let Some(key) = key {
-                write!(f, "{key}")?;
-            }
-        }
-        Ok(())
+        self.write(f)
     }
 }
 
 impl std::fmt::Display for Address {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if !self.module.0.is_empty() {
-            write!(f, "{}.", self.module)?;
-        }
-        if self.mode == Mode::Data {
-            f.write_str("data.")?;
-        }
-        write!(f, "{}.{}", self.resource_type, self.name)?;
-        match &self.key {
-            Some(key) => write!(f, "{key}"),
-            None => Ok(()),
-        }
+        self.write(f)
     }
 }
 

@@ -40,6 +40,22 @@ impl IdentityKeys {
 }
 
 impl IdSource {
+    /// The part of a Terraform identity that a row keeps. `None` if the rules do not read it.
+    pub(crate) fn select_identity<'a>(
+        self,
+        values: impl Iterator<Item = (&'a str, &'a str)>,
+    ) -> Option<Vec<(&'a str, &'a str)>> {
+        let Self::TerraformIdentity(keys) = self else {
+            return None;
+        };
+        // The rules must see an unknown key to refuse the identity, but its value may be secret.
+        Some(
+            values
+                .map(|(key, value)| (key, if keys.contains(key) { value } else { "" }))
+                .collect(),
+        )
+    }
+
     /// The source for the resources or the data sources of a type.
     pub(crate) fn for_type(resource_type: &str, mode: Mode) -> Self {
         ResourceType::find(resource_type).id_source(mode)

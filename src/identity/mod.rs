@@ -72,6 +72,7 @@ pub(crate) use row::{MissingValues, NamedTexts, RowAttributes, StateRow};
 pub use row::{RowTags, SENSITIVE};
 pub use rule::IdentityResult;
 pub(crate) use rule::{ConsultedSection, IdentityRule, RuleInput, SectionValue, Trace};
+pub(crate) use tables::preload_tables;
 pub(crate) use tag_scheme::{DefaultTagsSyntax, TagScheme};
 
 /// Identifies a cloud object. Two managed rows are the same object if id, realm and resource type

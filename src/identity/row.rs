@@ -124,20 +124,10 @@ impl RowAttributes {
             .filter_map(|name| Some((*name, attribute(name)?)))
             .collect();
         attributes.arn = names.contains(&"arn").then(|| attribute("arn")).flatten();
-        if let IdSource::TerraformIdentity(keys) = source {
-            // The rules must see an unknown key to refuse the identity, but its value may be
-            // secret.
-            let without_unknown_value = |(key, value): (ArcStr, _)| {
-                let value = if keys.contains(&key) {
-                    value
-                } else {
-                    ArcStr::new()
-                };
-                (key, value)
-            };
-            attributes.terraform_identity = terraform_identity
-                .map(|values| values.into_iter().map(without_unknown_value).collect());
-        }
+        let identity = terraform_identity.as_ref().and_then(|values| {
+            source.select_identity(values.iter().map(|(key, value)| (&**key, &**value)))
+        });
+        attributes.terraform_identity = identity.map(NamedTexts::from_iter);
         attributes
     }
 

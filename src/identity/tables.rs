@@ -23,6 +23,11 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
     tables
 });
 
+/// Starts to load the tables. Otherwise all threads would wait for the first one that needs them.
+pub(crate) fn preload_tables() {
+    rayon::spawn(|| _ = LazyLock::force(&TABLES));
+}
+
 /// The content of one `types.json`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]

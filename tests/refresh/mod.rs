@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod backend_config;
+mod cached_rows;
 mod cloud_workspaces;
 mod creating_backends;
 #[cfg(target_os = "linux")] // other systems ignore `SSL_CERT_FILE`

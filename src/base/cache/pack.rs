@@ -19,6 +19,8 @@ use crate::base::files;
 /// The position of the index and its checksum.
 const TRAILER_LENGTH: u64 = 8 + 4;
 
+const BUFFER_BYTES: usize = 256 << 10;
+
 #[derive(Serialize, Deserialize)]
 struct PackIndex {
     /// The program and the workspace. Others ignore the file.
@@ -81,12 +83,29 @@ impl Pack {
         })
     }
 
+    pub(super) fn is_mostly_unused(&self) -> bool {
+        let (used, all) = self.sizes();
+        used < all / 2
+    }
+
     pub(super) fn copy_used_entries(&self, target: &mut PackWriter) -> io::Result<()> {
         let used = self
             .entries
             .iter()
             .filter(|(_, it)| it.is_used.load(Relaxed));
-        used.filter_map(|(key, _)| Some((*key, self.get(*key)?)))
+        self.copy_entries(used.map(|(key, _)| key), target)
+    }
+
+    pub(super) fn copy_all_entries(&self, target: &mut PackWriter) -> io::Result<()> {
+        self.copy_entries(self.entries.keys(), target)
+    }
+
+    fn copy_entries<'a>(
+        &self,
+        keys: impl Iterator<Item = &'a Digest>,
+        target: &mut PackWriter,
+    ) -> io::Result<()> {
+        keys.filter_map(|key| Some((*key, self.get(*key)?)))
             .try_for_each(|(key, bytes)| target.add(key, &bytes))
     }
 }
@@ -108,7 +127,10 @@ pub(super) struct PackWriter {
 impl PackWriter {
     pub(super) fn create(directory: &Path, owner: Digest) -> io::Result<Self> {
         Ok(Self {
-            file: BufWriter::new(NamedTempFile::with_prefix_in(".unfinished-", directory)?),
+            file: BufWriter::with_capacity(
+                BUFFER_BYTES,
+                NamedTempFile::with_prefix_in(".unfinished-", directory)?,
+            ),
             index: PackIndex {
                 owner,
                 entries: FxHashMap::default(),

@@ -81,6 +81,13 @@ impl OverlapType {
             .chain(recorded.map(|(name, _)| name))
     }
 
+    /// Whether its keys need [`PROVIDER_ATTRIBUTE`].
+    pub(crate) fn needs_provider(&self, mode: Mode) -> bool {
+        self.attributes
+            .iter()
+            .any(|it| (it.0, it.1) == (mode, PROVIDER_ATTRIBUTE))
+    }
+
     /// The attributes in its keys, each once.
     pub(crate) fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         BTreeSet::from_iter(
@@ -161,9 +168,11 @@ impl OverlapType {
         let Some(text) = attributes.text(name) else {
             return KeyValues::new();
         };
-        split_elements(text, true)
-            .map(|text| (text != SENSITIVE).then_some(text.into()))
-            .collect()
+        let mut values = KeyValues::new();
+        for text in split_elements(text, true) {
+            values.push((text != SENSITIVE).then_some(text.into()));
+        }
+        values
     }
 
     /// The recorded value of a computed attribute, unless it is hidden.

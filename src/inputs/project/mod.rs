@@ -14,7 +14,7 @@ use std::sync::Arc;
 use crate::base::cache::Cache;
 use crate::base::files::{Overlay, file_name, is_companion, is_encrypted};
 use crate::base::text::Source;
-use crate::identity::IdentityRegistry;
+use crate::identity::{IdentityRegistry, preload_tables};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::cache::GithubCache;
 use crate::inputs::github::paths::{find_repository_root, is_github_file, is_workflow};
@@ -49,6 +49,7 @@ pub use loading::schemas::ProviderSchema;
 pub(crate) use loading::schemas::{
     LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
 };
+pub(crate) use loading::state_cache::cache_inventory;
 pub(crate) use loading::unread::UnreadPath;
 pub(crate) use states::address_outputs::AddressOutputs;
 pub(crate) use states::assumptions::{AssumedState, Assumptions};
@@ -194,6 +195,7 @@ impl Workspace {
         registry: Arc<IdentityRegistry>,
         progress: Arc<Progress>,
     ) -> Self {
+        preload_tables();
         let mut workspace = Self {
             root: normalize(root).into(),
             registry,

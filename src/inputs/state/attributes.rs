@@ -2,14 +2,17 @@
 //! attribute and no other tag is kept. Only hashes remain: of the ids in them, and of the properties
 //! that searches compare.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::de::{DeserializeSeed as _, MapAccess};
 use serde_json::{Number, Value as Json};
 use smallvec::SmallVec;
 
+use super::interner::Interner;
 use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
 use super::known_names::{KnownNames, NAME, NameKind};
@@ -19,7 +22,7 @@ use crate::base::text::split_at_byte;
 use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
-use crate::identity::{Address, IdSource, Mode, RowAttributes, RowTags, TagScheme};
+use crate::identity::{Address, IdSource, Mode, NamedTexts, RowAttributes, TagScheme};
 
 /// Values by name. If a name is repeated, the last value counts.
 type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
@@ -32,9 +35,9 @@ fn find<'a, T>(candidates: &'a [(&str, Field<T>)], wanted: &str) -> Option<&'a F
 /// The attributes that identity may need, while the type of the resource is not known yet.
 #[derive(Default)]
 pub(super) struct CandidateAttributes {
-    texts: Candidates<ArcStr, 8>,
+    texts: Candidates<CompactString, 6>,
     tag_maps: Candidates<TagMap>,
-    keys: Candidates<KeyAttribute, 4>,
+    keys: Vec<(&'static str, Field<KeyAttribute>)>,
     filters: Json,
     /// The ids in all attributes but `texts`.
     mentions: CandidateMentions,
@@ -43,7 +46,8 @@ pub(super) struct CandidateAttributes {
     survives_destroy: bool,
 }
 
-impl FromJson for CandidateAttributes {
+/// It is large, so it is filled in its box.
+impl FromJson for Box<CandidateAttributes> {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let (mut found, names) = (Self::default(), KnownNames::current());
         while let Some(Key(key)) = object.next_key()? {
@@ -100,51 +104,82 @@ impl CandidateAttributes {
         sources.select(address)
     }
 
-    /// Adds the attributes in the keys of the type. Names of people become hashes.
-    fn add_key_attributes(&self, address: &Address, attributes: &mut RowAttributes) {
-        let Some(known) = OverlapType::find(&address.resource_type) else {
-            return;
-        };
-        for path in known.stored_attributes(address.mode) {
-            if path == "arn" || attributes.others.get(path).is_some() {
-                continue;
-            }
-            let (block, nested_name) = split_at_byte(path, b'.').unwrap_or_default();
-            let key = |name| find(&self.keys, name).and_then(Field::value).into_iter();
-            let text = find(&self.texts, path).and_then(Field::value);
-            let values = (text.map(ArcStr::as_str).into_iter())
-                .chain(key(path).flat_map(|it| it.texts("")))
-                .chain(key(block).flat_map(|it| it.texts(nested_name)));
-            if let Some(stored) = known.stored_text(path, values) {
-                attributes.others.insert(path, &stored);
+    /// The attributes in the id and in the keys, except the ARN. Names of people become hashes.
+    fn select_texts(
+        &self,
+        address: &Address,
+        source: IdSource,
+        interner: &mut Interner,
+    ) -> NamedTexts {
+        let mut texts = SmallVec::<[(&str, Cow<str>); 8]>::new();
+        let is_new =
+            |texts: &[(&str, _)], name| name != "arn" && texts.iter().all(|it| it.0 != name);
+        // Many ARNs lack the name. It shows whether the block still asks for the recorded object.
+        let needs_name = address.mode == Mode::Data && self.text("arn").is_some();
+        for &name in source
+            .attributes()
+            .iter()
+            .chain(needs_name.then_some(&NAME))
+        {
+            if is_new(&texts, name)
+                && let Some(text) = self.text(name)
+            {
+                texts.push((name, text.into()));
             }
         }
+        if let Some(known) = OverlapType::find(&address.resource_type) {
+            for path in known.stored_attributes(address.mode) {
+                if is_new(&texts, path)
+                    && let Some(stored) = known.stored_text(path, self.key_texts(path))
+                {
+                    texts.push((path, stored));
+                }
+            }
+        }
+        interner.intern_texts(&texts)
     }
 
-    fn add_ids(&self, address: &Address, attributes: &mut RowAttributes) {
-        let text = |name: &str| Some(find(&self.texts, name)?.value()?.as_str());
-        attributes.further_ids = find_further_ids(address, attributes, text);
+    fn text(&self, name: &str) -> Option<&str> {
+        Some(find(&self.texts, name)?.value()?)
+    }
+
+    /// The values of an attribute that a key has.
+    fn key_texts(&self, path: &'static str) -> impl Iterator<Item = &str> {
+        let mut texts = SmallVec::<[&str; 4]>::from_slice(self.text(path).as_slice());
+        for (name, nested_name) in std::iter::once((path, "")).chain(split_at_byte(path, b'.')) {
+            if let Some(Field::Value(attribute)) = find(&self.keys, name) {
+                texts.extend(attribute.texts(nested_name));
+            }
+        }
+        texts.into_iter()
+    }
+
+    fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
+        attributes.further_ids = find_further_ids(address, attributes, |name| self.text(name));
         let texts = self.texts.iter();
         let texts = texts.filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
-        attributes.mentions = self.mentions.select(address, texts, attributes);
+        attributes.mentions = self.mentions.select(address, texts, attributes, interner);
     }
 
     /// Keeps only the values that the rules read for the resource at `address`.
-    pub fn select(&self, address: &Address, identity: Field<TerraformIdentity>) -> RowAttributes {
+    pub fn select(
+        &self,
+        address: &Address,
+        identity: Field<TerraformIdentity>,
+        interner: &mut Interner,
+    ) -> RowAttributes {
         let source = IdSource::for_type(&address.resource_type, address.mode);
-        let text = |name: &str| find(&self.texts, name)?.value().cloned();
-        let mut attributes = RowAttributes::with_id(source, text, identity.get().map(|it| it.0));
-        // `explain` finds a resource by its ARN, also if the ARN is not its id.
-        attributes.arn = text("arn");
-        // Many ARNs lack the name. It shows whether the block still asks for the recorded object.
-        if address.mode == Mode::Data
-            && attributes.arn.is_some()
-            && let Some(name) = text(NAME)
-        {
-            attributes.others.insert(NAME, &name);
-        }
-        self.add_key_attributes(address, &mut attributes);
-        self.add_ids(address, &mut attributes);
+        let identity = identity.value().and_then(|identity| {
+            source.select_identity(identity.0.iter().map(|(key, value)| (&**key, &**value)))
+        });
+        let mut attributes = RowAttributes {
+            // `explain` finds a resource by its ARN, also if the ARN is not its id.
+            arn: self.text("arn").map(ArcStr::from),
+            others: self.select_texts(address, source, interner),
+            terraform_identity: identity.map(|texts| interner.intern_texts(&texts)),
+            ..RowAttributes::default()
+        };
+        self.add_ids(address, &mut attributes, interner);
         attributes.properties = self.find_properties(address);
 
         let scheme = TagScheme::for_type(&address.resource_type);
@@ -156,8 +191,8 @@ impl CandidateAttributes {
             .iter()
             .any(|map| matches!(map, Some(Field::Absent)));
         [attributes.tags, attributes.tags_all] = [own, all].map(|map| match map? {
-            Field::Value(map) => Some(Arc::new(map.select(scheme))),
-            Field::Absent if scheme.all.is_none() => Some(Arc::default()),
+            Field::Value(map) => Some(interner.intern_tags(map.select(scheme))),
+            Field::Absent if scheme.all.is_none() => Some(interner.intern_tags([None; 2])),
             // Some types have a list with this name.
             Field::Absent | Field::Malformed => None,
         });
@@ -170,7 +205,7 @@ impl CandidateAttributes {
 #[derive(Default)]
 struct TagMap {
     /// The gantrycd tags, in the spellings of all providers.
-    declarations: Candidates<Scalar>,
+    declarations: Vec<(&'static str, Field<Scalar>)>,
     /// The hashes of all tags.
     properties: SmallVec<[Property; 8]>,
 }
@@ -203,11 +238,11 @@ impl TagMap {
         Ok(())
     }
 
-    fn select(&self, scheme: &TagScheme) -> RowTags {
-        let [identity, realm] = scheme
+    /// The identity and the realm.
+    fn select(&self, scheme: &TagScheme) -> [Option<&str>; 2] {
+        scheme
             .keys()
-            .map(|key| Some(find(&self.declarations, key)?.value()?.0.clone()));
-        RowTags { identity, realm }
+            .map(|key| Some(&*find(&self.declarations, key)?.value()?.0))
     }
 }
 
@@ -222,7 +257,7 @@ impl FromJson for HashedTag {
 
 /// A text, or a number or a boolean as JSON writes it.
 #[derive(Default)]
-struct Scalar(ArcStr);
+struct Scalar(CompactString);
 
 impl FromJson for Scalar {
     fn from_text(text: &str) -> Option<Self> {
@@ -239,7 +274,7 @@ impl FromJson for Scalar {
 }
 
 /// The `identity` of a resource. A null value is empty. A list or an object makes it malformed.
-pub(super) struct TerraformIdentity(BTreeMap<ArcStr, ArcStr>);
+pub(super) struct TerraformIdentity(BTreeMap<CompactString, CompactString>);
 
 impl FromJson for TerraformIdentity {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
+use postcard::ser_flavors::{AllocVec, Flavor as _};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -75,10 +76,26 @@ struct BinaryRow<'a> {
 type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
 
 /// Identity and realm.
-type BinaryTags<'a> = (Option<&'a str>, Option<&'a str>);
+type BinaryTags<'a> = [Option<&'a str>; 2];
 
 /// The binary form of a state. `None` for an inventory without attributes.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
+    let records = || state.rows.iter();
+    if records().any(|record| record.inventory_verdict().is_some()) {
+        return None;
+    }
+    encode_with_rows(
+        state,
+        records().map(|it| (&it.row, it.is_ignored_by_comment())),
+    )
+}
+
+/// Like [`encode`], with `rows` in place of those of the state. The flag is set if an ignore comment
+/// opts the row out.
+pub(super) fn encode_with_rows<'a>(
+    state: &State,
+    rows: impl ExactSizeIterator<Item = (&'a StateRow, bool)>,
+) -> Option<Vec<u8>> {
     let header = BinaryHeader {
         format: state.format,
         serial: state.serial,
@@ -87,27 +104,31 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         cached_at: state.cached_at,
         address: state.address.clone(),
         is_absent: state.is_absent,
-        row_count: state.rows.len(),
+        row_count: rows.len(),
         malformed_rows: state.malformed_rows,
         has_sensitive_names: state.has_sensitive_names,
         missing_facts: state.missing_facts.clone(),
         outputs: state.outputs.clone(),
         output_shapes: state.output_shapes.clone(),
     };
-    let mut bytes = postcard::to_allocvec(&header).ok()?;
+    let mut encoder = postcard::Serializer {
+        output: AllocVec::new(),
+    };
+    header.serialize(&mut encoder).ok()?;
     let mut previous = None;
-    for record in state.rows.iter() {
-        if record.inventory_verdict().is_some() {
-            return None;
-        }
-        bytes = postcard::to_extend(&encode_row(record, previous), bytes).ok()?;
-        previous = Some(&record.row);
+    for (row, is_ignored) in rows {
+        encode_row(row, is_ignored, previous.replace(row))
+            .serialize(&mut encoder)
+            .ok()?;
     }
-    Some(bytes)
+    encoder.output.finalize().ok()
 }
 
-fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> BinaryRow<'a> {
-    let row = &record.row;
+fn encode_row<'a>(
+    row: &'a StateRow,
+    is_ignored_by_comment: bool,
+    previous: Option<&StateRow>,
+) -> BinaryRow<'a> {
     let (address, attributes) = (&row.address, &row.attributes);
     let has_new_module = previous.is_none_or(|it| it.address.module != address.module);
     let has_new_provider = previous.is_none_or(|it| it.provider != row.provider);
@@ -138,18 +159,18 @@ fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> Binar
         further_ids: attributes.further_ids.clone(),
         properties: attributes.properties.clone(),
         missing: attributes.missing,
-        is_ignored_by_comment: record.is_ignored_by_comment(),
+        is_ignored_by_comment,
     }
 }
 
 fn encode_tags(tags: &RowTags) -> BinaryTags<'_> {
-    (tags.identity.as_deref(), tags.realm.as_deref())
+    [tags.identity.as_deref(), tags.realm.as_deref()]
 }
 
 /// The state with this binary form.
 pub fn decode(bytes: &[u8]) -> Option<State> {
     let (header, mut rest): (BinaryHeader, _) = postcard::take_from_bytes(bytes).ok()?;
-    let mut interner = Interner::default();
+    let mut interner = Interner::for_state();
     let mut rows: Vec<RecordedRow> = Vec::with_capacity(header.row_count.min(rest.len()));
     while rows.len() < header.row_count {
         let row;
@@ -184,6 +205,7 @@ impl BinaryHeader {
             outputs: self.outputs,
             output_shapes: self.output_shapes,
             digest: None,
+            header_digest: None,
         }
     }
 }
@@ -193,37 +215,29 @@ fn decode_row(
     previous: Option<&StateRow>,
     interner: &mut Interner,
 ) -> Option<RecordedRow> {
-    let decode_tags = |(identity, realm): BinaryTags| {
-        let tags = RowTags {
-            identity: identity.map(ArcStr::from),
-            realm: realm.map(ArcStr::from),
-        };
-        tags.into()
-    };
-    let mut attributes = RowAttributes {
+    let [tags, tags_all] = [row.tags, row.tags_all].map(|tags| Some(interner.intern_tags(tags?)));
+    let mentions = row.mentions.iter().map(|&(id, attribute, kind)| Mention {
+        id,
+        attribute: interner.intern_text(attribute),
+        kind,
+    });
+    let attributes = RowAttributes {
+        mentions: mentions.collect(),
         arn: row.arn.map(ArcStr::from),
-        others: row.others.into_iter().collect(),
-        terraform_identity: row.terraform_identity.map(FromIterator::from_iter),
-        tags: row.tags.map(decode_tags),
-        tags_all: row.tags_all.map(decode_tags),
+        others: interner.intern_texts(&row.others),
+        terraform_identity: (row.terraform_identity.as_ref())
+            .map(|texts| interner.intern_texts(texts)),
+        tags,
+        tags_all,
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
         has_sensitive_name: row.has_sensitive_name,
-        mentions: Box::default(),
+
         further_ids: row.further_ids,
         properties: row.properties,
         missing: row.missing,
     };
-    interner.intern_attributes(&mut attributes);
-    let mentions = row
-        .mentions
-        .into_iter()
-        .map(|(id, attribute, kind)| Mention {
-            id,
-            attribute: interner.intern_text(attribute),
-            kind,
-        });
-    attributes.mentions = mentions.collect();
+
     let verdict = row.is_ignored_by_comment.then(RowVerdict::by_comment);
     let row = StateRow {
         address: Address {

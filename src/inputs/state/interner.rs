@@ -7,17 +7,27 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::identity::{ModulePath, RowAttributes, RowTags};
+use crate::identity::{ModulePath, NamedTexts, RowTags};
 
 /// The values of one state so far.
 #[derive(Default)]
 pub(super) struct Interner {
     texts: FxHashSet<ArcStr>,
     tags: FxHashSet<Arc<RowTags>>,
+    /// Nearly all maps have no gantrycd tag.
+    no_tags: Arc<RowTags>,
     modules: FxHashMap<CompactString, ModulePath>,
 }
 
 impl Interner {
+    /// Has room for the texts of a usual state.
+    pub(super) fn for_state() -> Self {
+        const USUAL_TEXT_COUNT: usize = 400;
+        let mut interner = Self::default();
+        interner.texts.reserve(USUAL_TEXT_COUNT);
+        interner
+    }
+
     pub(crate) fn intern_text(&mut self, text: &str) -> ArcStr {
         if let Some(shared) = self.texts.get(text) {
             return shared.clone();
@@ -37,34 +47,25 @@ impl Interner {
         Some(module)
     }
 
-    /// Like [`Self::intern_text`], but it copies no text.
-    fn share(&mut self, text: &mut ArcStr) {
-        match self.texts.get(text) {
-            Some(shared) => *text = shared.clone(),
-            None => _ = self.texts.insert(text.clone()),
-        }
+    /// The texts with their names. Each name must occur once.
+    pub(super) fn intern_texts(&mut self, texts: &[(&str, impl AsRef<str>)]) -> NamedTexts {
+        let texts = texts.iter();
+        texts
+            .map(|(name, text)| (self.intern_text(name), self.intern_text(text.as_ref())))
+            .collect()
     }
 
-    pub(crate) fn intern_attributes(&mut self, attributes: &mut RowAttributes) {
-        for (name, text) in attributes.named_texts_mut() {
-            self.share(name);
-            self.share(text);
+    /// The tags with this identity and this realm.
+    pub(super) fn intern_tags(&mut self, values: [Option<&str>; 2]) -> Arc<RowTags> {
+        if values == [None; 2] {
+            return self.no_tags.clone();
         }
-        for mention in &mut attributes.mentions {
-            self.share(&mut mention.attribute);
-        }
-        let maps = [&mut attributes.tags, &mut attributes.tags_all];
-        for tags in maps.into_iter().flatten() {
-            if let Some(shared) = self.tags.get(&**tags) {
-                *tags = shared.clone();
-                continue;
-            }
-            let mut intern = |value: &Option<ArcStr>| Some(self.intern_text(value.as_deref()?));
-            *tags = Arc::new(RowTags {
-                identity: intern(&tags.identity),
-                realm: intern(&tags.realm),
-            });
-            self.tags.insert(tags.clone());
-        }
+        let [identity, realm] = values.map(|value| Some(self.intern_text(value?)));
+        let tags = RowTags { identity, realm };
+        self.tags.get(&tags).cloned().unwrap_or_else(|| {
+            let shared = Arc::new(tags);
+            self.tags.insert(shared.clone());
+            shared
+        })
     }
 }

@@ -5,10 +5,10 @@
 //! computed again, as for a state. Without attributes, the inventory's own verdict counts. Entries that
 //! contradict themselves, or that have values unknown to this version, count as malformed.
 
-use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::Deserialize as _;
 
 use super::attributes::{CandidateAttributes, TerraformIdentity};
@@ -61,7 +61,7 @@ json_object! {
         backend: Field<InventoryBackend> = "backend",
         is_absent: Field<bool> = "no_state",
         state: Field<InventorySource> = "state",
-        resources: Field<Vec<Field<InventoryRow>>> = "resources",
+        resources: Field<Vec<Field<Box<InventoryRow>>>> = "resources",
         outputs: Field<ListedOutputs> = "outputs",
         output_shapes: serde_json::Value = "output_shapes",
         kept_attributes: serde_json::Value = "kept_attributes",
@@ -99,7 +99,7 @@ json_object! {
         deposed: Field<ArcStr> = "deposed",
         is_tainted: Field<bool> = "tainted",
         skip_destroy: Field<bool> = "skip_destroy",
-        attributes: Field<CandidateAttributes> = "attributes",
+        attributes: Field<Box<CandidateAttributes>> = "attributes",
         identity: Field<TerraformIdentity> = "identity",
         /// Whether the provider wrote all attributes. The stored attributes do not show it.
         is_complete: Field<bool> = "complete",
@@ -114,16 +114,16 @@ json_object! {
 json_object! {
     struct InventoryMention {
         id: Field<IdHash> = "hash",
-        attribute: Field<ArcStr> = "attribute",
+        attribute: Field<CompactString> = "attribute",
         is_permission: Field<bool> = "permission",
     }
 }
 
 impl InventoryMention {
-    fn into_mention(self) -> Option<Mention> {
+    fn into_mention(self, interner: &mut Interner) -> Option<Mention> {
         Some(Mention {
             id: self.id.get()?,
-            attribute: self.attribute.get()?,
+            attribute: interner.intern_text(self.attribute.value()?),
             kind: MentionKind::new(self.is_permission.or_default()?),
         })
     }
@@ -137,8 +137,10 @@ impl FromJson for IdHash {
 
 /// Sorts the entries of a list. `None` if one of them is malformed.
 fn sort_entries<T: Ord>(entries: impl Iterator<Item = Option<T>>) -> Option<Box<[T]>> {
-    let sorted: BTreeSet<T> = entries.collect::<Option<_>>()?;
-    Some(sorted.into_iter().collect())
+    let mut sorted: Vec<T> = entries.collect::<Option<_>>()?;
+    sorted.sort_unstable();
+    sorted.dedup();
+    Some(sorted.into())
 }
 
 json_object! {
@@ -193,7 +195,10 @@ impl Inventory {
             cached_at: cached_at.and_then(|since_epoch| UNIX_EPOCH.checked_add(since_epoch)),
             is_absent: rows.rows.is_empty() && self.is_absent.get() == Some(true),
             outputs: self.outputs.get().map(ListedOutputs::into_names),
-            output_shapes: OutputShapes::from_json(&self.output_shapes, &rows.rows),
+            output_shapes: OutputShapes::from_json(
+                &self.output_shapes,
+                rows.rows.iter().map(|it| &it.row),
+            ),
             missing_facts,
             ..State::from_read_rows(StateFormat::Inventory, rows)
         })
@@ -232,16 +237,17 @@ impl InventoryRow {
         }
         let attributes = self.attributes.optional()?;
         let has_attributes = attributes.is_some();
-        let mut attributes = attributes
-            .unwrap_or_default()
-            .select(&address, self.identity);
+        let mut attributes =
+            attributes
+                .unwrap_or_default()
+                .select(&address, self.identity, interner);
         if has_attributes {
             attributes.is_complete = self.is_complete.or_default()?;
             attributes.survives_destroy = self.survives_destroy.or_default()?;
             attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
         }
         let mentions = self.mentions.or_default()?.into_iter();
-        attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention()))?;
+        attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention(interner)))?;
         let stored = self.further_ids.or_default()?.into_iter().map(Field::get);
         let shown = attributes.further_ids.iter().copied().map(Some);
         attributes.further_ids = sort_entries(stored.chain(shown))?;
@@ -250,7 +256,7 @@ impl InventoryRow {
             Some(stored) => Some(sort_entries(stored.into_iter().map(Field::get))?.into()),
             None => None,
         };
-        interner.intern_attributes(&mut attributes);
+
         let row = StateRow {
             address,
             provider: interner.intern_text(&self.provider.or_default()?),

@@ -9,13 +9,14 @@
 //! The date has a fixed position and width. The checksum covers all bytes after its own field. Any
 //! other layout of the same JSON is a valid inventory too, but has no header.
 
-use std::io::{self, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, Seek, SeekFrom, Write};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
 use super::State;
 use super::rows::{RecordedRows, RowLoader};
+use crate::base::cache::Digest;
 
 const DATE_KEY: &[u8] = b"{\"cached_at\":";
 
@@ -46,30 +47,48 @@ struct HeaderFields {
 impl InventoryHeader {
     /// `None` if an older release wrote the file, or if it has changed since.
     pub(crate) fn read(inventory: &[u8]) -> Option<Self> {
-        let (_, after_date) = Self::split_date(inventory)?;
-        let (checksum, content) = after_date.split_at_checked(checksum_field(b"").len())?;
-        if checksum != checksum_field(content).as_bytes() {
-            return None;
+        Self::identify(inventory)?;
+        Self::parse(inventory)
+    }
+
+    /// Like [`Self::read`]. It reads only the first line if that has the `known` [`State::header_digest`].
+    pub(crate) fn read_again(mut inventory: impl BufRead, known: Option<Digest>) -> Option<Self> {
+        let mut bytes = Vec::new();
+        inventory.read_until(b'\n', &mut bytes).ok()?;
+        let header = Self::parse(&bytes)?;
+        if header.state.header_digest != known {
+            inventory.read_to_end(&mut bytes).ok()?;
+            Self::identify(&bytes)?;
         }
+        Some(header)
+    }
+
+    /// Does not compare the checksum.
+    fn parse(inventory: &[u8]) -> Option<Self> {
         // `json` has only one line, so it is not taken for a header again.
         let line = &inventory[..memchr::memchr(b'\n', inventory)?];
         let json = [line, b"\"resources\":[]}"].concat();
         let fields: HeaderFields = serde_json::from_slice(&json).ok()?;
         Some(Self {
-            state: super::read(&json).ok()?,
+            state: State {
+                header_digest: Some(Digest::new(line)),
+                ..super::read(&json).ok()?
+            },
             row_count: fields.resource_count,
             source_version: fields.source_version,
         })
     }
 
-    /// The date of an inventory, and all bytes after it. These stay the same while its state does.
-    pub(crate) fn split_date(inventory: &[u8]) -> Option<(SystemTime, &[u8])> {
+    /// The date of an inventory, and the rest of its first line. That rest has the checksum and the
+    /// version of the state, so it stands for the whole content. `None` as for [`Self::read`].
+    pub(crate) fn identify(inventory: &[u8]) -> Option<(SystemTime, &[u8])> {
         let (date, rest) = inventory
             .strip_prefix(DATE_KEY)?
             .split_at_checked(DATE_WIDTH)?;
-        let seconds = serde_json::from_slice(date).ok()?;
-        rest.starts_with(b",")
-            .then(|| (UNIX_EPOCH + Duration::from_secs(seconds), rest))
+        let date = UNIX_EPOCH + Duration::from_secs(serde_json::from_slice(date).ok()?);
+        let (checksum, content) = rest.split_at_checked(checksum_field(b"").len())?;
+        let line = &rest[..memchr::memchr(b'\n', rest)?];
+        (checksum == checksum_field(content).as_bytes()).then_some((date, line))
     }
 
     pub(crate) fn into_state(self, load_rows: RowLoader) -> State {
@@ -86,22 +105,25 @@ impl InventoryHeader {
     }
 }
 
-/// Writes an inventory. `fields` is the JSON object for the first line, and `rest` has the others.
+/// Appends an inventory. `fields` is the JSON object for the first line. `write_rest` writes the other
+/// fields and the closing brace.
 pub(super) fn write_lines(
-    mut to: impl Write,
+    to: &mut Vec<u8>,
     date: SystemTime,
     fields: &impl Serialize,
-    rest: &impl Serialize,
+    write_rest: impl FnOnce(&mut Vec<u8>) -> io::Result<()>,
 ) -> io::Result<()> {
-    let mut json = serde_json::to_vec(fields)?;
-    let joint = json.len();
-    serde_json::to_writer(&mut json, rest)?;
-    // Replaces the `}{` between the two objects.
-    json[joint - 1..=joint].copy_from_slice(b",\n");
-    let content = &json[1..];
     to.write_all(DATE_KEY)?;
-    write!(to, "{}{}", format_date(date), checksum_field(content))?;
-    to.write_all(content)
+    to.write_all(format_date(date).as_bytes())?;
+    let checksum = to.len()..to.len() + checksum_field(b"").len();
+    to.resize(checksum.end, 0);
+    let object = serde_json::to_vec(fields)?;
+    to.write_all(&object[1..object.len() - 1])?;
+    to.write_all(b",\n")?;
+    write_rest(to)?;
+    let field = checksum_field(&to[checksum.end..]);
+    to[checksum].copy_from_slice(field.as_bytes());
+    Ok(())
 }
 
 fn format_date(date: SystemTime) -> String {

@@ -1,128 +1,207 @@
-//! One resource of an inventory, as it is written. It borrows its values, because a tree of JSON
-//! values takes longer to build than the state takes to read.
+//! One resource of an inventory, as it is written. It has all fields of
+//! [`resource_json`](super::resource_json).
 //!
-//! It has all fields of [`resource_json`](super::resource_json).
+//! Keys and constants are half of its text. They are copied, because `serde_json` would search each
+//! of them for characters to escape.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
+use std::io::{self, Write as _};
 
-use serde::ser::SerializeMap as _;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
+use smallvec::SmallVec;
 
-use super::{RowVerdict, identity_json, no_identity_json};
-use crate::identity::{Mention, MentionKind, RowTags, StateRow, TagScheme};
+use super::{RowVerdict, identity_json};
+use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
+use crate::identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
 
-pub(super) struct StoredRow<'a>(pub(super) &'a StateRow, pub(super) &'a RowVerdict);
+pub(super) struct StoredRow<'a> {
+    /// The text of the row's address.
+    pub address: String,
+    pub row: &'a StateRow,
+    pub verdict: &'a RowVerdict,
+}
 
-impl Serialize for StoredRow<'_> {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let Self(row, verdict) = self;
-        let (attributes, identity) = (&row.attributes, verdict.identity.as_ref());
-        let realm = identity.ok().and_then(|identity| identity.realm.as_ref());
-        let looks_up = verdict.looks_up.as_ref();
-        let mut map = to.serialize_map(None)?;
-        map.serialize_entry("address", &AsText(&row.address))?;
-        map.serialize_entry("mode", row.address.mode.as_str())?;
-        map.serialize_entry("type", &*row.address.resource_type)?;
-        map.serialize_entry("provider", &*row.provider)?;
-        map.serialize_entry("cloud_identity_id", &identity.ok().map(|it| &*it.id))?;
-        map.serialize_entry("cloud_identity_realm", &realm.map(|it| it.as_str()))?;
-        map.serialize_entry("no_identity", &identity.err().map(no_identity_json))?;
-        map.serialize_entry("looks_up", &looks_up.map(|it| identity_json(Some(it))))?;
-        map.serialize_entry("deposed", &row.deposed)?;
-        map.serialize_entry("source", &())?;
-        map.serialize_entry("attributes", &list_attributes(row))?;
-        map.serialize_entry("complete", &attributes.is_complete)?;
-        map.serialize_entry("survives_destroy", &attributes.survives_destroy)?;
-        map.serialize_entry("tainted", &row.is_tainted)?;
-        map.serialize_entry("skip_destroy", &row.skip_destroy)?;
+impl StoredRow<'_> {
+    pub(super) fn is_ignored_by_comment(&self) -> bool {
+        matches!(self.verdict.identity, Err(NoIdentity::OptedOutByComment))
+    }
+
+    /// Whether the reader of the inventory certainly gets this row again.
+    pub(super) fn is_read_unchanged(&self) -> bool {
+        let StateRow {
+            address,
+            attributes,
+            ..
+        } = self.row;
+        let resource_type = &address.resource_type;
+        // The inventory leaves out a null map of all tags, and some own tags count only beside it.
+        let loses_tags = attributes.tags.is_some()
+            && attributes.tags_all.is_none()
+            && TagScheme::for_type(resource_type).own_needs_all;
+        let loses_provider = attributes.others.get(PROVIDER_ATTRIBUTE).is_some()
+            && !OverlapType::find(resource_type).is_some_and(|it| it.needs_provider(address.mode));
+        address.is_plain() && !loses_tags && !loses_provider
+    }
+
+    pub(super) fn write(&self, to: &mut Vec<u8>) -> io::Result<()> {
+        let (row, attributes) = (self.row, &self.row.attributes);
+        write_text(to, r#"{"address":"#, &self.address)?;
+        write_text(to, r#","mode":"#, row.address.mode.as_str())?;
+        write_text(to, r#","type":"#, &row.address.resource_type)?;
+        write_text(to, r#","provider":"#, &row.provider)?;
+        write_verdict(to, self.verdict)?;
+        write_value(to, r#","deposed":"#, &row.deposed)?;
+        write_items(
+            to,
+            [r#","source":null,"attributes":{"#, "}"],
+            &list_attributes(row),
+            write_attribute,
+        )?;
+        write_value(to, r#","complete":"#, attributes.is_complete)?;
+        write_value(to, r#","survives_destroy":"#, attributes.survives_destroy)?;
+        write_value(to, r#","tainted":"#, row.is_tainted)?;
+        write_value(to, r#","skip_destroy":"#, row.skip_destroy)?;
         if let Some(identity) = &attributes.terraform_identity {
-            map.serialize_entry("identity", &BTreeMap::from_iter(identity.iter()))?;
+            write_value(to, r#","identity":"#, BTreeMap::from_iter(identity.iter()))?;
         }
         if attributes.has_sensitive_name {
-            map.serialize_entry("sensitive_name", &true)?;
+            to.write_all(br#","sensitive_name":true"#)?;
         }
         if !attributes.mentions.is_empty() {
-            map.serialize_entry(
-                "mentions",
-                &Vec::from_iter(attributes.mentions.iter().map(StoredMention)),
+            write_items(
+                to,
+                [r#","mentions":["#, "]"],
+                &attributes.mentions,
+                write_mention,
             )?;
         }
         if !attributes.further_ids.is_empty() {
-            map.serialize_entry(
-                "further_ids",
-                &Vec::from_iter(attributes.further_ids.iter().map(AsText)),
-            )?;
+            let ends = [r#","further_ids":["#, "]"];
+            write_items(to, ends, &attributes.further_ids, |to, id| {
+                write!(to, "\"{id}\"")
+            })?;
         }
-        if let Some(properties) = &attributes.properties {
-            map.serialize_entry("properties", &Vec::from_iter(properties.iter().map(AsText)))?;
+        if let Some(properties) = attributes.properties.as_deref() {
+            let ends = [r#","properties":["#, "]"];
+            write_items(to, ends, properties, |to, property| {
+                write!(to, "\"{property}\"")
+            })?;
         }
-        map.end()
+        to.write_all(b"}")
     }
 }
 
-#[derive(Serialize)]
-#[serde(untagged)]
-enum StoredAttribute<'a> {
-    Text(&'a str),
-    Tags(BTreeMap<&'a str, &'a str>),
+fn write_verdict(to: &mut Vec<u8>, verdict: &RowVerdict) -> io::Result<()> {
+    match &verdict.identity {
+        Ok(identity) => {
+            let realm = identity.realm.as_ref().map(|realm| realm.as_str());
+            write_text(to, r#","cloud_identity_id":"#, &identity.id)?;
+            write_value(to, r#","cloud_identity_realm":"#, realm)?;
+            to.write_all(br#","no_identity":null"#)?;
+        }
+        Err(reason) => {
+            to.write_all(br#","cloud_identity_id":null,"cloud_identity_realm":null"#)?;
+            write_value(to, r#","no_identity":{"detail":"#, reason.detail())?;
+            write_text(to, r#","reason":"#, reason.name())?;
+            to.write_all(b"}")?;
+        }
+    }
+    let looks_up = verdict.looks_up.as_ref();
+    write_value(
+        to,
+        r#","looks_up":"#,
+        looks_up.map(|it| identity_json(Some(it))),
+    )
 }
 
-fn list_attributes<'a>(row: &'a StateRow) -> BTreeMap<&'a str, StoredAttribute<'a>> {
+enum StoredAttribute<'a> {
+    Text(&'a str),
+    Tags(&'a TagScheme, &'a RowTags),
+}
+
+/// Sorted by name, each name once.
+fn list_attributes(row: &StateRow) -> SmallVec<[(&str, StoredAttribute<'_>); 8]> {
     let (scheme, attributes) = (
         TagScheme::for_type(&row.address.resource_type),
         &row.attributes,
     );
-    let tags = |tags: &'a RowTags| {
-        let both = [
-            (scheme.identity_key, &tags.identity),
-            (scheme.realm_key, &tags.realm),
-        ];
-        StoredAttribute::Tags(
-            both.into_iter()
-                .filter_map(|(key, text)| Some((key, text.as_deref()?)))
-                .collect(),
-        )
-    };
-    let arn_and_tags = [
-        ("arn", attributes.arn.as_deref().map(StoredAttribute::Text)),
-        (
-            scheme.all.unwrap_or(scheme.own),
-            attributes.tags_all.as_deref().map(tags),
-        ),
-        (scheme.own, attributes.tags.as_deref().map(tags)),
+    let mut all = SmallVec::new();
+    for (name, text) in attributes.others.iter() {
+        all.push((name, StoredAttribute::Text(text)));
+    }
+    let maps = [
+        (scheme.own, &attributes.tags),
+        (scheme.all.unwrap_or(scheme.own), &attributes.tags_all),
     ];
-    let known = arn_and_tags
-        .into_iter()
-        .filter_map(|(name, value)| Some((name, value?)));
-    let others = attributes
-        .others
-        .iter()
-        .map(|(name, text)| (name, StoredAttribute::Text(text)));
-    let mut all = BTreeMap::new();
-    // Later values win.
-    all.extend(known.chain(others));
+    for (name, tags) in maps {
+        if let Some(tags) = tags {
+            all.push((name, StoredAttribute::Tags(scheme, tags)));
+        }
+    }
+    if let Some(arn) = &attributes.arn {
+        all.push(("arn", StoredAttribute::Text(arn)));
+    }
+    all.sort_by_key(|(name, _)| *name);
+    all.dedup_by_key(|(name, _)| *name);
     all
 }
 
-struct StoredMention<'a>(&'a Mention);
-
-impl Serialize for StoredMention<'_> {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let mut map = to.serialize_map(None)?;
-        map.serialize_entry("attribute", &self.0.attribute)?;
-        map.serialize_entry("hash", &AsText(&self.0.id))?;
-        if self.0.kind == MentionKind::Permission {
-            map.serialize_entry("permission", &true)?;
+fn write_attribute(to: &mut Vec<u8>, (name, value): &(&str, StoredAttribute)) -> io::Result<()> {
+    write_text(to, "", name)?;
+    match value {
+        StoredAttribute::Text(text) => write_text(to, ":", text),
+        StoredAttribute::Tags(scheme, tags) => {
+            let both = scheme.keys().into_iter().zip([&tags.identity, &tags.realm]);
+            let set =
+                both.filter_map(|(key, text)| Some((key, StoredAttribute::Text(text.as_ref()?))));
+            write_items(to, [":{", "}"], set, |to, tag| write_attribute(to, &tag))
         }
-        map.end()
     }
 }
 
-struct AsText<T>(T);
+fn write_mention(to: &mut Vec<u8>, mention: &Mention) -> io::Result<()> {
+    write_text(to, r#"{"attribute":"#, &mention.attribute)?;
+    write!(to, r#","hash":"{}""#, mention.id)?;
+    to.write_all(match mention.kind {
+        MentionKind::Use => b"}",
+        MentionKind::Permission => br#","permission":true}"#,
+    })
+}
 
-impl<T: Display> Serialize for AsText<T> {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(&self.0)
+/// Writes items with commas between them.
+pub(super) fn write_items<T>(
+    to: &mut Vec<u8>,
+    [start, end]: [&str; 2],
+    items: impl IntoIterator<Item = T>,
+    write_item: impl Fn(&mut Vec<u8>, T) -> io::Result<()>,
+) -> io::Result<()> {
+    to.write_all(start.as_bytes())?;
+    for (position, item) in items.into_iter().enumerate() {
+        if position > 0 {
+            to.push(b',');
+        }
+        write_item(to, item)?;
     }
+    to.write_all(end.as_bytes())
+}
+
+/// Writes some JSON, and then a value.
+#[inline]
+pub(super) fn write_value(to: &mut Vec<u8>, before: &str, value: impl Serialize) -> io::Result<()> {
+    to.write_all(before.as_bytes())?;
+    Ok(serde_json::to_writer(to, &value)?)
+}
+
+/// Like [`write_value`], and faster for a text that needs no escape.
+#[inline]
+fn write_text(to: &mut Vec<u8>, before: &str, text: &str) -> io::Result<()> {
+    // Unlike `all`, `fold` lets the compiler test many bytes at once.
+    let is_plain = |byte: u8| (byte >= b' ') & (byte != b'"') & (byte != b'\\');
+    if !text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
+        return write_value(to, before, text);
+    }
+    to.write_all(before.as_bytes())?;
+    to.push(b'"');
+    to.write_all(text.as_bytes())?;
+    to.write_all(b"\"")
 }

@@ -1,19 +1,21 @@
 //! Writes inventories, which [`super::inventory`] reads: the identity of each row, and the attributes
 //! that decide it. They have only the values of a [`State`], so no secrets.
 
-use std::io::{self, Write};
+use std::io;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::inventory_row::StoredRow;
+use super::inventory_row::{StoredRow, write_items, write_value};
 use super::kept_attributes::KeptAttributes;
 use super::{
-    InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
+    InventoryFact, InventoryHeader, OutputShapes, RowVerdict, SourceVersion, State, StoredAddress,
+    binary, inventory, inventory_header,
 };
 use crate::identity::{Identity, NoIdentity, StateRow};
+
+const USUAL_ROW_BYTES: usize = 800;
 
 /// Joins JSON objects. Other values are left out.
 pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
@@ -84,22 +86,30 @@ pub(crate) struct InventoryWriter<'a> {
     pub verdicts: &'a [RowVerdict],
 }
 
-impl InventoryWriter<'_> {
+impl<'a> InventoryWriter<'a> {
     /// Writes the inventory as JSON. The order of the rows does not matter.
     ///
     /// # Errors
     /// If writing fails.
-    pub fn write(&self, to: impl Write) -> io::Result<()> {
-        let rows = self.state.rows.iter().map(|row| &row.row);
-        let mut rows: Vec<_> = rows.zip(self.verdicts).collect();
-        rows.sort_by_cached_key(|(row, _)| resource_order(row));
-        let resources = rows.iter().map(|(row, verdict)| StoredRow(row, verdict));
+    pub fn write(&self) -> io::Result<WrittenInventory<'a>> {
+        let rows = self
+            .state
+            .rows
+            .iter()
+            .map(|record| &record.row)
+            .zip(self.verdicts);
+        let mut rows = Vec::from_iter(rows.map(|(row, verdict)| StoredRow {
+            address: row.address.to_text(),
+            row,
+            verdict,
+        }));
+        rows.sort_by(|a, b| (&a.address, &a.row.deposed).cmp(&(&b.address, &b.row.deposed)));
         let outputs = self.state.outputs.as_deref();
         let address = self.address.as_ref();
         let mut inventory = json!({
             "version": inventory::VERSION,
             "facts": InventoryFact::ALL.map(InventoryFact::as_str),
-            "kept_attributes": KeptAttributes::new(rows.iter().map(|(row, _)| &row.address)),
+            "kept_attributes": KeptAttributes::new(rows.iter().map(|it| &it.row.address)),
             "malformed_resources": self.state.malformed_rows,
             "name": self.name,
             "directory": self.directory,
@@ -115,24 +125,62 @@ impl InventoryWriter<'_> {
             },
             "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
         });
-        let rest = InventoryContent {
-            output_shapes: self.state.output_shapes.to_json(&self.state.rows),
-            resources: resources.collect(),
-        };
+
         if self.state.is_absent {
             inventory["version"] = inventory::NO_STATE_VERSION.into();
             inventory["no_state"] = true.into();
             inventory["state"] = Value::Null;
         }
-        inventory_header::write_lines(to, self.cached_at, &inventory, &rest)
+        let output_shapes = self.state.output_shapes.to_json(&self.state.rows);
+        let mut json = Vec::with_capacity(rows.len() * USUAL_ROW_BYTES);
+        inventory_header::write_lines(&mut json, self.cached_at, &inventory, |to| {
+            write_value(to, r#""output_shapes":"#, &output_shapes)?;
+            write_items(to, [r#","resources":["#, "]}"], &rows, |to, row| {
+                row.write(to)
+            })
+        })?;
+        Ok(WrittenInventory {
+            json,
+            rows,
+            output_shapes,
+        })
     }
 }
 
-/// The fields after the header.
-#[derive(Serialize)]
-struct InventoryContent<'a> {
+/// The text of an inventory, and the values in it.
+pub(crate) struct WrittenInventory<'a> {
+    pub json: Vec<u8>,
+    rows: Vec<StoredRow<'a>>,
     output_shapes: Value,
-    resources: Vec<StoredRow<'a>>,
+}
+
+impl WrittenInventory<'_> {
+    /// The [binary form](binary) of the state that a reader finds in the text. It parses only the header.
+    /// `None` if the reader may refuse or change a row.
+    pub(crate) fn to_binary(&self) -> Option<Vec<u8>> {
+        let rows = || self.rows.iter().map(|it| it.row);
+        if !self.rows.iter().all(StoredRow::is_read_unchanged) {
+            return None;
+        }
+        let state = State {
+            has_sensitive_names: rows().any(|row| row.attributes.has_sensitive_name),
+            output_shapes: OutputShapes::from_json(&self.output_shapes, rows()),
+            ..InventoryHeader::read(&self.json)?.state
+        };
+        let bytes = binary::encode_with_rows(
+            &state,
+            self.rows
+                .iter()
+                .map(|it| (it.row, it.is_ignored_by_comment())),
+        );
+        debug_assert_eq!(
+            bytes,
+            super::read(&self.json)
+                .ok()
+                .and_then(|it| binary::encode(&it))
+        );
+        bytes
+    }
 }
 
 #[cfg(test)]
@@ -170,6 +218,11 @@ mod tests {
 
     /// The inventory of a state. Ignore comments opt the addresses in `ignored` out.
     fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
+        write_both_forms(state, ignored).0
+    }
+
+    /// The inventory and its binary form.
+    fn write_both_forms(state: &State, ignored: &[&str]) -> (Vec<u8>, Option<Vec<u8>>) {
         let registry = IdentityRegistry::built_in();
         let verdicts = state.rows.iter().map(|row| {
             let ignored = ignored.contains(&&*row.row.address.to_string());
@@ -189,9 +242,8 @@ mod tests {
             state,
             verdicts: &verdicts.collect::<Vec<_>>(),
         };
-        let mut bytes = Vec::new();
-        inventory.write(&mut bytes).unwrap();
-        bytes
+        let written = inventory.write().unwrap();
+        (written.json.clone(), written.to_binary())
     }
 
     #[test]
@@ -304,5 +356,70 @@ mod tests {
             read_stream(&inventory[..]).unwrap_err(),
             ReadError::Problem(Problem::NotAState)
         );
+    }
+
+    #[test]
+    fn the_binary_form_is_that_of_the_parsed_inventory() {
+        let tests = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+        let files = ignore::Walk::new(tests).flatten();
+        let texts = files.filter_map(|file| std::fs::read(file.path()).ok());
+        let states = texts
+            .chain([STATE.into()])
+            .filter_map(|text| read(&text).ok());
+        let mut count = 0;
+        for state in states.filter(|state| state.format != StateFormat::Inventory) {
+            let (json, bytes) = write_both_forms(&state, &["aws_glue_connection.g"]);
+            if bytes.is_some() {
+                assert_eq!(bytes, binary::encode(&read(&json).unwrap()));
+                count += 1;
+            }
+        }
+        assert!(count > 20, "{count}");
+    }
+
+    #[test]
+    fn a_row_that_the_reader_refuses_prevents_the_binary_form() {
+        for (old, new) in [
+            ("\"g\"", "\"g g\""),
+            ("\"index_key\": 3", "\"index_key\": -3"),
+            ("aws_route", "module"),
+        ] {
+            let (json, bytes) =
+                write_both_forms(&read(STATE.replace(old, new).as_bytes()).unwrap(), &[]);
+            assert!(
+                read(&json).unwrap().malformed_rows > 0 && bytes.is_none(),
+                "{new}"
+            );
+        }
+    }
+
+    #[test]
+    fn only_a_known_header_saves_the_comparison_of_the_checksum() {
+        let json = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
+        let known = InventoryHeader::read(&json).unwrap().state.header_digest;
+        let other = inventory_bytes(&State::absent(), &[]);
+        let is_read = |json: &[u8], known| InventoryHeader::read_again(json, known).is_some();
+        assert!(is_read(&json, None) && is_read(&other, known));
+        assert!(is_read(&json[..json.len() - 1], known));
+        assert!(!is_read(&json[..json.len() - 1], None));
+        assert!(!is_read(&other[..other.len() - 1], known));
+    }
+
+    #[test]
+    fn a_row_that_the_reader_changes_prevents_the_binary_form() {
+        let null_labels = STATE
+            .replace("google_container_cluster", "google_storage_bucket")
+            .replace(
+                "\"terraform_labels\": {}",
+                "\"terraform_labels\": null, \"labels\": {}",
+            );
+        for (text, has_form) in [
+            (STATE.to_owned(), true),
+            (null_labels, false),
+            (STATE.replace("aws_route", "vault_unknown_type"), false),
+        ] {
+            let (_, bytes) = write_both_forms(&read(text.as_bytes()).unwrap(), &[]);
+            assert_eq!(bytes.is_some(), has_form, "{text}");
+        }
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::overlap::OverlapType;
@@ -17,7 +18,8 @@ pub(super) struct KeptAttributes(BTreeMap<String, Vec<String>>);
 impl KeptAttributes {
     pub(super) fn new<'a>(addresses: impl Iterator<Item = &'a Address>) -> Self {
         let mut kept = BTreeMap::new();
-        for address in addresses {
+        let mut seen = FxHashSet::default();
+        for address in addresses.filter(|it| seen.insert((it.mode, &*it.resource_type))) {
             let mut needed = list_needed(address.mode, &address.resource_type).peekable();
             if needed.peek().is_some()
                 || !ProviderRules::for_type(&address.resource_type).has_identities()

@@ -4,9 +4,8 @@ use compact_str::CompactString;
 use serde::de::MapAccess;
 use smallvec::SmallVec;
 
-use crate::identity::mention::{
-    FoundId, IdFinder, can_mention, can_mention_nested, find_own_ids, may_contain_id,
-};
+use super::interner::Interner;
+use crate::identity::mention::{FoundId, IdFinder, can_mention, can_mention_nested, find_own_ids};
 use crate::identity::naming::is_name_argument;
 use crate::identity::{Address, Mention, Mode, RowAttributes};
 
@@ -17,21 +16,21 @@ const FOUND_OBJECTS: [&str; 4] = ["id", "arn", "ids", "arns"];
 #[derive(Default)]
 pub(super) struct CandidateMentions {
     ids: Vec<FoundId>,
-    /// For each id, its top-level attribute.
-    attributes: SmallVec<[CompactString; 4]>,
+    /// The top-level attributes with ids, each with the position after its last id.
+    attributes: SmallVec<[(CompactString, usize); 2]>,
 }
 
 impl CandidateMentions {
     /// Reads the value of an attribute, and returns whether it is null.
+    #[inline]
     pub(super) fn read_value<'de, A: MapAccess<'de>>(
         &mut self,
         attribute: &str,
         object: &mut A,
     ) -> Result<bool, A::Error> {
+        let start = self.ids.len();
         let is_null = object.next_value_seed(IdFinder::new(&mut self.ids))?;
-        if self.attributes.len() < self.ids.len() {
-            self.name_new_ids(attribute);
-        }
+        self.name_new_ids(attribute, start);
         Ok(is_null)
     }
 
@@ -48,18 +47,20 @@ impl CandidateMentions {
         for key in steps.rev().filter(|step| step.parse::<u64>().is_err()) {
             IdFinder::new(&mut self.ids).finish_member(key, start);
         }
-        self.name_new_ids(attribute);
+        self.name_new_ids(attribute, start);
         Ok(())
     }
 
     pub(super) fn add(&mut self, attribute: &str, ids: &mut Vec<FoundId>) {
+        let start = self.ids.len();
         self.ids.append(ids);
-        self.name_new_ids(attribute);
+        self.name_new_ids(attribute, start);
     }
 
-    fn name_new_ids(&mut self, attribute: &str) {
-        while self.attributes.len() < self.ids.len() {
-            self.attributes.push(attribute.into());
+    #[inline]
+    fn name_new_ids(&mut self, attribute: &str, start: usize) {
+        if self.ids.len() > start {
+            self.attributes.push((attribute.into(), self.ids.len()));
         }
     }
 
@@ -70,28 +71,31 @@ impl CandidateMentions {
         address: &Address,
         texts: impl Iterator<Item = (&'a str, &'a str)>,
         attributes: &RowAttributes,
+        interner: &mut Interner,
     ) -> Box<[Mention]> {
         let resource_type = &*address.resource_type;
         let counts = |attribute: &str| match address.mode {
             Mode::Managed => can_mention(resource_type, attribute),
             Mode::Data => FOUND_OBJECTS.contains(&attribute),
         };
-        let mention = |attribute: &str, found: &FoundId| Mention {
+        let mut mention = |attribute: &str, found: &FoundId| Mention {
             id: found.id,
-            attribute: attribute.into(),
+            attribute: interner.intern_text(attribute),
             kind: found.kind,
         };
         let mut mentions = SmallVec::<[_; 4]>::new();
-        for (attribute, found) in self.attributes.iter().zip(&self.ids) {
-            let key = &found.key;
-            if counts(attribute)
-                && (key.is_empty() || can_mention_nested(resource_type, attribute, key))
-            {
-                mentions.push(mention(attribute, found));
+        let mut start = 0;
+        for (attribute, end) in &self.attributes {
+            let ids = &self.ids[std::mem::replace(&mut start, *end)..*end];
+            if counts(attribute) {
+                let ids = ids.iter().filter(|it| {
+                    it.key.is_empty() || can_mention_nested(resource_type, attribute, &it.key)
+                });
+                mentions.extend(ids.map(|found| mention(attribute, found)));
             }
         }
         for (attribute, text) in texts {
-            if may_contain_id(text.as_bytes()) && counts(attribute) {
+            if counts(attribute) {
                 let ids = IdFinder::search_text(text);
                 mentions.extend(ids.iter().map(|found| mention(attribute, found)));
             }

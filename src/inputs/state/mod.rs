@@ -44,7 +44,8 @@ pub(crate) use inventory::RowVerdict;
 pub(crate) use inventory_facts::InventoryFact;
 pub(crate) use inventory_header::{InventoryHeader, SourceVersion};
 pub(crate) use inventory_writer::{
-    InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
+    InventoryWriter, WrittenInventory, identity_json, merge_objects, no_identity_json,
+    resource_json, resource_order,
 };
 
 pub(crate) use objects::ObjectSet;
@@ -93,6 +94,8 @@ pub struct State {
     /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
     /// the stamp is too new to trust.
     pub(crate) digest: Option<Digest>,
+    /// Stands for the first line of an undamaged inventory, if only that line was parsed.
+    pub(crate) header_digest: Option<Digest>,
 }
 
 impl State {
@@ -112,6 +115,7 @@ impl State {
             outputs: None,
             output_shapes: OutputShapes::default(),
             digest: None,
+            header_digest: None,
         }
     }
 

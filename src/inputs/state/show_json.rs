@@ -48,7 +48,7 @@ json_object! {
         provider: Field<ArcStr> = "provider_name",
         deposed: Field<ArcStr> = "deposed_key",
         is_tainted: Field<bool> = "tainted",
-        attributes: Field<CandidateAttributes> = "values",
+        attributes: Field<Box<CandidateAttributes>> = "values",
         identity: Field<TerraformIdentity> = "identity",
         sensitive: Field<SensitivityMarks> = "sensitive_values",
     }
@@ -126,9 +126,9 @@ impl ShowResource {
             key: self.key.optional()?,
         };
         let candidates = self.attributes.get().unwrap_or_default();
-        let mut attributes = candidates.select(&address, self.identity);
+        let mut attributes = candidates.select(&address, self.identity, interner);
         self.sensitive.hide_in(&address, &mut attributes);
-        interner.intern_attributes(&mut attributes);
+
         Some(StateRow {
             address,
             provider: interner.intern_text(&self.provider.get().unwrap_or_default()),

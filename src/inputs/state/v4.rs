@@ -23,7 +23,7 @@ pub(super) struct V4Resources(pub ReadRows);
 
 impl FromJson for V4Resources {
     fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
-        let mut interner = Interner::default();
+        let mut interner = Interner::for_state();
         let mut rows = ReadRows::default();
         while let Some(resource) = list.next_element::<Field<V4Resource>>()? {
             let resource = resource.get().unwrap_or_default();
@@ -103,7 +103,7 @@ impl V4Instance {
             .get()
             .or(flat_attributes)
             .unwrap_or_default()
-            .select(block, self.identity);
+            .select(block, self.identity, interner);
         self.sensitive.hide_in(block, &mut attributes);
         let configuration = self.provider.value().map_or(block_provider, |it| it);
         let provider = provider_source(configuration);
@@ -116,7 +116,6 @@ impl V4Instance {
                 .others
                 .insert(PROVIDER_ATTRIBUTE, &configuration_key(configuration));
         }
-        interner.intern_attributes(&mut attributes);
         Some(StateRow {
             address: Address {
                 key: self.key.optional()?,

@@ -54,7 +54,7 @@ pub(crate) fn import_state(
         );
         return Err(FetchFailure::new(FailureKind::OtherLineage, message));
     }
-    let outcome = write_inventory(snapshot, &target, &state, None, force)?;
+    let outcome = write_inventory(snapshot, &target, state, None, force, None)?;
     Ok((target.name, outcome))
 }
 

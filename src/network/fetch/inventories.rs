@@ -2,59 +2,82 @@
 
 use std::time::SystemTime;
 
+use crate::base::cache::Cache;
+use crate::base::pool::run_in_pool;
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
+use crate::inputs::project::cache_inventory;
 use crate::inputs::state::{self, RowVerdict, SourceVersion, State};
 
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
-use super::store::{self, InventoryWrite};
+use super::store::{self, ReplacementRefusal};
 use super::targets::{FetchTarget, relative_directory};
 
-/// Writes the inventory of a stack's state to the cache.
+/// Writes the inventory of a stack's state to `.gantrycd`, and its rows to the user's `cache`.
 pub(super) fn write_inventory(
     snapshot: &Snapshot,
     target: &FetchTarget,
-    state: &State,
+    state: State,
     source_version: Option<SourceVersion>,
     force: bool,
+    cache: Option<&Cache>,
 ) -> Result<FetchOutcome, FetchFailure> {
-    let inventory = state::InventoryWriter {
-        name: &target.name,
-        directory: &relative_directory(snapshot, target),
-        workspace: &target.workspace,
-        address: target.stored_address(),
-        cached_at: SystemTime::now(),
-        source_version,
-        state,
-        verdicts: &row_verdicts(snapshot, target, state),
+    let path = &store::inventory_path(&snapshot.root, &target.name);
+    let (directory, address) = (
+        &relative_directory(snapshot, target),
+        target.stored_address(),
+    );
+    if !force && let Some(refusal) = store::refuse_replacement(path, &state, address.as_ref()) {
+        return Err(explain_refusal(refusal, directory));
+    }
+    let outcome = FetchOutcome::Fetched {
+        path: path.clone(),
+        serial: state.serial,
+        lineage: state.lineage.as_deref().map(str::to_owned),
+        rows: state.rows.len(),
+        is_unchanged: false,
     };
-    match store::write(&snapshot.root, &inventory, force) {
-        Ok(InventoryWrite::Written(path)) => Ok(FetchOutcome::Fetched {
-            path,
-            serial: state.serial,
-            lineage: state.lineage.as_deref().map(str::to_owned),
-            rows: state.rows.len(),
-            is_unchanged: false,
-        }),
-        Ok(InventoryWrite::CacheIsNewer {
+    let json = run_in_pool(move || {
+        let writer = state::InventoryWriter {
+            name: &target.name,
+            directory,
+            workspace: &target.workspace,
+            address,
+            cached_at: SystemTime::now(),
+            source_version,
+            state: &state,
+            verdicts: &row_verdicts(snapshot, target, &state),
+        };
+        let inventory = writer.write()?;
+        if let Some(cache) = cache {
+            cache_inventory(cache, path, &inventory);
+        }
+        Ok(inventory.json)
+    });
+    json.and_then(|json| store::write_private(&snapshot.root, path, |file| file.write_all(&json)))
+        .map_err(|error| not_written(snapshot, target, &error))?;
+    Ok(outcome)
+}
+
+fn explain_refusal(refusal: ReplacementRefusal, directory: &str) -> FetchFailure {
+    match refusal {
+        ReplacementRefusal::CacheIsNewer {
             cached_serial,
             new_serial,
-        }) => {
+        } => {
             let message = format!(
                 "the state has serial {new_serial}, but the cached state has serial \
                  {cached_serial}: to replace it, use `--force`"
             );
-            Err(FetchFailure::new(FailureKind::OlderState, message))
+            FetchFailure::new(FailureKind::OlderState, message)
         }
-        Ok(InventoryWrite::OtherLineage) => {
+        ReplacementRefusal::OtherLineage => {
             let message = format!(
                 "the state has another lineage than the cached state, so it may belong to another \
-                 environment: to keep both, import it as {}@NAME; to replace it, use `--force`",
-                relative_directory(snapshot, target)
+                 environment: to keep both, import it as {directory}@NAME; to replace it, use `--force`"
             );
-            Err(FetchFailure::new(FailureKind::OtherLineage, message))
+            FetchFailure::new(FailureKind::OtherLineage, message)
         }
-        Err(error) => Err(not_written(snapshot, target, &error)),
     }
 }
 
@@ -71,9 +94,15 @@ pub(super) fn not_written(
 /// The identity of each row, which the inventory stores in place of the row's attributes.
 fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
     let registry = &snapshot.registry;
+    let mut modules = target
+        .stack
+        .tree
+        .iter()
+        .flat_map(|tree| tree.distinct_modules());
+    let has_comments = modules.any(|module| module.files.iter().any(|it| !it.comments.is_empty()));
     let rows = state.rows.iter().map(|entry| &entry.row);
     rows.map(|row| {
-        let is_ignored = target.stack.has_ignore_comment(&row.address);
+        let is_ignored = has_comments && target.stack.has_ignore_comment(&row.address);
         let is_data_source = row.address.mode == Mode::Data;
         RowVerdict {
             identity: registry.claim(row, is_ignored),
@@ -96,7 +125,7 @@ pub(super) fn record_absent_state(
     if !context.force && store::may_have_state(root, &target.name) {
         return result.add_note(Some(describe_kept_state(context, &target.name)));
     }
-    match write_inventory(&context.snapshot, target, &State::absent(), None, true) {
+    match write_inventory(&context.snapshot, target, State::absent(), None, true, None) {
         Ok(_) => (result.changed_files).push(store::inventory_path(root, &target.name)),
         Err(failure) => result.outcome = failure.into(),
     }

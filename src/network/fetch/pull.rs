@@ -8,6 +8,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+use crate::base::cache::Cache;
 use crate::base::text::{MAX_NAMES, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::WorkspaceScheme;
@@ -35,6 +36,8 @@ pub(super) struct FetchContext {
     pub(super) snapshot: Snapshot,
     pub(super) tools: InstalledTools,
     pub(super) client: ServiceClient,
+    pub(super) buffers: direct::BodyBuffers,
+    pub(super) cache: Option<Cache>,
     pub(super) schemas: RequestedSchemas,
     pub(super) unit_turns: UnitTurns,
     pub(super) shared_buckets: SharedBuckets,
@@ -355,7 +358,16 @@ async fn cache_state(
         return FetchOutcome::NoState;
     }
     let (context, target) = (context.clone(), target.clone());
-    let write = move || write_inventory(&context.snapshot, &target, &state, version, context.force);
+    let write = move || {
+        write_inventory(
+            &context.snapshot,
+            &target,
+            state,
+            version,
+            context.force,
+            context.cache.as_ref(),
+        )
+    };
     match tokio::task::spawn_blocking(write).await {
         Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
         Err(error) => FetchFailure::new(FailureKind::NotWritten, error.to_string()).into(),

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use futures::{StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
+use crate::base::cache::Cache;
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::StateSettings;
 
-use super::direct::{MAX_DOWNLOADS, ServiceClient, SharedBuckets};
+use super::direct::{BodyBuffers, MAX_DOWNLOADS, ServiceClient, SharedBuckets};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
 };
@@ -67,6 +68,8 @@ impl FetchRun {
         let tools = self.settings.parallelism.min(Semaphore::MAX_PERMITS);
         let parallelism = (tools * DOWNLOADS_PER_TOOL).min(MAX_DOWNLOADS).max(tools);
         let context = Arc::new(FetchContext {
+            cache: Cache::open_default(&self.snapshot.root),
+            buffers: BodyBuffers::default(),
             snapshot: self.snapshot,
             tools: InstalledTools::from_environment(),
             client: ServiceClient::new(self.settings.timeout()),
@@ -116,6 +119,9 @@ impl FetchRun {
         while let Some(result) = fetches.next().await {
             report(results.len() + 1, Some(&result));
             results.push(result);
+        }
+        if let Some(cache) = &context.cache {
+            cache.save_additions();
         }
         results.sort_by(|a, b| a.name.cmp(&b.name));
         for default in &missing_defaults {

@@ -14,13 +14,9 @@ use crate::inputs::state;
 const CACHE_DIRECTORY: &str = ".gantrycd";
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum InventoryWrite {
-    Written(PathBuf),
+pub(super) enum ReplacementRefusal {
     /// The cache has a newer version of the same state.
-    CacheIsNewer {
-        cached_serial: u64,
-        new_serial: u64,
-    },
+    CacheIsNewer { cached_serial: u64, new_serial: u64 },
     /// The cache has another state under this name.
     OtherLineage,
 }
@@ -57,24 +53,6 @@ fn file_name(part: &str) -> String {
     name
 }
 
-/// # Errors
-/// If the file cannot be written.
-pub(super) fn write(
-    root: &Path,
-    inventory: &state::InventoryWriter,
-    force: bool,
-) -> io::Result<InventoryWrite> {
-    let path = inventory_path(root, inventory.name);
-    if !force
-        && let Some(refusal) =
-            refuse_replacement(&path, inventory.state, inventory.address.as_ref())
-    {
-        return Ok(refusal);
-    }
-    write_private(root, &path, |file| inventory.write(file))?;
-    Ok(InventoryWrite::Written(path))
-}
-
 /// Whether a stack has an inventory that is more than the record of a missing state.
 pub(super) fn may_have_state(root: &Path, stack: &str) -> bool {
     let path = inventory_path(root, stack);
@@ -92,11 +70,11 @@ fn read_inventory(path: &Path) -> Option<state::State> {
 
 /// The reason why a state must not replace the cached one. The output of `show -json` has no
 /// lineage, so it is never refused.
-fn refuse_replacement(
+pub(super) fn refuse_replacement(
     path: &Path,
     state: &state::State,
     address: Option<&state::StoredAddress>,
-) -> Option<InventoryWrite> {
+) -> Option<ReplacementRefusal> {
     let cached = read_inventory(path)?;
     let mut addresses = cached.address.iter().zip(address);
     if addresses.any(|(old, new)| old.digest != new.digest) {
@@ -105,10 +83,10 @@ fn refuse_replacement(
     }
     let lineage = |state: &state::State| state.lineage.clone().filter(|it| !it.is_empty());
     if lineage(&cached)? != lineage(state)? {
-        return Some(InventoryWrite::OtherLineage);
+        return Some(ReplacementRefusal::OtherLineage);
     }
     let (cached_serial, new_serial) = (cached.serial?, state.serial?);
-    (cached_serial > new_serial).then_some(InventoryWrite::CacheIsNewer {
+    (cached_serial > new_serial).then_some(ReplacementRefusal::CacheIsNewer {
         cached_serial,
         new_serial,
     })
@@ -149,11 +127,15 @@ fn create_private_directory(directory: &Path) -> io::Result<()> {
     let mut builder = fs::DirBuilder::new();
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    match builder.create(directory) {
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-        result => return result,
-    }
-    let metadata = fs::symlink_metadata(directory)?;
+    let metadata = match fs::symlink_metadata(directory) {
+        Ok(metadata) => metadata,
+        Err(_) => match builder.create(directory) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                fs::symlink_metadata(directory)?
+            }
+            result => return result,
+        },
+    };
     if !metadata.is_dir() {
         let message = format!("{} is no directory", directory.display());
         return Err(io::Error::other(message));

@@ -1,7 +1,7 @@
 //! Keeps the inventory of an unchanged state, and gives it a new date.
 
 use std::fs::{self, File};
-use std::io::Read as _;
+use std::io::BufReader;
 use std::time::SystemTime;
 
 use crate::base::cache::{Digest, DigestBuilder, program_digest};
@@ -54,10 +54,13 @@ impl ReusableCopy {
             .filter(fs::Metadata::is_file)?;
         // This refuses links, and makes restored directories private again.
         store::create_cache_directory(&snapshot.root, path.parent()?).ok()?;
-        let mut file = File::options().read(true).write(true).open(path).ok()?;
-        let mut bytes = Vec::new();
-        file.read_to_end(&mut bytes).ok()?;
-        let header = InventoryHeader::read(&bytes)?;
+        let file = File::options().read(true).write(true).open(path).ok()?;
+        let loaded = target
+            .stack
+            .state
+            .as_ref()
+            .and_then(|it| it.file.header_digest);
+        let header = InventoryHeader::read_again(BufReader::new(&file), loaded)?;
         let SourceVersion { id, inputs: stored } = header.source_version.clone()?;
         (stored == inputs && header.state.missing_facts.is_empty()).then_some(Self {
             file,

@@ -16,7 +16,7 @@ pub(super) mod progress;
 mod provider_files;
 pub(super) mod reload;
 pub(super) mod schemas;
-mod state_cache;
+pub(super) mod state_cache;
 mod state_links;
 pub(super) mod units;
 pub(super) mod unread;

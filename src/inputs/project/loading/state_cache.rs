@@ -2,13 +2,14 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use crate::base::cache::{Cache, Digest};
 use crate::base::files;
 use crate::base::files::FileStamp;
 use crate::identity::UserFile;
 use crate::inputs::state;
-use crate::inputs::state::{InventoryHeader, ReadError, State, binary};
+use crate::inputs::state::{InventoryHeader, ReadError, State, WrittenInventory, binary};
 
 use super::load::read_state;
 
@@ -20,9 +21,7 @@ pub(crate) fn read_cached_state(
 ) -> Result<State, ReadError> {
     if path.iter().any(|step| step == ".gantrycd") {
         let bytes = files::read(path)?;
-        if let Some((date, content)) = InventoryHeader::split_date(&bytes) {
-            // Its stamp changes when a pipeline restores it, and its date with each `refresh`.
-            let key = Digest::new(("inventory", path, content));
+        if let Some((date, key)) = identify_inventory(path, &bytes) {
             let state = find_or_read(cache, key, path, || state::read(&bytes))?;
             return Ok(State {
                 cached_at: Some(date),
@@ -33,9 +32,37 @@ pub(crate) fn read_cached_state(
     if !cache.trusts(&stamp) {
         return read_state(path);
     }
-    find_or_read(cache, Digest::new(("state", path, stamp)), path, || {
-        read_state(path)
-    })
+    find_or_read(
+        cache,
+        Digest::new(("state", path, stamp, UserFile::digest_all())),
+        path,
+        || read_state(path),
+    )
+}
+
+/// Adds the state of an inventory that is about to be stored, so that the next start need not parse it.
+pub(crate) fn cache_inventory(cache: &Cache, path: &Path, inventory: &WrittenInventory) {
+    if let Some(((_, key), bytes)) =
+        identify_inventory(path, &inventory.json).zip(inventory.to_binary())
+    {
+        cache.insert_bytes(key, &bytes);
+    }
+}
+
+/// The date and the key of an inventory. The key has neither its stamp, which changes when a pipeline
+/// restores it, nor its date, which changes with each `refresh`.
+fn identify_inventory(path: &Path, json: &[u8]) -> Option<(SystemTime, Digest)> {
+    let (date, header) = InventoryHeader::identify(json)?;
+    Some((
+        date,
+        Digest::new((
+            "inventory",
+            path,
+            header,
+            json.len(),
+            UserFile::digest_all(),
+        )),
+    ))
 }
 
 fn find_or_read(
@@ -44,7 +71,6 @@ fn find_or_read(
     path: &Path,
     read: impl FnOnce() -> Result<State, ReadError>,
 ) -> Result<State, ReadError> {
-    let key = Digest::new((key, UserFile::digest_all()));
     let state = match find_state(cache, key, path) {
         Some(state) => state,
         None => read().inspect(|state| {

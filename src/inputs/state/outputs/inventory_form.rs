@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use super::references::{NAMING_ATTRIBUTES, RowPart, RowReference};
 use super::{OutputShape, OutputShapes, SequenceKind};
 use crate::base::text::KeyHash;
-use crate::identity::Address;
+use crate::identity::{Address, StateRow};
 use crate::inputs::state::RecordedRow;
 
 impl OutputShapes {
@@ -20,10 +20,12 @@ impl OutputShapes {
     }
 
     /// A part that this version cannot read is unknown.
-    pub(in crate::inputs::state) fn from_json(json: &Json, rows: &[RecordedRow]) -> Self {
+    pub(in crate::inputs::state) fn from_json<'a>(
+        json: &Json,
+        rows: impl Iterator<Item = &'a StateRow>,
+    ) -> Self {
         let positions = LazyCell::new(|| {
-            let rows = rows.iter().map(|record| &record.row).enumerate();
-            let current = rows.filter(|(_, row)| row.deposed.is_none());
+            let current = rows.enumerate().filter(|(_, row)| row.deposed.is_none());
             FxHashMap::from_iter(current.map(|(position, row)| (&row.address, position)))
         });
         let find_row = |address: &str| positions.get(&Address::parse(address)?).copied();

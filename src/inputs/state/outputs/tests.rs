@@ -112,7 +112,10 @@ fn stored_shapes_have_no_key_and_no_value_and_can_be_read_again() {
     }
     assert!(!json.to_string().contains("logs"));
     let shapes = &state.output_shapes;
-    assert_eq!(OutputShapes::from_json(&json, &state.rows), *shapes);
+    assert_eq!(
+        OutputShapes::from_json(&json, state.rows.iter().map(|it| &it.row)),
+        *shapes
+    );
     assert_eq!(binary::decode(&bytes).unwrap().output_shapes, *shapes);
 
     let value = output(&state, "x").unwrap();
@@ -138,11 +141,13 @@ fn a_damaged_shape_is_unknown() {
         json!({ "resource": "aws_vpc.gone", "attribute": "arn", "start": 0 }),
         json!({ "resource": "aws_subnet.a", "attribute": "other", "start": 0 }),
     ] {
-        let shapes = OutputShapes::from_json(&json!({ "x": shape }), &state.rows);
+        let shapes =
+            OutputShapes::from_json(&json!({ "x": shape }), state.rows.iter().map(|it| &it.row));
         assert!(shapes.is_empty(), "{shape}");
     }
     let beyond = json!({ "x": { "resource": "aws_subnet.a", "attribute": "arn", "start": 999 } });
-    let outputs = OutputShapes::from_json(&beyond, &state.rows).to_value(&state.rows, true);
+    let outputs = OutputShapes::from_json(&beyond, state.rows.iter().map(|it| &it.row))
+        .to_value(&state.rows, true);
     assert!(!outputs.entry_value("x").unwrap().is_known());
 }
 

@@ -13,6 +13,7 @@ use crate::identity::overlap::OverlapType;
 use crate::identity::template::split_path;
 use crate::identity::{Address, IdHash, StateRow, TagScheme};
 use crate::inputs::state::attributes::CandidateAttributes;
+use crate::inputs::state::interner::Interner;
 use crate::inputs::state::json::{Field, FromJson};
 use crate::inputs::state::json_stream::{JsonStream, StreamError};
 use crate::inputs::state::sensitive::SensitivityMarks;
@@ -288,8 +289,9 @@ impl ObjectJson<'_> {
         address: &Address,
         is_needed: ArgumentFilter,
     ) -> Option<ChangedObject> {
-        let candidates: CandidateAttributes = to_field(self.values).get()?;
-        let mut attributes = candidates.select(address, to_field(self.identity));
+        let candidates: Box<CandidateAttributes> = to_field(self.values).get()?;
+        let mut attributes =
+            candidates.select(address, to_field(self.identity), &mut Interner::default());
         let mut hidden = attributes.clone();
         to_field::<SensitivityMarks>(self.marks).hide_in(address, &mut hidden);
         (attributes.tags, attributes.tags_all) = (hidden.tags, hidden.tags_all);

@@ -7,9 +7,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use ureq::http::StatusCode;
 
 use crate::base::cache::Digest;
+use crate::base::pool::run_in_pool;
 use crate::inputs::state::{self, Problem, ReadError, State, StateFormat};
 use crate::network::fetch::pull::FailureKind;
 
@@ -18,7 +20,11 @@ use super::response::ServiceResponse;
 use super::{DirectError, DirectResult, ServiceClient};
 
 /// Parsing from memory is several times faster. A longer state is parsed while it arrives.
-const MAX_BUFFERED_BYTES: u64 = 8 << 20;
+const MAX_BUFFERED_BYTES: usize = 8 << 20;
+
+/// The buffers that no download of a run is using. Reusing them avoids page faults.
+#[derive(Clone, Default)]
+pub(in crate::network::fetch) struct BodyBuffers(Arc<Mutex<Vec<Vec<u8>>>>);
 
 pub(super) enum StateDownload {
     /// The workspace has no state.
@@ -93,7 +99,10 @@ pub(super) enum StateBody {
     CutOff(DirectError),
 }
 
-pub(super) async fn read_body(response: ServiceResponse) -> DirectResult<StateBody> {
+pub(super) async fn read_body(
+    response: ServiceResponse,
+    buffers: BodyBuffers,
+) -> DirectResult<StateBody> {
     let host = response.host().to_owned();
     let length = response
         .header("content-length")
@@ -103,7 +112,10 @@ pub(super) async fn read_body(response: ServiceResponse) -> DirectResult<StateBo
             inner: response.into_reader(),
             has_failed: false,
         };
-        (parse_state(&mut body, length.unwrap_or(0)), body.has_failed)
+        let mut buffer = buffers.0.lock().pop().unwrap_or_default();
+        let parsed = parse_state(&mut body, length.unwrap_or(0), &mut buffer);
+        buffers.0.lock().push(buffer);
+        (parsed, body.has_failed)
     });
     let (parsed, has_failed) = read.await?;
     match parsed {
@@ -128,21 +140,43 @@ pub(super) async fn read_body(response: ServiceResponse) -> DirectResult<StateBo
     }
 }
 
-fn parse_state(mut body: impl Read, expected_length: u64) -> Result<State, ReadError> {
-    let mut start = Vec::with_capacity(expected_length.min(MAX_BUFFERED_BYTES) as usize);
-    if body
-        .by_ref()
-        .take(MAX_BUFFERED_BYTES)
-        .read_to_end(&mut start)? as u64
-        == MAX_BUFFERED_BYTES
-    {
+fn parse_state(
+    mut body: impl Read,
+    expected_length: usize,
+    buffer: &mut Vec<u8>,
+) -> Result<State, ReadError> {
+    let start = read_start(&mut body, expected_length, buffer)?;
+    if start.len() == MAX_BUFFERED_BYTES {
         return state::read_stream(start.chain(body));
     }
-    let state = state::read(&start)?;
+    let state = run_in_pool(|| state::read(start))?;
     if state.format == StateFormat::Inventory {
         return Err(Problem::NotAState.into());
     }
     Ok(state)
+}
+
+/// Reads at most [`MAX_BUFFERED_BYTES`]. Unlike `read_to_end`, it does not fill a used buffer with zeros.
+fn read_start(
+    mut body: impl Read,
+    expected_length: usize,
+    buffer: &mut Vec<u8>,
+) -> io::Result<&[u8]> {
+    const MIN_GROWTH: usize = 16 << 10;
+    let mut length = 0;
+    while length < MAX_BUFFERED_BYTES {
+        if length == buffer.len() {
+            let wanted = expected_length.max(length).saturating_add(MIN_GROWTH);
+            buffer.resize(wanted.min(MAX_BUFFERED_BYTES), 0);
+        }
+        match body.read(&mut buffer[length..]) {
+            Ok(0) => break,
+            Ok(count) => length += count,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(&buffer[..length])
 }
 
 /// Tells an error of the connection from an error in the content.
@@ -155,5 +189,26 @@ impl<R: Read> Read for WatchedReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let read = self.inner.read(buffer);
         read.inspect_err(|error| self.has_failed |= error.kind() != io::ErrorKind::Interrupted)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_used_buffer_gives_only_the_new_body() {
+        let mut buffer = Vec::new();
+        let lengths = [
+            (50_000, 0),
+            (7, 50_000),
+            (0, 0),
+            (MAX_BUFFERED_BYTES + 1, usize::MAX),
+        ];
+        for (byte, (length, announced)) in (1..).zip(lengths) {
+            let body = vec![byte; length];
+            let start = read_start(&body[..], announced, &mut buffer).unwrap();
+            assert!(start == &body[..length.min(MAX_BUFFERED_BYTES)], "{length}");
+        }
     }
 }

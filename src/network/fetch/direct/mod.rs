@@ -37,6 +37,7 @@ use super::unit_backend::{BOOTSTRAP_ARGUMENTS, find_own_setting};
 
 pub(super) use self::aws::SharedBuckets;
 pub(super) use self::client::ServiceClient;
+pub(super) use self::download::BodyBuffers;
 
 /// Each download has a thread, a connection and an open file.
 pub(super) const MAX_DOWNLOADS: usize = 64;
@@ -216,7 +217,7 @@ impl<'a> StateService<'a> {
                 }
                 StateDownload::Started(response, version) => (response, version),
             };
-            match read_body(*response).await? {
+            match read_body(*response, context.buffers.clone()).await? {
                 StateBody::Whole(state) => {
                     return Ok(DirectRead::New(
                         state,

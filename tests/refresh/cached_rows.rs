@@ -1,0 +1,43 @@
+//! `refresh` puts the rows of each new inventory into the user's cache.
+
+use std::fs;
+
+use crate::refresh::{World, arn, run_binary};
+use crate::support::states;
+
+/// Whether `check` finds a duplicate. It must print the same without the cache.
+fn has_duplicate(world: &World) -> bool {
+    let arguments = ["check", "--format", "json"];
+    let fresh = run_binary(world.command(&arguments).env("GANTRYCD_LS_NO_CACHE", "1"));
+    assert_eq!(world.run(&arguments).out, fresh.out);
+    fresh.out.contains("duplicate-identity")
+}
+
+#[test]
+fn check_sees_each_new_state_and_each_edit_of_an_inventory() {
+    let world = World::new(&["a", "b"]);
+    world.run(&["refresh", "--all"]);
+    assert!(world.outside.path("cache/gantrycd-ls/states").is_dir());
+    assert!(!has_duplicate(&world));
+
+    // The serial and the length stay the same.
+    world.state("b", &states::bucket(&arn("a"), 1));
+    world.run(&["refresh", "--all", "--force"]);
+    assert!(has_duplicate(&world));
+
+    let inventory = fs::read_to_string(world.inventory("b")).unwrap();
+    let (header, rows) = inventory.split_once('\n').unwrap();
+    let edited = format!("{header}\n{}", rows.replace(&arn("a"), &arn("c")));
+    fs::write(world.inventory("b"), edited).unwrap();
+    assert!(!has_duplicate(&world));
+    world.expect_no_secrets();
+}
+
+#[test]
+fn refresh_writes_no_cache_if_caches_are_off() {
+    let world = World::new(&["a"]);
+    let mut refresh = world.command(&["refresh", "--all"]);
+    let run = run_binary(refresh.env("GANTRYCD_LS_NO_CACHE", "1"));
+    assert_eq!(run.code, Some(0));
+    assert!(!world.outside.path("cache").exists());
+}
