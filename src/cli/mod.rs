@@ -33,6 +33,7 @@ use std::time::Duration;
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 
+use crate::base::pool::run_in_pool;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::{GivenPlan, StackDefinition, find_root};
 use crate::views::report::{OutputSyntax, escape_output};
@@ -198,7 +199,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
     };
     let result = match arguments.command {
         Some(Command::Init(arguments)) => init::run(&arguments),
-        Some(Command::Check(arguments)) => check::run(&arguments),
+        Some(Command::Check(arguments)) => run_in_pool(|| check::run(&arguments)),
         Some(Command::Export(args)) => export::run(&args),
         Some(Command::Explain(arguments)) => explain::run(&arguments),
         Some(Command::Graph(arguments)) => graph::run(&arguments),

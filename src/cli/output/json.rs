@@ -16,9 +16,9 @@ use super::Writer;
 use super::report::CheckReport;
 
 /// One thread renders this many findings at once.
-const PIECE_LENGTH: usize = 32;
+const PIECE_LENGTH: usize = 8;
 
-/// This many pieces are in memory at once.
+/// The pieces of one batch. A batch is rendered while the previous one is written.
 const PIECES: usize = 16;
 
 #[derive(Serialize)]
@@ -75,31 +75,41 @@ pub(super) fn render(
     let (snapshot, fixes) = (report.snapshot, report.list_fixes());
     let findings = Vec::from_iter(report.findings.iter().zip(&fixes));
     write(&clean(format!("{start}[")))?;
-    for (number, batch) in findings.chunks(PIECES * PIECE_LENGTH).enumerate() {
+    let render_batch = |number: usize, batch: &[_]| {
         let pieces = batch.par_chunks(PIECE_LENGTH).enumerate();
         let pieces = pieces.map(|(position, findings)| {
             let separator = if number + position == 0 { "" } else { "," };
-            Ok(clean(
-                separator.to_owned() + &render_piece(snapshot, findings)?,
-            ))
+            render_piece(snapshot, separator, findings).map(clean)
         });
-        let pieces: serde_json::Result<Vec<_>> = pieces.collect();
-        let pieces = pieces.map_err(|error| error.to_string())?;
-        pieces.iter().try_for_each(|piece| write(piece))?;
+        pieces
+            .collect::<serde_json::Result<Vec<_>>>()
+            .map_err(|error| error.to_string())
+    };
+    let mut ready = Vec::new();
+    for (number, batch) in findings.chunks(PIECES * PIECE_LENGTH).enumerate() {
+        let write_ready = || ready.drain(..).try_for_each(|piece: String| write(&piece));
+        let (written, next) = rayon::join(write_ready, || render_batch(number, batch));
+        ready = written.and(next)?;
     }
+    ready.iter().try_for_each(|piece| write(piece))?;
     write(&clean(format!("\n  ]{end}")))
 }
 
-/// Some elements of the list, from the line break before the first one.
+/// Some elements of the list, after a separator and a line break.
 fn render_piece(
     snapshot: &Snapshot,
+    separator: &str,
     findings: &[(&Finding, &Vec<Fix>)],
 ) -> serde_json::Result<String> {
     let findings = findings.iter();
     let findings = findings.map(|(finding, fixes)| JsonFinding::new(snapshot, finding, fixes));
     // Two lists give the elements the indentation that they have in the document.
     let text = serde_json::to_string_pretty(&[Vec::from_iter(findings)])?;
-    Ok(text["[\n  [".len()..text.len() - "\n  ]\n]".len()].to_owned())
+    Ok([
+        separator,
+        &text["[\n  [".len()..text.len() - "\n  ]\n]".len()],
+    ]
+    .concat())
 }
 
 impl<'a> JsonFinding<'a> {

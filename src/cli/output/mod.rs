@@ -78,7 +78,7 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
 }
 
 /// Takes the output, piece by piece.
-type Writer<'a> = &'a mut dyn FnMut(&str) -> Result<(), String>;
+type Writer<'a> = &'a mut (dyn FnMut(&str) -> Result<(), String> + Send);
 
 /// Writes the report without sensitive names, and without commands for a pipeline.
 fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Result<(), String> {

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
+use rayon::iter::ParallelIterator as _;
 
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
@@ -26,10 +27,8 @@ impl Redaction {
             return Ok(Self(None));
         }
         let names = AhoCorasick::new(names)?;
-        let ids = snapshot
-            .stacks
-            .plan_all()
-            .flat_map(|stack| ids_of_stack(stack));
+        let stacks: Vec<_> = snapshot.stacks.par_plan_all().collect();
+        let ids = stacks.into_iter().flat_map(|stack| ids_of_stack(stack));
         let hidden = ids.filter(|id| {
             let decoded = percent_decode_str(id).decode_utf8_lossy();
             [&**id, &*decoded]
