@@ -58,6 +58,7 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
             let workspace = Example::copy_of(original.root());
             let done = Command::new("strace")
                 .args([
+                    "-f",
                     "-o",
                     "/dev/null",
                     "-e",
