@@ -237,3 +237,12 @@ fn the_message_after_a_wrong_length_is_handled() {
     }
     client.finish();
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_server_never_waits_for_huge_pages() {
+    let (_example, client) = open_main();
+    let status = std::fs::read_to_string(format!("/proc/{}/status", client.process())).unwrap();
+    assert!(!status.contains("THP_enabled:\t1"), "{status}");
+    client.finish();
+}
