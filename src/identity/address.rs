@@ -119,7 +119,8 @@ impl Address {
         text
     }
 
-    /// Whether [`Self::parse`] certainly finds it again in its text. That holds for ASCII names.
+    /// Whether [`Self::parse`] certainly returns this address from its printed form.
+    /// That holds for ASCII names.
     pub(crate) fn is_plain(&self) -> bool {
         let is_name = |name: &str| plain::split_name(name).is_some_and(|(_, rest)| rest.is_empty());
         is_name(&self.resource_type)

@@ -21,7 +21,7 @@ fn find_byte(bytes: &[u8], wanted: u8) -> Option<usize> {
     Some(bytes.len() - rest.len() + rest.iter().position(|byte| *byte == wanted)?)
 }
 
-/// Like [`str::find`], which needs longer to prepare its search than this needs for a short text.
+/// Like [`str::find`], but faster for short texts, because it needs no preparation.
 #[inline]
 pub(crate) fn find_substring(text: &str, word: &str) -> Option<usize> {
     let (text, word) = (text.as_bytes(), word.as_bytes());

@@ -114,7 +114,7 @@ impl CandidateAttributes {
         let mut texts = SmallVec::<[(&str, Cow<str>); 8]>::new();
         let is_new =
             |texts: &[(&str, _)], name| name != "arn" && texts.iter().all(|it| it.0 != name);
-        // Many ARNs lack the name. It shows whether the block still asks for the recorded object.
+        // The name shows whether the block still asks for the recorded object. Many ARNs lack it.
         let needs_name = address.mode == Mode::Data && self.text("arn").is_some();
         for &name in source
             .attributes()

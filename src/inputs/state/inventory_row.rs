@@ -34,7 +34,7 @@ impl StoredRow<'_> {
             ..
         } = self.row;
         let resource_type = &address.resource_type;
-        // The inventory leaves out a null map of all tags, and some own tags count only beside it.
+        // The inventory omits a null `tags_all`. For some types, the reader then ignores `tags`.
         let loses_tags = attributes.tags.is_some()
             && attributes.tags_all.is_none()
             && TagScheme::for_type(resource_type).own_needs_all;

@@ -94,7 +94,8 @@ pub struct State {
     /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
     /// the stamp is too new to trust.
     pub(crate) digest: Option<Digest>,
-    /// Stands for the first line of an undamaged inventory, if only that line was parsed.
+    /// The digest of an inventory's first line. Set if the file is undamaged, and only that line
+    /// was parsed.
     pub(crate) header_digest: Option<Digest>,
 }
 

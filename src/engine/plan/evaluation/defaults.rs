@@ -22,7 +22,7 @@ pub(in crate::engine::plan) struct Evaluations<'a> {
     pub with_defaults: &'a Evaluation<'a>,
     pub without_defaults: &'a Evaluation<'a>,
     has_other_id: IdTest,
-    /// The rows whose names need no default, and are the recorded ones.
+    /// The rows whose names, evaluated without defaults, equal the recorded names.
     confirmed_rows: RefCell<FxHashSet<RowId>>,
     /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is slow.
     are_contradicted: OnceCell<bool>,

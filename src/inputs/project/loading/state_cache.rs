@@ -49,8 +49,8 @@ pub(crate) fn cache_inventory(cache: &Cache, path: &Path, inventory: &WrittenInv
     }
 }
 
-/// The date and the key of an inventory. The key has neither its stamp, which changes when a pipeline
-/// restores it, nor its date, which changes with each `refresh`.
+/// The date and the key of an inventory. The key omits the stamp and the date: a pipeline that
+/// restores the file changes its stamp, and each `refresh` changes its date.
 fn identify_inventory(path: &Path, json: &[u8]) -> Option<(SystemTime, Digest)> {
     let (date, header) = InventoryHeader::identify(json)?;
     Some((

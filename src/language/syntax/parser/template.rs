@@ -148,7 +148,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Most strings have only text without escapes and references such as `${var.name}`. They need no
+    /// Most strings consist of plain text and of references such as `${var.name}`. They need no
     /// tokens. After `None`, the position is anywhere in the string.
     fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
         let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
