@@ -102,6 +102,23 @@ impl IdForm {
         Ok(id)
     }
 
+    /// Unlike [`Self::fill`], it takes any text as a value, and all elements of a list. `None` if a
+    /// template has no value, or an unknown one.
+    pub(super) fn concatenate(&self, source: KeySource) -> Option<String> {
+        let mut id = String::new();
+        for (prefix, template) in &self.parts {
+            let values = template.evaluate(source, normalize);
+            if values.is_empty() {
+                return None;
+            }
+            id.push_str(prefix);
+            for value in values {
+                id.push_str(&value?);
+            }
+        }
+        Some(id + self.end)
+    }
+
     /// Adds the names in an id. The placement is left out: projects and regions have several
     /// spellings.
     pub(super) fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {

@@ -7,6 +7,7 @@
 //! - `provider` lists the providers. Each has a folder with `types.json`, and perhaps with rules.
 //! - `resource_type` describes a row of `types.json`, and `tables` loads these files.
 //! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
+//! - `import` builds the id that an `import` block takes.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `mention` finds the ids by which a resource uses other objects.
 //! - `stand_in` has the texts for the unknown parts of an id, such as the label of a scope.
@@ -28,6 +29,7 @@ mod endpoint_source;
 mod google;
 mod id_form;
 mod id_source;
+mod import;
 pub(crate) mod mention;
 pub(crate) mod naming;
 pub(crate) mod overlap;
@@ -58,6 +60,8 @@ pub(crate) use endpoint::{EndpointKind, EndpointRules, Server};
 pub(crate) use endpoint_source::{EndpointObject, EndpointSource};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
+pub use import::ImportRefusal;
+pub(crate) use import::ImportRule;
 pub(crate) use mention::is_kept_if_unset;
 pub use mention::{IdHash, Mention, MentionKind};
 pub use mention::{can_mention, find_ids, is_echo};

@@ -6,6 +6,7 @@ mod tests;
 mod user_files;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -13,7 +14,7 @@ use serde::de::IgnoredAny;
 use super::overlap::{OverlapRule, Scopes};
 use super::tables::TypesFile;
 use super::template::ValueTemplate;
-use super::{EndpointSource, ProviderRules, ResourceType};
+use super::{EndpointSource, ImportRule, ProviderRules, ResourceType};
 
 pub(crate) use mistakes::FileMistake;
 pub(crate) use user_files::UserFile;
@@ -45,6 +46,9 @@ struct TypeFacts {
     adopts_with: Option<&'static str>,
     references: BTreeMap<&'static str, Option<&'static str>>,
     derived: BTreeMap<&'static str, ValueTemplate>,
+    import: Option<Arc<ImportRule>>,
+    holds_data: bool,
+    is_key: bool,
 }
 
 impl ProviderFile {
@@ -61,6 +65,8 @@ impl ProviderFile {
             (row.noun, row.adopts_with, row.references) =
                 (facts.noun, facts.adopts_with, facts.references);
             row.derived = facts.derived;
+            row.import = facts.import;
+            (row.holds_data, row.is_key) = (facts.holds_data, facts.is_key);
         }
         for rule in self.rules {
             for &name in rule.types.names() {

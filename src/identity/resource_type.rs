@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::mem::take;
+use std::sync::Arc;
 
 use serde::Deserialize;
 
 use super::behavior::{PlacementLookup, PlacementSource};
 use super::deletion::Deletion;
 use super::id_form::{FormMiss, IdForm};
+use super::import::ImportRule;
 use super::mention::{FurtherId, IdHash, find_ids};
 use super::overlap::{OverlapRule, OverlapType};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
@@ -45,6 +47,8 @@ pub(crate) struct ResourceType {
     id: Vec<IdForm>,
     /// The form of the full id, if an import takes only the part that the cloud generates (`id`).
     generated_id: Option<Box<IdForm>>,
+    /// The id that an `import` block takes, or why the type must not be imported.
+    pub(super) import: Option<Arc<ImportRule>>,
     /// The parts of the placement that the ids of its settings have, and its own id lacks.
     pub(super) id_lacks: Vec<PlacementPart>,
     /// The result of creating an object whose id exists. `None` if it is not known.
@@ -73,6 +77,8 @@ pub(crate) struct ResourceType {
     pub users_survive: bool,
     /// Whether its objects hold data, so that a new object with the same id does not replace one.
     pub holds_data: bool,
+    /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
+    pub is_key: bool,
     /// The attributes of users that make the cloud refuse a deletion, so that a replacement fails too.
     pub held_by: Vec<&'static str>,
     /// The arguments, beside its lists, that the provider fills from separate resources.
@@ -125,6 +131,7 @@ impl ResourceType {
         self.noun = self.noun.or(general.noun);
         self.foreign_id = self.foreign_id.or(general.foreign_id);
         self.id_from = self.id_from.take().or_else(|| general.id_from.clone());
+        self.import = self.import.take().or_else(|| general.import.clone());
         self.carries_id |= general.carries_id;
         self.further_ids.extend(general.further_ids.clone());
         self.keys = general.keys.clone();

@@ -74,6 +74,9 @@ pub struct RowAttributes {
     pub others: NamedTexts,
     /// The Terraform identity, if it is the type's [`IdSource`]. A null value is empty.
     pub(crate) terraform_identity: Option<NamedTexts>,
+    /// The further attributes that only the [import id](StateRow::import_id) needs. One that is not
+    /// set is empty, so one that is absent was not stored.
+    pub(crate) import_values: NamedTexts,
     /// The resource's own tags or labels. `None` if the row has no such map.
     pub tags: Option<Arc<RowTags>>,
     /// The resource's own tags and, if the provider has any, its default tags.
@@ -144,10 +147,11 @@ impl RowAttributes {
         }
     }
 
-    /// The names and values in [`Self::others`] and in the Terraform identity.
+    /// The names and values in [`Self::others`], in the import values and in the Terraform identity.
     pub(crate) fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
         let identity = self.terraform_identity.iter_mut().flat_map(|it| &mut it.0);
-        self.others.0.iter_mut().chain(identity)
+        let attributes = self.others.0.iter_mut().chain(&mut self.import_values.0);
+        attributes.chain(identity)
     }
 }
 
@@ -160,6 +164,10 @@ impl NamedTexts {
     pub fn get(&self, wanted: &str) -> Option<&ArcStr> {
         let (_, text) = self.0.iter().find(|(name, _)| name == wanted)?;
         Some(text)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub(crate) fn insert(&mut self, name: &str, text: &str) {

@@ -20,6 +20,10 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
         tables.add_provider(cloud, file);
     }
     ProviderFile::built_in().for_each(|file| tables.add_file(file));
+    let rows: BTreeMap<Box<str>, Box<ResourceType>> =
+        serde_json::from_str(include_str!("types_without_objects.json"))
+            .expect("the table ships with the build");
+    tables.types.extend(rows);
     tables
 });
 

@@ -305,7 +305,7 @@ pub(super) fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Co
 }
 
 /// Whether a recorded value is only the hash of the real one.
-pub(super) fn is_hashed(text: &str) -> bool {
+pub(in crate::identity) fn is_hashed(text: &str) -> bool {
     text.len() == HASH_PREFIX.len() + 2 * HASH_BYTES && text.starts_with(HASH_PREFIX)
 }
 

@@ -148,7 +148,14 @@ impl OverlapType {
         attribute: &str,
         values: impl Iterator<Item = &'a str>,
     ) -> Option<Cow<'a, str>> {
-        let forms = self.forms(attribute);
+        Self::store_values(values, self.forms(attribute))
+    }
+
+    /// Joins values to one text. Those that can name a person become hashes.
+    pub(in crate::identity) fn store_values<'a>(
+        values: impl Iterator<Item = &'a str>,
+        forms: &[NormalForm],
+    ) -> Option<Cow<'a, str>> {
         let is_personal = forms.contains(&NormalForm::Hash);
         // An inventory has the stored text of a list. Only a hashed text can have several lines.
         let is_one_value = |text: &str| {
@@ -209,7 +216,7 @@ impl OverlapType {
 }
 
 /// The parts of a recorded text that are not empty.
-fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
+pub(in crate::identity) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
     let mut rest = text;
     let parts = std::iter::from_fn(move || {
         let text = Some(rest).filter(|text| !text.is_empty())?;

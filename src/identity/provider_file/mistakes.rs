@@ -273,6 +273,12 @@ impl ProviderFile {
                 "Only a built-in provider can have `derived`",
             );
         }
+        // A template would let a repository print any value of a state.
+        require(
+            self.types.values().all(|facts| facts.import.is_none()),
+            "import",
+            "Only a built-in provider can have `import`",
+        )?;
         for (attribute, argument) in self.types.values().flat_map(|it| &it.references) {
             require(
                 argument.is_some(),

@@ -41,6 +41,9 @@ pub(in crate::identity) enum NormalForm {
     /// `with:user:` puts `user:` before the text.
     #[serde(skip)]
     With(&'static str),
+    /// `then:self` is the text `self` for a flag that is true. It is not set for a false one.
+    #[serde(skip)]
+    Then(&'static str),
     /// `yaml:a.b` is the text at this path of a YAML document.
     #[serde(skip)]
     Yaml(&'static str),
@@ -122,6 +125,7 @@ impl NormalForm {
             Some(("behind", mark)) => Ok(Self::Behind(mark)),
             Some(("yaml", path)) => Ok(Self::Yaml(path)),
             Some(("with", start)) => Ok(Self::With(start)),
+            Some(("then", text)) => Ok(Self::Then(text)),
             Some(("id", resource_type)) => Ok(Self::Id(resource_type)),
             _ => Self::deserialize(word.into_deserializer()),
         }
@@ -174,8 +178,9 @@ impl NormalForm {
             Self::CleanPath => known(text).filter(|_| is_clean_path(text)),
             Self::Protocol => known(protocol_number(&text.to_lowercase())),
             Self::Port => known(text).filter(|_| !matches!(text, "0" | "-1")),
-            Self::Flag if text == "false" => return KeyValues::new(),
+            Self::Flag | Self::Then(_) if text == "false" => return KeyValues::new(),
             Self::Flag => None,
+            Self::Then(constant) => known(constant),
             Self::Parent => azure_id().rsplitn(3, '/').nth(2).and_then(known),
             Self::Ancestors => {
                 let id = azure_id();

@@ -1,4 +1,4 @@
-//! Reads the few attributes that identities and keys need. States contain secrets, so no other
+//! Reads the few attributes that identities, keys and imports need. States contain secrets, so no other
 //! attribute and no other tag is kept. Only hashes remain: of the ids in them, and of the properties
 //! that searches compare.
 
@@ -22,7 +22,9 @@ use crate::base::text::split_at_byte;
 use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
-use crate::identity::{Address, IdSource, Mode, NamedTexts, RowAttributes, TagScheme};
+use crate::identity::{
+    Address, IdSource, Mode, NamedTexts, ResourceType, RowAttributes, TagScheme,
+};
 
 /// Values by name. If a name is repeated, the last value counts.
 type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
@@ -154,6 +156,11 @@ impl CandidateAttributes {
         texts.into_iter()
     }
 
+    fn is_set(&self, name: &str) -> bool {
+        let key = find(&self.keys, name).and_then(Field::value);
+        key.is_some_and(KeyAttribute::is_set) || self.text(name).is_some_and(|it| !it.is_empty())
+    }
+
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
         attributes.further_ids = find_further_ids(address, attributes, |name| self.text(name));
         let texts = self.texts.iter();
@@ -169,9 +176,9 @@ impl CandidateAttributes {
         interner: &mut Interner,
     ) -> RowAttributes {
         let source = IdSource::for_type(&address.resource_type, address.mode);
-        let identity = identity.value().and_then(|identity| {
-            source.select_identity(identity.0.iter().map(|(key, value)| (&**key, &**value)))
-        });
+        let identity = identity
+            .value()
+            .and_then(|identity| source.select_identity(identity.iter()));
         let mut attributes = RowAttributes {
             // `explain` finds a resource by its ARN, also if the ARN is not its id.
             arn: self.text("arn").map(ArcStr::from),
@@ -179,6 +186,14 @@ impl CandidateAttributes {
             terraform_identity: identity.map(|texts| interner.intern_texts(&texts)),
             ..RowAttributes::default()
         };
+        if address.mode == Mode::Managed {
+            let values = ResourceType::find(&address.resource_type).select_import_values(
+                &attributes,
+                |path| self.key_texts(path),
+                |name| self.is_set(name),
+            );
+            attributes.import_values = interner.intern_texts(&values);
+        }
         self.add_ids(address, &mut attributes, interner);
         attributes.properties = self.find_properties(address);
 
@@ -273,10 +288,20 @@ impl FromJson for Scalar {
     }
 }
 
-/// The `identity` of a resource. A null value is empty. A list or an object makes it malformed.
-pub(super) struct TerraformIdentity(BTreeMap<CompactString, CompactString>);
+/// The `identity` of a resource.
+pub(super) type TerraformIdentity = ScalarMap;
 
-impl FromJson for TerraformIdentity {
+/// An object of texts. A null value is empty. A list or an object makes it malformed.
+#[derive(Default)]
+pub(super) struct ScalarMap(BTreeMap<CompactString, CompactString>);
+
+impl ScalarMap {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(key, value)| (&**key, &**value))
+    }
+}
+
+impl FromJson for ScalarMap {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let (mut values, mut is_valid) = (BTreeMap::new(), true);
         while let Some((Key(key), value)) = object.next_entry::<_, Field<Scalar>>()? {

@@ -57,6 +57,8 @@ struct BinaryRow<'a> {
     #[serde(borrow)]
     others: BinaryTexts<'a>,
     #[serde(borrow)]
+    import_values: BinaryTexts<'a>,
+    #[serde(borrow)]
     terraform_identity: Option<BinaryTexts<'a>>,
     #[serde(borrow)]
     tags: Option<BinaryTags<'a>>,
@@ -144,6 +146,7 @@ fn encode_row<'a>(
         skip_destroy: row.skip_destroy,
         arn: attributes.arn.as_deref(),
         others: attributes.others.iter().collect(),
+        import_values: attributes.import_values.iter().collect(),
         terraform_identity: attributes
             .terraform_identity
             .as_ref()
@@ -225,6 +228,7 @@ fn decode_row(
         mentions: mentions.collect(),
         arn: row.arn.map(ArcStr::from),
         others: interner.intern_texts(&row.others),
+        import_values: interner.intern_texts(&row.import_values),
         terraform_identity: (row.terraform_identity.as_ref())
             .map(|texts| interner.intern_texts(texts)),
         tags,

@@ -11,7 +11,7 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use serde::Deserialize as _;
 
-use super::attributes::{CandidateAttributes, TerraformIdentity};
+use super::attributes::{CandidateAttributes, ScalarMap, TerraformIdentity};
 use super::interner::Interner;
 use super::inventory_facts::{InventoryFact, find_missing_values};
 use super::json::{Field, FromJson, json_object};
@@ -101,6 +101,7 @@ json_object! {
         skip_destroy: Field<bool> = "skip_destroy",
         attributes: Field<Box<CandidateAttributes>> = "attributes",
         identity: Field<TerraformIdentity> = "identity",
+        import_values: Field<ScalarMap> = "import_values",
         /// Whether the provider wrote all attributes. The stored attributes do not show it.
         is_complete: Field<bool> = "complete",
         survives_destroy: Field<bool> = "survives_destroy",
@@ -246,6 +247,9 @@ impl InventoryRow {
             attributes.survives_destroy = self.survives_destroy.or_default()?;
             attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
         }
+        // `select` takes each attribute that the writer left out for one that is not set.
+        let import_values = self.import_values.or_default()?;
+        attributes.import_values = interner.intern_texts(&Vec::from_iter(import_values.iter()));
         let mentions = self.mentions.or_default()?.into_iter();
         attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention(interner)))?;
         let stored = self.further_ids.or_default()?.into_iter().map(Field::get);

@@ -64,6 +64,10 @@ impl StoredRow<'_> {
         if let Some(identity) = &attributes.terraform_identity {
             write_value(to, r#","identity":"#, BTreeMap::from_iter(identity.iter()))?;
         }
+        if !attributes.import_values.is_empty() {
+            let values = BTreeMap::from_iter(attributes.import_values.iter());
+            write_value(to, r#","import_values":"#, values)?;
+        }
         if attributes.has_sensitive_name {
             to.write_all(br#","sensitive_name":true"#)?;
         }

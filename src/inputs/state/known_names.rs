@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{FILTER_BLOCK, SearchType};
 use crate::identity::template::split_path;
-use crate::identity::{CLOUDS, ProviderRules, UserFile};
+use crate::identity::{CLOUDS, ImportRule, ProviderRules, UserFile};
 
 #[derive(Clone, Copy)]
 pub(super) enum NameKind {
@@ -17,7 +17,7 @@ pub(super) enum NameKind {
     TagKey,
     /// An argument, with the value that keeps the object of a destroyed resource.
     Keeps(&'static str),
-    /// An attribute that only a search, or the key of a slot, a list or a parent has.
+    /// An attribute that only a search, an import, or the key of a slot, a list or a parent has.
     Key,
     /// The `filter` blocks of a search.
     Filters,
@@ -54,7 +54,7 @@ impl KnownNames {
 
     fn new(user_files: usize) -> Self {
         let mut nested_paths: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        for mut path in OverlapType::all_stored_attributes() {
+        for mut path in list_paths() {
             while let Some((_, end)) = path.split_once('.') {
                 let ends = nested_paths.entry(split_path(end).0).or_default();
                 ends.extend((!ends.contains(&end)).then_some(end));
@@ -82,6 +82,11 @@ impl KnownNames {
     }
 }
 
+/// The attributes of keys and of imports. They can be in nested blocks.
+fn list_paths() -> impl Iterator<Item = &'static str> {
+    OverlapType::all_stored_attributes().chain(ImportRule::all_attributes())
+}
+
 fn list_kinds() -> FxHashMap<&'static str, NameKind> {
     let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
     for (source, scheme) in ProviderRules::possible_inputs() {
@@ -98,7 +103,7 @@ fn list_kinds() -> FxHashMap<&'static str, NameKind> {
     names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
     let keeping = CLOUDS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
-    for path in OverlapType::all_stored_attributes() {
+    for path in list_paths() {
         // An inventory has the whole path as a name.
         for name in path.split('.').take(1).chain([path]) {
             names.entry(name).or_insert(NameKind::Key);

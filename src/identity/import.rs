@@ -1,0 +1,240 @@
+//! Builds the `id` of an `import` block from a recorded row.
+//!
+//! The attribute `id` is often not that text: a route has the id `r-rtb-1234567`, and its import takes
+//! `rtb-1_10.0.0.0/8`. So each type has a template, and a type without one is refused.
+
+use std::borrow::Cow;
+use std::cell::Cell;
+
+use serde::Deserialize;
+use smallvec::SmallVec;
+
+use super::id_form::IdForm;
+use super::overlap::{OverlapType, RuleEvidence, is_hashed, split_elements};
+use super::stand_in::has_stand_in;
+use super::tables::TABLES;
+use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, known, split_path, unknown};
+use super::{Mode, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
+
+/// Stands among the import values of a row for the first argument of `replaced_with` that is set.
+/// The value of that argument can be a secret, so only its name is kept.
+const REPLACING_ARGUMENT: &str = "@replaced_with";
+
+/// The field `import` in the row of a type.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ImportRule {
+    /// All values of a template stand one after the other. Without it, the type is refused.
+    pub(super) id: Option<IdForm>,
+    /// Whether the provider has no import for the type.
+    unsupported: bool,
+    /// The harm of each import, as a clause for [`ImportRefusal::Harmful`].
+    harm: Option<&'static str>,
+    /// The arguments that an import cannot read, and whose change replaces the object.
+    pub(super) replaced_with: Vec<&'static str>,
+    pub(super) evidence: RuleEvidence,
+}
+
+/// Why a row gets no import id. Its text can follow a list of addresses and a colon.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
+pub enum ImportRefusal {
+    #[error("no template for the import id of this type is known")]
+    NoTemplate,
+    #[error("the provider cannot import this type")]
+    Unsupported,
+    #[error("{0}")]
+    Harmful(&'static str),
+    #[error("an import cannot read `{0}`, so the next apply would replace the object")]
+    ReplacedWith(&'static str),
+    #[error("the import id would show a sensitive value")]
+    Sensitive,
+    #[error("the import id needs `{0}`, which can name a person and is only stored as a hash")]
+    Personal(&'static str),
+    #[error(
+        "the stored copy of the state lacks a value that the import needs (run `gantrycd-ls refresh`)"
+    )]
+    NotStored,
+    #[error("the state lacks a value that the import id needs")]
+    NotRecorded,
+}
+
+impl StateRow {
+    /// The text for `id` in an `import` block of this row, without escapes and without a region.
+    ///
+    /// # Errors
+    /// If the id is not certain or must not be shown, or if the import would do harm.
+    pub fn import_id(&self) -> Result<String, ImportRefusal> {
+        self.import_id_for_block(|_| false)
+    }
+
+    /// Like [`Self::import_id`], for a known new block. `is_unset` says whether that block certainly
+    /// does not set an argument or a nested block. This avoids refusals: an older inventory does not
+    /// show whether a table was restored from a backup, but that only matters if the new block says so.
+    pub(crate) fn import_id_for_block(
+        &self,
+        is_unset: impl Fn(&str) -> bool,
+    ) -> Result<String, ImportRefusal> {
+        let known_type = ResourceType::find(&self.address.resource_type);
+        let rule = known_type.import.as_deref();
+        let rule = rule.ok_or(ImportRefusal::NoTemplate)?;
+        if self.address.mode == Mode::Data || self.has_foreign_provider() {
+            return Err(ImportRefusal::NoTemplate);
+        }
+        let form = rule.form()?;
+        if !rule.replaced_with.iter().all(|name| is_unset(name)) {
+            rule.check_replacement(&self.attributes)?;
+        }
+        // The provider copies a name into `arn` and `id` without its mark. `sg-1a2b` has no name.
+        if self.attributes.has_sensitive_name && !known_type.has_short_id() {
+            return Err(ImportRefusal::Sensitive);
+        }
+        let refusal = Cell::new(None);
+        let id = form.concatenate(&|input| {
+            let KeyInput::Attribute(name) = input else {
+                return unknown();
+            };
+            let values = known_type.read_import_value(&self.attributes, name);
+            values.unwrap_or_else(|reason| {
+                let takes_default =
+                    reason == ImportRefusal::NotStored && is_unset(split_path(name).0);
+                refusal.set(Some(reason));
+                if takes_default {
+                    KeyValues::new()
+                } else {
+                    unknown()
+                }
+            })
+        });
+        id.ok_or_else(|| refusal.take().unwrap_or(ImportRefusal::NotRecorded))
+    }
+
+    /// Whether its provider only shares the names of its types with the one that the tables describe.
+    fn has_foreign_provider(&self) -> bool {
+        let described = ProviderRules::for_type(&self.address.resource_type);
+        // Terraform 0.12 recorded no source.
+        self.provider.contains('/')
+            && !described.sources.is_empty()
+            && !described.has_source(&self.provider)
+    }
+}
+
+impl ImportRule {
+    /// The attributes that the state reader must look at, for any type.
+    pub(crate) fn all_attributes() -> impl Iterator<Item = &'static str> {
+        let rules = TABLES.rows().filter_map(|(_, row)| row.import.as_deref());
+        rules.flat_map(Self::attributes)
+    }
+
+    pub(super) fn attributes(&self) -> impl Iterator<Item = &'static str> {
+        let in_id = self.id_attributes().map(|(name, _)| name);
+        in_id.chain(self.replaced_with.iter().copied())
+    }
+
+    fn id_attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
+        let templates = self.id.iter().flat_map(IdForm::templates);
+        templates.flat_map(ValueTemplate::attributes)
+    }
+
+    /// The template, unless all resources of the type are refused.
+    pub(super) fn form(&self) -> Result<&IdForm, ImportRefusal> {
+        if self.unsupported {
+            return Err(ImportRefusal::Unsupported);
+        }
+        if let Some(harm) = self.harm {
+            return Err(ImportRefusal::Harmful(harm));
+        }
+        self.id.as_ref().ok_or(ImportRefusal::NoTemplate)
+    }
+
+    fn check_replacement(&self, attributes: &RowAttributes) -> Result<(), ImportRefusal> {
+        let argument = attributes.import_values.get(REPLACING_ARGUMENT);
+        match argument.ok_or(ImportRefusal::NotStored)?.as_str() {
+            "" => Ok(()),
+            SENSITIVE => Err(ImportRefusal::Sensitive),
+            argument => match self.replaced_with.iter().find(|name| **name == argument) {
+                Some(name) => Err(ImportRefusal::ReplacedWith(name)),
+                // A release with another list stored the row.
+                None => Err(ImportRefusal::NotStored),
+            },
+        }
+    }
+}
+
+impl ResourceType {
+    /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
+    /// `kept`. `texts` and `is_set` look at the whole resource in its state.
+    pub(crate) fn select_import_values<'a, T: Iterator<Item = &'a str>>(
+        &'static self,
+        kept: &RowAttributes,
+        texts: impl Fn(&'static str) -> T,
+        is_set: impl Fn(&str) -> bool,
+    ) -> SmallVec<[(&'static str, Cow<'a, str>); 2]> {
+        let mut values = SmallVec::<[(&str, Cow<str>); 2]>::new();
+        let Some(rule) = &self.import else {
+            return values;
+        };
+        for (name, forms) in rule.id_attributes() {
+            if values.iter().any(|(other, _)| *other == name) {
+                continue;
+            }
+            let text = match (self.find_kept_text(kept, name), forms) {
+                (None, _) => {
+                    Some(OverlapType::store_values(texts(name), forms).unwrap_or_default())
+                }
+                // Keys hash each member of a grant, but `serviceAccount:…` names no person.
+                (Some(hash), [NormalForm::Starts(start)]) if is_hashed(hash) => {
+                    OverlapType::store_values(texts(name).filter(|it| it.starts_with(start)), &[])
+                }
+                (Some(_), _) => None,
+            };
+            values.extend(text.map(|text| (name, text)));
+        }
+        if !rule.replaced_with.is_empty() {
+            let argument = rule.replaced_with.iter().copied().find(|name| is_set(name));
+            values.push((REPLACING_ARGUMENT, argument.unwrap_or_default().into()));
+        }
+        values
+    }
+
+    /// The text of an attribute wherever the row has it. Empty if the attribute is not set, and
+    /// `None` if the reader of the state did not look for it.
+    fn find_kept_text<'a>(&'static self, kept: &'a RowAttributes, name: &str) -> Option<&'a str> {
+        if let Some(text) = kept.import_values.get(name).or_else(|| kept.text(name)) {
+            return Some(text);
+        }
+        let mut identity = kept.terraform_identity.iter().flat_map(|it| it.iter());
+        let repeats =
+            |key: &str, text: &str| self.attribute_of_key(key) == name && !text.is_empty();
+        if let Some((_, text)) = identity.find(|(key, text)| repeats(key, text)) {
+            return Some(text);
+        }
+        let is_in_id = name == "arn" || self.id_source(Mode::Managed).attributes().contains(&name);
+        let is_in_key = (self.keys.stored_attributes(Mode::Managed)).any(|it| it == name);
+        // The releases without mentions also had fewer keys.
+        let has_all_keys = !kept.missing.overlaps && !kept.missing.mentions;
+        (is_in_id && !kept.missing.id || is_in_key && has_all_keys).then_some("")
+    }
+
+    fn read_import_value<'a>(
+        &'static self,
+        kept: &'a RowAttributes,
+        name: &'static str,
+    ) -> Result<KeyValues<'a>, ImportRefusal> {
+        let recorded = self.find_kept_text(kept, name);
+        let mut values = KeyValues::new();
+        for text in split_elements(recorded.ok_or(ImportRefusal::NotStored)?, true) {
+            if text == SENSITIVE {
+                return Err(ImportRefusal::Sensitive);
+            }
+            if is_hashed(text) {
+                return Err(ImportRefusal::Personal(name));
+            }
+            // `--since` assumes the rows of a stack without a state.
+            if has_stand_in(text) {
+                return Err(ImportRefusal::NotStored);
+            }
+            values.extend(known(Some(text)));
+        }
+        Ok(values)
+    }
+}
