@@ -204,20 +204,9 @@ fn is_decoded_from(source: &Source, bytes: &[u8]) -> bool {
 
 /// Applies edits to the bytes of a file, and keeps its encoding. `None` if edits overlap or are out of
 /// range.
-fn apply_edits(bytes: &[u8], mut edits: Vec<&Edit>) -> Option<Vec<u8>> {
+fn apply_edits(bytes: &[u8], edits: Vec<&Edit>) -> Option<Vec<u8>> {
     let encoding = FileEncoding::detect(bytes);
-    let bytes = encoding.decode(bytes);
-    edits.sort_by_key(|it| it.location.span);
-    let mut out = Vec::with_capacity(bytes.len());
-    let mut at = 0;
-    for edit in edits {
-        let range = edit.location.span.range();
-        out.extend_from_slice(bytes.get(at..range.start)?);
-        out.extend_from_slice(edit.new_text.as_bytes());
-        at = range.end;
-    }
-    out.extend_from_slice(bytes.get(at..)?);
-    encoding.encode(&out)
+    encoding.encode(&Edit::apply_all(&encoding.decode(bytes), edits)?)
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use super::{Snapshot, SnapshotDiff};
 
 /// The stacks of other repositories, and their relations to those of the workspace.
 pub(super) struct Elsewhere {
-    others: Arc<OtherStacks>,
+    pub(super) others: Arc<OtherStacks>,
     claims: ClaimIndex,
 }
 

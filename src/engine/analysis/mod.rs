@@ -40,5 +40,5 @@ pub(crate) use state_gap::StateGap;
 
 pub(crate) use labels::ScopeContradiction;
 pub(crate) use tag_destination::TagDestination;
-pub(crate) use update::MAX_ACTIVE_STACKS;
 pub use update::{Analyzer, analyze};
+pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};

@@ -269,7 +269,7 @@ impl Snapshot {
     }
 
     /// The symbolic links to a file.
-    fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
+    pub(crate) fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
         let links = self.symlinks.iter().filter(move |(_, it)| ***it == *target);
         links.map(|(link, _)| link)
     }

@@ -22,12 +22,12 @@ use super::snapshot::PathMap;
 type UnitsByPath = FxHashMap<Arc<Path>, Vec<StackId>>;
 
 /// Facts about all units. Empty if the workspace does not use Terragrunt.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct UnitIndex {
     generated: PathMap<Arc<GeneratedFile>>,
     unread_stacks: Vec<Location>,
     broken_files: BTreeMap<Arc<Path>, BrokenFile>,
-    files: UnitFiles,
+    files: Arc<UnitFiles>,
     /// The sorted units that have looked at each path. Set when it is first needed.
     readers: Arc<OnceLock<UnitsByPath>>,
 }
@@ -70,9 +70,22 @@ impl UnitIndex {
             generated,
             unread_stacks: all.unread_stacks().to_vec(),
             broken_files: all.broken_files().clone(),
-            files: all.to_editable_copy(),
+            files: all.to_editable_copy().into(),
             readers: Arc::default(),
         }
+    }
+
+    /// The index from which units are evaluated with other versions of some files.
+    pub(super) fn with_files<'a>(&self, files: impl Iterator<Item = &'a Arc<ConfigFile>>) -> Self {
+        Self {
+            files: self.files.with_files(files).into(),
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn add_generated_files(&mut self, stacks: &[Arc<LazyStack>]) {
+        self.generated
+            .extend(stacks.iter().flat_map(|it| generated_files(it)));
     }
 
     /// The files whose findings may differ from those of the `old` index. An edit of a unit can
@@ -193,6 +206,14 @@ impl Snapshot {
 
     /// A unit as it would be after an edit of one file.
     pub(crate) fn unit_with_file(&self, unit: &Unit, file: &Arc<ConfigFile>) -> Option<Arc<Unit>> {
-        self.units.files.evaluate_with(&self.root, unit, file)
+        self.units
+            .files
+            .with_files([file])
+            .evaluate(&self.root, unit)
+    }
+
+    /// A unit of another snapshot, with the files of this one.
+    pub(super) fn evaluate_unit(&self, unit: &Unit) -> Option<Arc<Unit>> {
+        self.units.files.evaluate(&self.root, unit)
     }
 }

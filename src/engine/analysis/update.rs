@@ -6,6 +6,7 @@
 //! files in the workspace changed.
 
 mod discovery;
+mod edited_copy;
 mod inputs;
 mod modules;
 mod planning;
@@ -27,6 +28,8 @@ use crate::inputs::settings::LabelIds;
 use super::diff::SnapshotDiff;
 use super::snapshot::Snapshot;
 use super::units::UnitIndex;
+
+pub(crate) use edited_copy::EditedFiles;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
 /// of their blocks are dropped.

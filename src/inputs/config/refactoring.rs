@@ -9,7 +9,7 @@ use super::{BlockRef, Module};
 
 /// The address in a refactoring block: a module, a resource, or an instance of either, relative to the
 /// module of the block.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct MoveEndpoint {
     module: Vec<ModuleStep>,
     resource: Option<ResourceStep>,
@@ -18,8 +18,8 @@ pub(crate) struct MoveEndpoint {
 /// A `moved` block.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct MovedBlock {
-    from: MoveEndpoint,
-    to: MoveEndpoint,
+    pub(crate) from: MoveEndpoint,
+    pub(crate) to: MoveEndpoint,
 }
 
 /// The addresses in the `import` and `removed` blocks of a module.
@@ -32,14 +32,9 @@ pub(super) struct RefactoringTargets {
 
 impl RefactoringTargets {
     fn new(blocks: &[BlockRef]) -> Self {
-        let read_target = |block: &BlockRef| match block.block().keyword {
-            "import" => MoveEndpoint::from_expression_any_key(block.body().attribute("to")?),
-            "removed" => MoveEndpoint::from_expression(block.body().attribute("from")?),
-            _ => None,
-        };
         let mut targets = Self::default();
         for (position, block) in blocks.iter().enumerate() {
-            if let Some(endpoint) = read_target(block) {
+            if let Some(endpoint) = MoveEndpoint::from_target(block) {
                 let steps = endpoint.index_steps(&[]);
                 targets.index.insert(&steps, targets.endpoints.len());
                 targets.endpoints.push((endpoint, position));
@@ -66,7 +61,46 @@ impl Module {
     }
 }
 
+impl std::fmt::Display for MoveEndpoint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.instance_address(&ModulePath::default()) {
+            Some(address) => address.fmt(f),
+            None => ModulePath::from_iter(self.module.iter().cloned()).fmt(f),
+        }
+    }
+}
+
 impl MoveEndpoint {
+    /// Reads the address of an `import` or a `removed` block.
+    pub(crate) fn from_target(block: &BlockRef) -> Option<Self> {
+        match block.block().keyword {
+            "import" => Self::from_expression_any_key(block.body().attribute("to")?),
+            "removed" => Self::from_expression(block.body().attribute("from")?),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn first_call(&self) -> Option<&str> {
+        Some(&self.module.first()?.0)
+    }
+
+    /// The address as the module of its first call writes it. `None` if it has only one step.
+    pub(crate) fn inside_first_call(&self) -> Option<Self> {
+        let (module, resource) = (self.module.get(1..)?.to_vec(), self.resource.clone());
+        (!module.is_empty() || resource.is_some()).then_some(Self { module, resource })
+    }
+
+    /// Whether a module has the block of its first step.
+    pub(crate) fn starts_in(&self, module: &Module) -> bool {
+        if let Some(call) = self.first_call() {
+            return module.calls.contains(call);
+        }
+        let mut resource = self.resource.iter();
+        resource.any(|(mode, resource_type, name, _)| {
+            module.resource(*mode, resource_type, name).is_some()
+        })
+    }
+
     /// The address for an [`AddressIndex`], below the calls `parents`.
     fn index_steps<'a>(&'a self, parents: &'a [Box<str>]) -> Vec<IndexStep<'a>> {
         let parents = parents.iter().map(|name| (&**name, None));

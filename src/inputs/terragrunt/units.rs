@@ -355,20 +355,28 @@ impl UnitFiles {
             .collect()
     }
 
-    /// A unit as it would be after an edit of one file.
-    pub(crate) fn evaluate_with(
+    /// The same with other versions of some files.
+    pub(crate) fn with_files<'a>(
         &self,
-        root: &Path,
-        unit: &Unit,
-        edited: &Arc<ConfigFile>,
-    ) -> Option<Arc<Unit>> {
+        edited: impl IntoIterator<Item = &'a Arc<ConfigFile>>,
+    ) -> Self {
         let mut files = self.files.fork();
-        let file = TrackedFile {
-            path: edited.path.clone(),
-            content: Some(edited.clone()),
-        };
-        files.track(&edited.path, Some(file));
-        let shared = SharedContext::new([root, boundary(root)], &self.settings, &files);
+        for file in edited {
+            let tracked = TrackedFile {
+                path: file.path.clone(),
+                content: Some(file.clone()),
+            };
+            files.track(&file.path, Some(tracked));
+        }
+        Self {
+            files,
+            settings: self.settings.clone(),
+        }
+    }
+
+    /// Evaluates a unit again, with these files.
+    pub(crate) fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
+        let shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
         let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);
         candidates.find(|it| it.directory == unit.directory)

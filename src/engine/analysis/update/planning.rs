@@ -1,5 +1,6 @@
 //! Plans the stacks whose inputs have changed.
 
+use crate::engine::analysis::Snapshot;
 use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
 use crate::engine::claims::StackFacts;
 use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
@@ -28,28 +29,6 @@ impl AnalysisCache {
         })
     }
 
-    /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
-    fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
-        let previous = &self.snapshot.stacks;
-        let offers_other_state = |input: &StackInput| {
-            let old = previous.get_lazy(input.id);
-            old.is_none_or(|old| old.offered_states().ne(input.offered_states()))
-        };
-        let is_count_changed = updates.are_all && updates.stacks.len() != previous.len();
-        if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {
-            return;
-        }
-        let mut inputs = BTreeMap::from_iter(updates.stacks.iter().map(|it| (it.id, it)));
-        let others = previous.iter_lazy().filter(|_| !updates.are_all);
-        let mut others = Vec::from_iter(others.filter(|it| !inputs.contains_key(&it.id)));
-        inputs.extend(others.iter().map(|&stack| (stack.id, &***stack)));
-        let states = ReadableStates::new(inputs.values().copied());
-        others.retain(|it| states.select(&it.outline.read_states) != it.readable_states);
-        let readers = others.into_iter().map(|reader| StackInput::clone(reader));
-        updates.stacks.extend(readers);
-        self.snapshot.outputs.states = states;
-    }
-
     /// Plans the stacks whose inputs changed. Returns their facts.
     pub(super) fn plan_stacks(
         &mut self,
@@ -60,7 +39,7 @@ impl AnalysisCache {
     ) -> Vec<Arc<StackFacts>> {
         let stacks = self.resolve_inputs(workspace, stacks);
         let mut stacks = stacks.map(|input| with_address_outputs(input, &self.snapshot.registry));
-        self.update_readable_states(&mut stacks);
+        self.snapshot.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);
         let previous = self.snapshot.stacks.clone();
@@ -145,5 +124,29 @@ impl AnalysisCache {
             self.snapshot.stacks.with_versions(stacks)
         };
         facts.into_iter().flatten().collect()
+    }
+}
+
+impl Snapshot {
+    /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
+    pub(super) fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
+        let previous = &self.stacks;
+        let offers_other_state = |input: &StackInput| {
+            let old = previous.get_lazy(input.id);
+            old.is_none_or(|old| old.offered_states().ne(input.offered_states()))
+        };
+        let is_count_changed = updates.are_all && updates.stacks.len() != previous.len();
+        if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {
+            return;
+        }
+        let mut inputs = BTreeMap::from_iter(updates.stacks.iter().map(|it| (it.id, it)));
+        let others = previous.iter_lazy().filter(|_| !updates.are_all);
+        let mut others = Vec::from_iter(others.filter(|it| !inputs.contains_key(&it.id)));
+        inputs.extend(others.iter().map(|&stack| (stack.id, &***stack)));
+        let states = ReadableStates::new(inputs.values().copied());
+        others.retain(|it| states.select(&it.outline.read_states) != it.readable_states);
+        let readers = others.into_iter().map(|reader| StackInput::clone(reader));
+        updates.stacks.extend(readers);
+        self.outputs.states = states;
     }
 }

@@ -1,5 +1,7 @@
 //! The edits that make a stack forget an object instead of destroying it.
 
+use std::collections::{HashMap, HashSet};
+
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Edit;
@@ -7,7 +9,7 @@ use crate::engine::checks::fixes::tag_fix::append_to_body;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Action, Stack};
 use crate::identity::{Address, ModulePath, ModuleStep};
-use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, is_override};
+use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, MoveEndpoint, is_override};
 use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
 use crate::language::eval::constant;
 
@@ -17,10 +19,15 @@ pub(super) struct RemovalEdits {
     /// The forgotten resources and module calls.
     pub(super) addresses: Vec<String>,
     /// The forgotten module calls.
-    calls: Vec<ModulePath>,
+    calls: HashSet<ModulePath>,
     pub(super) edits: Vec<Edit>,
     /// The `removed` blocks to add to the root module.
     pub(super) new_blocks: Vec<String>,
+    known_addresses: HashSet<String>,
+    known_edits: HashSet<Edit>,
+    /// The result of [`index_imports`].
+    imports: Option<HashMap<String, Vec<BlockRef>>>,
+    has_new_unread_call: Option<bool>,
 }
 
 impl RemovalEdits {
@@ -41,11 +48,8 @@ impl RemovalEdits {
             return self.add_call(snapshot, stack, call);
         }
         let resource = format!("{}.{}", address.resource_type, address.name);
-        let whole = match address.module.steps() {
-            [] => resource.clone(),
-            steps => format!("{}.{resource}", without_keys(steps)),
-        };
-        if self.addresses.contains(&whole) {
+        let whole = whole_resource(address);
+        if self.known_addresses.contains(&whole) {
             return Some(());
         }
         let edit = match (row.resource_id, &row.extras.refactoring_block) {
@@ -53,13 +57,17 @@ impl RemovalEdits {
             (None, Some(removed)) => Some(turn_off_destroy(removed)?),
             (None, None) => None,
         };
-        self.push(whole, edit);
-        Some(())
+        self.push(snapshot, stack, whole, edit)
     }
 
     fn add_call(&mut self, snapshot: &Snapshot, stack: &Stack, call: GoneCall) -> Option<()> {
         // The call may only have a new name, and then `init` has not installed its module yet.
-        if call.block.is_none() && stack.plan.is_none() && has_new_unread_call(stack) {
+        if call.block.is_none()
+            && stack.plan.is_none()
+            && *self
+                .has_new_unread_call
+                .get_or_insert_with(|| has_new_unread_call(stack))
+        {
             return None;
         }
         let edit = match call.block {
@@ -69,20 +77,46 @@ impl RemovalEdits {
             }
             None => None,
         };
-        self.push(call.path.to_string(), edit);
-        self.calls.push(call.path);
+        self.push(snapshot, stack, call.path.to_string(), edit)?;
+        self.calls.insert(call.path);
         Some(())
     }
 
     /// Without an edit, the address needs a new block.
-    fn push(&mut self, address: String, edit: Option<Edit>) {
-        match edit {
-            // One `removed` block can name a whole module.
-            Some(edit) if self.edits.contains(&edit) => return,
-            Some(edit) => self.edits.push(edit),
-            None => self.new_blocks.push(removed_block(&address)),
+    fn push(
+        &mut self,
+        snapshot: &Snapshot,
+        stack: &Stack,
+        address: String,
+        edit: Option<Edit>,
+    ) -> Option<()> {
+        // Terraform refuses an import into a resource that is not declared.
+        let imports = self.imports.get_or_insert_with(|| index_imports(stack));
+        let imports = imports.get(&address).into_iter().flatten();
+        let deletions: Vec<Edit> = imports
+            .map(|it| delete_block(snapshot, it))
+            .collect::<Option<_>>()?;
+        if edit.is_none() {
+            self.new_blocks.push(removed_block(&address));
         }
-        self.addresses.push(address);
+        // One `removed` block can name a whole module.
+        if edit.is_none_or(|edit| self.add_edit(edit)) {
+            self.addresses.push(address.clone());
+        }
+        self.known_addresses.insert(address);
+        for deletion in deletions {
+            self.add_edit(deletion);
+        }
+        Some(())
+    }
+
+    /// Returns whether the edit is new.
+    pub(super) fn add_edit(&mut self, edit: Edit) -> bool {
+        let is_new = self.known_edits.insert(edit.clone());
+        if is_new {
+            self.edits.push(edit);
+        }
+        is_new
     }
 
     pub(super) fn has_calls(&self) -> bool {
@@ -91,13 +125,44 @@ impl RemovalEdits {
 
     /// Whether a forgotten module call contains an address.
     pub(super) fn has_call_of(&self, address: &Address) -> bool {
-        let steps = address.module.steps();
-        self.calls.iter().any(|call| {
-            let own = steps.iter().take(call.steps().len());
-            own.map(|(name, _)| name)
-                .eq(call.steps().iter().map(|(name, _)| name))
-        })
+        enclosing_calls(address).any(|call| self.calls.contains(&call))
     }
+}
+
+fn enclosing_calls(address: &Address) -> impl Iterator<Item = ModulePath> {
+    let steps = address.module.steps();
+    (1..=steps.len()).map(|length| without_keys(&steps[..length]))
+}
+
+/// The address of all instances of a resource, in all instances of its module.
+fn whole_resource(address: &Address) -> String {
+    let module = without_keys(address.module.steps());
+    Address {
+        module,
+        key: None,
+        ..address.clone()
+    }
+    .to_string()
+}
+
+/// The `import` blocks of a stack, by each address with which a `removed` block can cover their target.
+fn index_imports(stack: &Stack) -> HashMap<String, Vec<BlockRef>> {
+    let mut imports: HashMap<String, Vec<BlockRef>> = HashMap::new();
+    for (_, block) in stack
+        .tree
+        .iter()
+        .flat_map(|it| it.refactoring_blocks("import"))
+    {
+        let target = MoveEndpoint::from_target(block);
+        let Some(target) = target.and_then(|it| it.instance_address(&ModulePath::default())) else {
+            continue;
+        };
+        let calls = enclosing_calls(&target).map(|call| call.to_string());
+        for address in calls.chain([whole_resource(&target)]) {
+            imports.entry(address).or_default().push(block.clone());
+        }
+    }
+    imports
 }
 
 /// A module call that is deleted, or whose `count` is 0 in all stacks.
@@ -210,10 +275,10 @@ fn replace_unused_block(
     let is_zero = has_zero_count(resource)
         // In a called module, other callers may pass other values.
         || id.module_node == NodeId::ROOT && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
-    // Terraform refuses an import into a resource that is not declared.
-    let imports = stack.imports_of(snapshot.planned_address(at));
+    if !is_zero {
+        return None;
+    }
     replace_with_removed_block(snapshot, module, resource, from)
-        .filter(|_| is_zero && imports.is_empty())
 }
 
 /// `None` if another block refers to the resource or the module call.
@@ -257,6 +322,10 @@ pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Opt
 /// Inserts a block at the start of a line. `None` inside of another block, and after the last one.
 fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
     let next = file.blocks().find(|next| next.span.end > line.start)?;
+    // The same fix may delete the blank lines around this one.
+    if may_be_deleted(next.keyword) || may_be_deleted(file.blocks().next()?.keyword) {
+        return None;
+    }
     let before_next = file
         .source()
         .text()
@@ -270,7 +339,30 @@ fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
     (!before_next.contains("*/")).then(|| write_lines(file, line, &format!("{block}{end}")))
 }
 
-fn append_block(file: &ConfigFile, block: &str) -> Edit {
+/// Deletes a block with the blank lines before it, so that [`append_block`] can edit the same file.
+pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit> {
+    let (file, span) = (&block.file, block.block().span.range());
+    let text = file.source().text();
+    let start = text[..span.start].trim_end().len();
+    let mut end = span.end;
+    // A file should not start with blank lines. But the deletion of the next block would take them too.
+    if start == 0
+        && file
+            .blocks()
+            .nth(1)
+            .is_some_and(|it| !may_be_deleted(it.keyword))
+    {
+        end = text.len() - text[end..].trim_start().len();
+    }
+    takes_blocks(snapshot, file).then(|| Edit::in_file(file, Span::new(start, end), ""))
+}
+
+/// Whether fixes use [`delete_block`] for blocks with this keyword.
+fn may_be_deleted(keyword: &str) -> bool {
+    matches!(keyword, "import" | "moved")
+}
+
+pub(super) fn append_block(file: &ConfigFile, block: &str) -> Edit {
     let text = file.source().text();
     // The last line end stays, because Neovim adds an empty line after an edit behind it.
     let before_last = text.strip_suffix(file.source().line_ending());

@@ -10,6 +10,7 @@ pub(super) mod read_fix;
 pub(super) mod restore_fix;
 pub(crate) mod scope_fix;
 pub(super) mod tag_fix;
+pub(super) mod trial;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -104,6 +105,21 @@ impl Edit {
             location,
             new_text: new_text.into(),
         }
+    }
+
+    /// Applies the edits of one file. `None` if they overlap or are out of range.
+    pub(crate) fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
+        edits.sort_by_key(|it| it.location.span);
+        let mut out = Vec::with_capacity(bytes.len());
+        let mut at = 0;
+        for edit in edits {
+            let range = edit.location.span.range();
+            out.extend_from_slice(bytes.get(at..range.start)?);
+            out.extend_from_slice(edit.new_text.as_bytes());
+            at = range.end;
+        }
+        out.extend_from_slice(bytes.get(at..)?);
+        Some(out)
     }
 
     fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {

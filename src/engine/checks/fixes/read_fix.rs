@@ -15,7 +15,7 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::language::syntax::string_literal;
 
-use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
+use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, write_lines};
 
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;
@@ -157,7 +157,7 @@ impl<'a> ReadableResource<'a> {
         }
         // Terraform refuses an import into a resource that is not declared.
         for import in self.imports().values() {
-            edits.push(takes_blocks(snapshot, &import.file).then(|| delete_block(import))?);
+            edits.push(delete_block(snapshot, import)?);
         }
         Some(edits)
     }
@@ -318,12 +318,4 @@ fn format_arguments(arguments: &Arguments) -> String {
         }
     }
     text
-}
-
-/// Deletes a block and the blank lines after it.
-fn delete_block(block: &BlockRef) -> Edit {
-    let (text, span) = (block.file.source().text(), block.block().span.range());
-    let rest = text[span.end..].trim_start_matches(['\r', '\n']);
-    let deleted = Span::new(span.start, text.len() - rest.len());
-    Edit::in_file(&block.file, deleted, "")
 }

@@ -1,22 +1,18 @@
 //! The quick fix "Restore the recorded name". It undoes an edit that replaces or renames an object.
 //!
-//! A literal can reach many resources. So the fix plans each stack that uses it with the new text.
+//! A literal can reach many resources. So the fix tries each candidate, and takes the best.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use crate::base::text::Source;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::rows::literal_edits;
-use crate::engine::plan::{
-    Action, LiteralEdit, PlanReason, Stack, overlap_uses_of_row, plan_stack,
-};
+use crate::engine::plan::{Action, LiteralEdit, PlanReason, Stack, overlap_uses_of_row};
 use crate::identity::ResourceType;
-use crate::inputs::project::{RowId, StackId, StackInput};
-use crate::language::eval::{Location, Value};
+use crate::inputs::project::{RowId, StackId};
 use crate::language::syntax::string_literal;
 
+use super::trial::{removed_rows, try_edits};
 use super::{Edit, Fix};
 
 /// The maximum number of stacks that may use the edited file. The fix plans each of them.
@@ -70,16 +66,6 @@ fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
     }
 }
 
-/// The rows whose object, slot or list the next apply removes. A row can occur twice.
-fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
-    let rows = stack.rows.iter_enumerated();
-    let objects = rows.filter(|(_, row)| row.change.action.removes_object());
-    let uses = stack.overlap_uses.iter().filter(|used| {
-        used.action == Action::Destroy && !stack.rows[used.row].change.action.removes_object()
-    });
-    objects.map(|(id, _)| id).chain(uses.map(|used| used.row))
-}
-
 /// `None` if a text needs escapes, or is the default of a root variable, which may not count.
 fn edit_literal(snapshot: &Snapshot, stack: StackId, literal: LiteralEdit) -> Option<Edit> {
     let LiteralEdit {
@@ -114,61 +100,16 @@ fn replace_argument(snapshot: &Snapshot, at: RowRef, argument: &str, name: &str)
 }
 
 /// The number of objects that all stacks of the edited file still remove. `None` if the row is
-/// among them, or if the edit causes another removal.
+/// among them, or if the edit fails the trial.
 fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<usize> {
-    let path = &edit.location.path;
-    let stacks = snapshot.stacks_affected_by(path);
-    if !stacks.contains(&at.stack) || stacks.len() > MAX_STACKS || snapshot.has_other_names(path) {
+    let stacks = snapshot.stacks_affected_by(&edit.location.path);
+    if stacks.len() > MAX_STACKS {
         return None;
     }
-    let count = |id: StackId| {
-        let stack = &snapshot.stacks[id];
-        let edited = plan_stack(
-            edited_input(snapshot, stack, edit)?,
-            &snapshot.registry,
-            None,
-        );
-        let [mut before, after] =
-            [&**stack, &edited].map(|it| BTreeSet::from_iter(removed_rows(it)));
-        before.retain(|row| {
-            RowRef {
-                stack: id,
-                row: *row,
-            } != at
-        });
-        after.is_subset(&before).then_some(after.len())
-    };
-    stacks.into_iter().map(count).sum()
-}
-
-/// The input of a stack after an edit in one of its modules or `.tfvars` files.
-fn edited_input(snapshot: &Snapshot, stack: &Stack, edit: &Edit) -> Option<StackInput> {
-    let Location { path, span } = &edit.location;
-    let (mut input, tree) = (stack.input.clone(), stack.tree.as_ref()?);
-    if path
-        .extension()
-        .is_some_and(|extension| extension == "tfvars")
-    {
-        for value in Arc::make_mut(&mut input.input_variables)
-            .values
-            .values_mut()
-        {
-            if value
-                .origin
-                .as_ref()
-                .is_some_and(|origin| origin.location == edit.location)
-            {
-                value.data = Value::text(&edit.new_text).data;
-            }
-        }
-        return Some(input);
+    let after = try_edits(snapshot, std::slice::from_ref(edit)).ok()?;
+    if removed_rows(after.stack(at)).any(|row| row == at.row) {
+        return None;
     }
-    let file = snapshot.file(path)?;
-    let mut modules = tree.nodes().iter().map(|node| &node.module);
-    let module = modules.find(|module| module.files.iter().any(|it| it.path == *path))?;
-    let mut text = file.source().text().to_owned();
-    text.replace_range(span.range(), &edit.new_text);
-    let module = module.with_file(&Arc::new(file.edited(Source::new(&text))));
-    input.tree = Some(Arc::new(tree.with_module(&Arc::new(module))));
-    Some(input)
+    let count = |id: StackId| BTreeSet::from_iter(removed_rows(&after.stacks[id])).len();
+    Some(stacks.into_iter().map(count).sum())
 }

@@ -107,6 +107,13 @@ impl ModuleNode {
     }
 }
 
+fn as_read_by(tool: Tool, module: &Arc<Module>) -> Arc<Module> {
+    match &module.without_tofu_files {
+        Some(module) if tool == Tool::Terraform => module.clone(),
+        _ => module.clone(),
+    }
+}
+
 impl ModuleTree {
     /// Without an `evaluator`, calls with a computed source or version are left out.
     pub(super) fn new(
@@ -115,13 +122,9 @@ impl ModuleTree {
         tool: Tool,
         evaluator: Option<&CallEvaluator>,
     ) -> Self {
-        let as_read = |module: &Arc<Module>| match &module.without_tofu_files {
-            Some(module) if tool == Tool::Terraform => module.clone(),
-            _ => module.clone(),
-        };
         let mut tree = Self {
             nodes: index_vec::index_vec![ModuleNode {
-                module: as_read(root),
+                module: as_read_by(tool, root),
                 caller: None,
                 name: CompactString::default(),
                 children: NodeId::ROOT..NodeId::ROOT,
@@ -181,7 +184,7 @@ impl ModuleTree {
                     continue;
                 };
                 tree.has_tofu_files |= found.module.without_tofu_files.is_some();
-                let called = as_read(found.module);
+                let called = as_read_by(tool, found.module);
                 if tree.is_within(at, &called) {
                     continue;
                 }
@@ -264,6 +267,45 @@ impl ModuleTree {
             }
         }
         tree
+    }
+
+    /// The same tree with the new version of each module, and without the calls that these lack. `root`
+    /// is the new root module of a unit. `None` if a call is new or has another source.
+    pub(crate) fn with_edited_modules(
+        &self,
+        root: Option<&Arc<Module>>,
+        mut edit: impl FnMut(&Arc<Module>) -> Arc<Module>,
+    ) -> Option<Self> {
+        let mut tree = self.clone();
+        tree.nodes.truncate(1);
+        let mut pending = vec![(NodeId::ROOT, NodeId::ROOT)];
+        while let Some((old_id, id)) = pending.pop() {
+            let old = &self.nodes[old_id];
+            let module = match root {
+                Some(root) if id == NodeId::ROOT => as_read_by(self.tool, root),
+                _ => edit(&old.module),
+            };
+            let is_known = |name: &str| {
+                old.module.calls.contains(name)
+                    && old.module.call_source(name) == module.call_source(name)
+                    && old.module.call_version(name) == module.call_version(name)
+            };
+            if !module.calls.names().all(is_known) {
+                return None;
+            }
+            let first_child = tree.nodes.next_idx();
+            for child in old.children() {
+                let mut node = self.nodes[child].clone();
+                if let Some(call) = module.calls.get(&node.name) {
+                    node.caller = Some((id, call.clone()));
+                    pending.push((child, tree.nodes.push(node)));
+                }
+            }
+            tree.nodes[id].children = first_child..tree.nodes.next_idx();
+            tree.nodes[id].module = module;
+        }
+        // With fewer calls, a limit would cut the tree at another node.
+        (self.cut_node.is_none() || tree.nodes.len() == self.nodes.len()).then_some(tree)
     }
 
     /// Whether the node is inside of the module, at any depth. Calling the module there would never

@@ -125,6 +125,26 @@ impl InputSources {
         }
     }
 
+    /// The inputs of a stack after an edit that leaves its state and its settings alone.
+    pub(crate) fn resolve_again(
+        &self,
+        old: &StackInput,
+        stack: StackDefinition,
+        tree: ModuleTree,
+    ) -> StackInput {
+        let backend = self.backend(&stack, tree.root_module());
+        let mut variables = self.variables(&stack, tree.root_module(), backend.as_deref());
+        variables.confirm_defaults(&old.input_variables.used_defaults);
+        StackInput {
+            definition: Arc::new(stack),
+            tree: Some(Arc::new(tree)),
+            backend,
+            input_variables: Arc::new(variables),
+            address_outputs: None,
+            ..old.clone()
+        }
+    }
+
     /// The backend of a stack, with the arguments of its backend files and of the settings.
     fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
         if let Some(unit) = &stack.unit

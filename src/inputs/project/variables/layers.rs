@@ -60,7 +60,7 @@ pub(crate) struct InputVariables {
     /// Variables whose `values` read the outputs of Terragrunt's dependencies.
     from_outputs: BTreeSet<Box<str>>,
     /// Variables whose default is certain, if they have no value here.
-    used_defaults: BTreeSet<Box<str>>,
+    pub(super) used_defaults: BTreeSet<Box<str>>,
 }
 
 impl InputVariables {

@@ -1,0 +1,165 @@
+//! The trial of a fix: applies its edits to a copy of the snapshot, and compares the changes of all
+//! stacks.
+
+mod new_harm;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::Source;
+use crate::engine::analysis::{EditedFiles, Snapshot};
+use crate::engine::plan::{Action, Stack};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{Refusal, RowId, StackId};
+
+use super::Edit;
+
+/// The reason why some edits are not safe.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TrialFailure {
+    #[error("the edits do not fit the text of {0}")]
+    Misfit(Box<str>),
+    #[error("{0} would have a syntax error")]
+    SyntaxError(Box<str>),
+    #[error("{0} would get another state or another module")]
+    Unpredictable(StackId),
+    #[error("the plan of {0} would fail, because {1}")]
+    Refused(StackId, Refusal),
+    #[error("the next apply of {stack} would {verb} {address}")]
+    Removal {
+        stack: StackId,
+        verb: &'static str,
+        address: String,
+    },
+    #[error("{cause} would {verb} {victim}")]
+    Harm {
+        cause: String,
+        verb: &'static str,
+        victim: String,
+    },
+}
+
+/// The snapshot after some edits. It has a prediction for each edited stack, in place of a real plan.
+///
+/// # Errors
+/// The edits cause a problem. One that exists without them does not count.
+pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, TrialFailure> {
+    let files = edit_files(snapshot, edits)?;
+    let (after, diff) = snapshot
+        .with_files(&files)
+        .map_err(TrialFailure::Unpredictable)?;
+    let mut before = snapshot.clone();
+    if diff
+        .stacks
+        .iter()
+        .any(|id| snapshot.stacks.lazy(*id).plan.is_some())
+    {
+        // The differences between a real plan and a prediction do not come from the edits.
+        let old = files
+            .keys()
+            .filter_map(|path| Some((path.clone(), read_file(snapshot, path)?)));
+        (before, _) = snapshot
+            .with_files(&old.collect())
+            .map_err(TrialFailure::Unpredictable)?;
+    }
+    for &id in &diff.stacks {
+        check_refusals(&before.stacks[id], &after.stacks[id])?;
+        check_removals(&before.stacks[id], &after.stacks[id])?;
+    }
+    new_harm::check(&before, &after, &diff)?;
+    Ok(after)
+}
+
+/// A configuration file or a data file.
+fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
+    let parse = || Some(ConfigFile::parse(path.clone(), snapshot.source(path)?.clone()).into());
+    snapshot.file(path).cloned().or_else(parse)
+}
+
+/// The new version of each edited file, under each of its names.
+fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialFailure> {
+    let mut by_file: BTreeMap<&Path, Vec<&Edit>> = BTreeMap::new();
+    for edit in edits {
+        by_file
+            .entry(snapshot.resolve_symlink(&edit.location.path))
+            .or_default()
+            .push(edit);
+    }
+    let mut files = EditedFiles::new();
+    for (target, edits) in by_file {
+        let names = Vec::from_iter(snapshot.links_to(target).cloned().chain([target.into()]));
+        let misfit = || TrialFailure::Misfit(snapshot.relative(target));
+        // The target of a link can be outside of the workspace.
+        let mut known = [&edits[0].location.path].into_iter().chain(&names);
+        let old = known
+            .find_map(|it| read_file(snapshot, it))
+            .ok_or_else(misfit)?;
+        if snapshot.is_generated_in_memory(target) {
+            return Err(misfit());
+        }
+        let bytes = Edit::apply_all(old.source().text().as_bytes(), edits).ok_or_else(misfit)?;
+        let source = Source::new(str::from_utf8(&bytes).map_err(|_| misfit())?);
+        for name in names.iter().filter(|it| snapshot.source(it).is_some()) {
+            files.insert(
+                name.clone(),
+                ConfigFile::parse(name.clone(), source.clone()).into(),
+            );
+        }
+        let errors = files[&old.path].syntax_errors();
+        if !errors.is_empty() && errors.len() > old.syntax_errors().len() {
+            return Err(TrialFailure::SyntaxError(snapshot.relative(target)));
+        }
+    }
+    Ok(files)
+}
+
+fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
+    let count_generated_errors = |stack: &Stack| -> usize {
+        let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
+        generated.map(|it| it.file.syntax_errors().len()).sum()
+    };
+    if count_generated_errors(after) > count_generated_errors(before) {
+        return Err(TrialFailure::SyntaxError(
+            format!("the generated code of {}", after.id).into(),
+        ));
+    }
+    let Some((old, new)) = before.tree.as_ref().zip(after.tree.as_ref()) else {
+        return Ok(());
+    };
+    match new.find_refusals().difference(&old.find_refusals()).next() {
+        Some(refusal) => Err(TrialFailure::Refused(after.id, refusal.clone())),
+        None => Ok(()),
+    }
+}
+
+fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
+    // A deposed object has the address of the current one. Only recorded rows keep their position.
+    let key =
+        |stack: &Stack, row: RowId| (stack.record(row).map(|_| row), stack.address(row).clone());
+    let known: HashSet<_> = removed_rows(before).map(|row| key(before, row)).collect();
+    let Some(row) = removed_rows(after).find(|row| !known.contains(&key(after, *row))) else {
+        return Ok(());
+    };
+    Err(TrialFailure::Removal {
+        stack: after.id,
+        verb: match after.rows[row].change.action {
+            Action::Destroy => "destroy",
+            Action::Rename => "rename",
+            _ => "replace",
+        },
+        address: after.address(row).to_string(),
+    })
+}
+
+/// The rows whose object, slot or list the next apply removes. A row can occur twice.
+pub(super) fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
+    let rows = stack.rows.iter_enumerated();
+    let objects = rows.filter(|(_, row)| row.change.action.removes_object());
+    let uses = stack.overlap_uses.iter().filter(|used| {
+        used.action == Action::Destroy && !stack.rows[used.row].change.action.removes_object()
+    });
+    objects.map(|(id, _)| id).chain(uses.map(|used| used.row))
+}

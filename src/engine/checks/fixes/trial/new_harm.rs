@@ -1,0 +1,123 @@
+//! Compares the harm between stacks before and after some edits.
+
+use std::collections::HashMap;
+
+use arcstr::ArcStr;
+
+use crate::engine::analysis::{Snapshot, SnapshotDiff};
+use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef};
+use crate::engine::plan::{Action, ResolvedRow};
+use crate::identity::{Address, IdOrigin, Identity};
+use crate::inputs::project::StackId;
+
+use super::TrialFailure;
+
+/// A party by its address, because an edit changes the positions of new rows. The last part is the
+/// name of an output.
+type PartyKey = (StackId, Option<Address>, Option<ArcStr>);
+
+/// Fails if a party does or suffers worse harm than before.
+pub(super) fn check(
+    before: &Snapshot,
+    after: &Snapshot,
+    diff: &SnapshotDiff,
+) -> Result<(), TrialFailure> {
+    let conflicts = find_harm(after, diff);
+    if conflicts.is_empty() {
+        return Ok(());
+    }
+    let mut worst: HashMap<PartyKey, Harm> = HashMap::new();
+    for (harm, conflict) in find_harm(before, diff) {
+        for party in conflict.parties() {
+            let known = worst
+                .entry(party_key(before, &conflict, party))
+                .or_insert(harm);
+            *known = harm.max(*known);
+        }
+    }
+    for (harm, conflict) in conflicts {
+        let is_worse = |party| worst.get(&party_key(after, &conflict, party)) < Some(&harm);
+        let rows = conflict.parties().filter_map(RowOrStack::row);
+        let mut edited = rows.filter(|row| diff.stacks.contains(&row.stack));
+        if conflict.parties().any(is_worse) && !edited.any(|row| is_revealed(before, after, row)) {
+            return Err(describe_harm(after, harm, &conflict));
+        }
+    }
+    Ok(())
+}
+
+fn find_harm(snapshot: &Snapshot, diff: &SnapshotDiff) -> Vec<(Harm, Conflict)> {
+    let conflicts = diff.shared.iter().flat_map(|key| snapshot.conflicts(key));
+    conflicts.filter_map(|it| Some((it.harm?, it))).collect()
+}
+
+fn party_key(snapshot: &Snapshot, conflict: &Conflict, party: RowOrStack) -> PartyKey {
+    let address = match party.row() {
+        Some(row) if !row.stack.is_elsewhere() => Some(snapshot.address(row).clone()),
+        _ => None,
+    };
+    (
+        party.stack,
+        address,
+        conflict.missing_output().map(|it| it.name.clone()),
+    )
+}
+
+/// Whether the edits change only the declared identity of a row. Its harm then existed before, and a
+/// wrong realm or an opt-out hid it.
+fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
+    let (stack, new) = (before.stack(at), after.row(at));
+    let old = match stack.record(at.row) {
+        Some(_) => Some(&stack.rows[at.row]),
+        None => stack.rows.iter().find(|row| row.address == new.address),
+    };
+    let Some(old) = old else {
+        // A new resource without an identity has no row.
+        let block = stack.tree.as_ref().and_then(|tree| {
+            let Address {
+                module,
+                mode,
+                resource_type,
+                name,
+                ..
+            } = &new.address;
+            stack
+                .node_module(tree.find(module)?)
+                .resource(*mode, resource_type, name)
+        });
+        return block.is_some() && new.change.action == Action::Create;
+    };
+    let action = |row: &ResolvedRow| match row.change.action {
+        Action::Update => Action::Keep,
+        action => action,
+    };
+    let declaration = |it: &Identity| {
+        (
+            it.realm.clone(),
+            (it.origin == IdOrigin::Declared).then(|| it.id.clone()),
+        )
+    };
+    let declarations = |row: &ResolvedRow| row.objects().map(|it| it.map(declaration));
+    action(old) == action(new) && declarations(old) != declarations(new)
+}
+
+fn describe_harm(snapshot: &Snapshot, harm: Harm, conflict: &Conflict) -> TrialFailure {
+    let describe = |party: RowOrStack| match party.row().and_then(|it| snapshot.address_text(it)) {
+        Some(address) => format!("{address} of {}", party.stack),
+        None => party.stack.to_string(),
+    };
+    let cause = conflict.causes[0];
+    let victim = conflict.victims.iter().find(|victim| victim.party != cause);
+    TrialFailure::Harm {
+        cause: describe(cause),
+        verb: match harm {
+            Harm::Overwrites => "overwrite",
+            Harm::Fails => "fail because of",
+            Harm::TakesOver => "take over",
+            Harm::Breaks => "break",
+            Harm::Renames => "rename",
+            Harm::Destroys => "destroy",
+        },
+        victim: describe(victim.map_or(cause, |it| it.party)),
+    }
+}

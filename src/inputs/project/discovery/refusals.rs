@@ -1,0 +1,161 @@
+//! Finds the `moved`, `removed` and `import` blocks, and the repeated declarations, for which Terraform
+//! refuses to plan.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use crate::inputs::config::{BlockRef, MoveEndpoint, MovedBlock};
+
+use super::tree::{ModuleTree, NodeId};
+
+/// A reason why the plan fails. The address is relative to the module of the block.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error("the `moved` blocks of {0} are ambiguous")]
+    AmbiguousMoves(String),
+    #[error("{0} is moved, but still declared")]
+    MovedButDeclared(String),
+    #[error("{0} is removed, but still declared")]
+    RemovedButDeclared(String),
+    #[error("{0} is imported, but not declared")]
+    ImportWithoutTarget(String),
+    #[error("{0} is imported twice")]
+    ImportedTwice(String),
+    #[error("{0} is imported in a called module")]
+    ImportInModule(String),
+    #[error("{0} is declared twice")]
+    DeclaredTwice(String),
+}
+
+impl ModuleTree {
+    /// Finds only certain refusals: a module that was not read may declare anything.
+    pub(crate) fn find_refusals(&self) -> BTreeSet<Refusal> {
+        let mut refusals = BTreeSet::from_iter(self.find_refused_moves());
+        let mut imported = HashSet::new();
+        for (node, block) in self.refactoring_blocks("import") {
+            refusals.extend(self.check_import(node, block, &mut imported));
+        }
+        for (node, block) in self.refactoring_blocks("removed") {
+            if let Some(from) = MoveEndpoint::from_target(block)
+                && self.declares(node, &from) == Some(true)
+            {
+                refusals.insert(Refusal::RemovedButDeclared(from.to_string()));
+            }
+        }
+        for pair in self
+            .distinct_modules()
+            .flat_map(|it| it.resources().windows(2))
+        {
+            if let Some(first @ (_, resource_type, name)) = pair[0].base().resource()
+                && pair[1].base().resource() == Some(first)
+            {
+                refusals.insert(Refusal::DeclaredTwice(format!("{resource_type}.{name}")));
+            }
+        }
+        refusals
+    }
+
+    /// The `moved`, the `removed` or the `import` blocks of all modules.
+    pub(crate) fn refactoring_blocks(
+        &self,
+        keyword: &str,
+    ) -> impl Iterator<Item = (NodeId, &BlockRef)> {
+        let nodes = self.current_nodes();
+        let blocks =
+            nodes.flat_map(|(id, node)| node.module.refactorings.iter().map(move |it| (id, it)));
+        blocks.filter(move |(_, block)| block.block().keyword == keyword)
+    }
+
+    /// An address as the module of `node` writes it, then as each called module on its path does.
+    pub(crate) fn relative_addresses(
+        &self,
+        node: NodeId,
+        address: &MoveEndpoint,
+    ) -> impl Iterator<Item = (NodeId, MoveEndpoint)> {
+        std::iter::successors(Some((node, address.clone())), |(node, address)| {
+            Some((
+                self.child(*node, address.first_call()?)?,
+                address.inside_first_call()?,
+            ))
+        })
+    }
+
+    fn check_import(
+        &self,
+        node: NodeId,
+        block: &BlockRef,
+        imported: &mut HashSet<MoveEndpoint>,
+    ) -> Option<Refusal> {
+        let to = MoveEndpoint::from_target(block)?;
+        if node != NodeId::ROOT {
+            return Some(Refusal::ImportInModule(to.to_string()));
+        }
+        if self.declares(node, &to) == Some(false) {
+            return Some(Refusal::ImportWithoutTarget(to.to_string()));
+        }
+        // `for_each` may be empty.
+        let body = block.body();
+        let is_repeated = body.attribute("for_each").is_none()
+            && !imported.insert(MoveEndpoint::from_expression(body.attribute("to")?)?);
+        is_repeated.then(|| Refusal::ImportedTwice(to.to_string()))
+    }
+
+    fn find_refused_moves(&self) -> Vec<Refusal> {
+        let blocks = self.refactoring_blocks("moved");
+        let moves = Vec::from_iter(
+            blocks.filter_map(|(node, it)| Some((node, MovedBlock::from_block(it)?))),
+        );
+        let mut refusals = Vec::new();
+        for (node, moved) in &moves {
+            if !moved.moves_instance() && self.declares(*node, &moved.from) == Some(true) {
+                refusals.push(Refusal::MovedButDeclared(moved.from.to_string()));
+            }
+        }
+        let forwards = moves
+            .iter()
+            .map(|(node, it)| (*node, it.moves_instance(), [&it.from, &it.to]));
+        let backwards = moves
+            .iter()
+            .map(|(node, it)| (*node, it.moves_instance(), [&it.to, &it.from]));
+        refusals.extend(self.find_forks(forwards));
+        refusals.extend(self.find_forks(backwards));
+        refusals
+    }
+
+    /// Finds the addresses from which moves lead to two different ones. A move of one instance does
+    /// not compete with that of a whole block.
+    fn find_forks<'a>(
+        &self,
+        moves: impl Iterator<Item = (NodeId, bool, [&'a MoveEndpoint; 2])> + Clone,
+    ) -> Vec<Refusal> {
+        let ends = moves
+            .clone()
+            .map(|(node, is_instance, [start, end])| ((node, is_instance, start.clone()), end));
+        let ends: HashMap<_, _> = ends.collect();
+        let mut forks = Vec::new();
+        for (node, is_instance, [start, end]) in moves {
+            for (inner, relative) in self.relative_addresses(node, start) {
+                if let Some(&other) = ends.get(&(inner, is_instance, relative))
+                    && !self
+                        .relative_addresses(node, end)
+                        .any(|(at, own)| at == inner && own == *other)
+                {
+                    forks.push(Refusal::AmbiguousMoves(start.to_string()));
+                }
+            }
+        }
+        forks
+    }
+
+    /// Whether the block of a resource or a call exists. `None` if its module was not read.
+    fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
+        let (node, address) = self.relative_addresses(node, address).last()?;
+        let node = &self.nodes()[node];
+        if node.is_outdated {
+            return None;
+        }
+        if !address.starts_in(&node.module) {
+            return node.module.is_complete().then_some(false);
+        }
+        address.inside_first_call().is_none().then_some(true)
+    }
+}
