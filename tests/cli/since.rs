@@ -2,6 +2,7 @@
 
 mod assumed_states;
 mod git;
+mod moved_stacks;
 mod new_findings;
 
 use std::fs;

@@ -48,8 +48,9 @@ impl<'a> PathSelection<'a> {
             return entry_files.any(|file| is_in_paths(self.paths, file))
                 || !stacks_using(self.snapshot, path).is_disjoint(&self.stacks);
         }
-        let is_about_apply =
-            finding.caused_harm() > Some(Harm::Overwrites) || finding.is_about_order();
+        let is_about_apply = finding.caused_harm() > Some(Harm::Overwrites)
+            || finding.is_about_order()
+            || !finding.moved_stacks.is_empty();
         finding.responsible_stacks().any(|stack| {
             self.stacks.contains(&stack) || is_about_apply && self.changed_stacks.contains(&stack)
         })

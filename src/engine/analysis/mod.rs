@@ -1,6 +1,7 @@
 //! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
 //! edit, and the difference between two of them.
 
+mod abandoned_states;
 mod configuration_digest;
 mod configured_ids;
 mod conflicts;
@@ -30,6 +31,7 @@ mod update;
 mod used_objects;
 mod workspace_prefixes;
 
+pub(crate) use abandoned_states::{AbandonedState, StateContent};
 pub(crate) use coverage::{Coverage, Gap};
 pub use diff::SnapshotDiff;
 pub(crate) use preview::Preview;

@@ -4,6 +4,7 @@
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
 
 mod assumptions;
+mod heirs;
 mod imports;
 mod missing_modules;
 mod orphans;
@@ -18,7 +19,8 @@ use crate::engine::claims::RowRef;
 use crate::engine::plan::LazyStack;
 use crate::inputs::project::{PendingChanges, StackId, StackInput, StateAddress, Workspace};
 
-use super::{Analyzer, Snapshot, SnapshotDiff};
+use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
+use heirs::find_inherited_states;
 use orphans::{OrphanedRead, find_orphaned_reads};
 use successors::{find_successors, has_configuration};
 
@@ -32,6 +34,8 @@ pub(crate) struct Revision {
     edited: BTreeSet<StackId>,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
+    /// Those of these states whose configuration lives on at another address.
+    pub(super) inherited_states: Vec<AbandonedState>,
     pub(crate) orphaned_reads: BTreeSet<OrphanedRead>,
 }
 
@@ -117,10 +121,13 @@ impl Revision {
             successors,
             edited,
             abandoned_states,
+            inherited_states: Vec::new(),
             orphaned_reads: BTreeSet::new(),
         };
         let deleted = Vec::from_iter(revision.deleted_stacks());
         revision.orphaned_reads = find_orphaned_reads([older, current], &deleted);
+        revision.inherited_states =
+            find_inherited_states(&revision, [older, current], &diff.stacks);
         revision
     }
 
@@ -133,6 +140,19 @@ impl Revision {
     pub(crate) fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
         let successors = self.successors.iter();
         successors.filter_map(|(id, successor)| successor.is_none().then_some(*id))
+    }
+
+    /// The stacks that have the configuration of an older stack now.
+    pub(crate) fn heirs(&self, older: StackId) -> Vec<StackId> {
+        match self.inherited_states.iter().find(|it| it.former == older) {
+            Some(state) => state.heirs.clone(),
+            None => Vec::from_iter(self.successor(older)),
+        }
+    }
+
+    /// Today's id of a stack that had this name, if the change has touched it.
+    pub(crate) fn successor_by_name(&self, name: &str) -> Option<StackId> {
+        *self.successors.get(&StackId::new(name))?
     }
 
     pub(crate) fn is_edited(&self, stack: StackId) -> bool {

@@ -168,6 +168,7 @@ impl Finding {
         let entries = list.flat_map(|conflict| conflict.victims.iter());
         let new = entries.filter(|victim| victim.is_new).map(|it| &it.party);
         let stacks = self.parties.iter().chain(new).map(|party| party.stack);
+        let stacks = stacks.chain(self.moved_stacks.iter().copied());
         stacks.filter(|stack| !stack.is_elsewhere())
     }
 

@@ -75,6 +75,8 @@ pub struct Finding {
     pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
     /// The stacks whose states prove the problem, besides the parties of its conflict.
     pub(super) further_sources: Vec<StackId>,
+    /// The stacks whose new state address or directory causes the problem.
+    pub(crate) moved_stacks: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
     pub(crate) is_unnecessary: bool,
     /// Whether the severity comes from the settings.
@@ -160,6 +162,7 @@ impl Check {
             related: Vec::new(),
             elsewhere: Box::default(),
             further_sources: Vec::new(),
+            moved_stacks: Vec::new(),
             is_unnecessary: false,
             has_custom_severity: false,
             fix_data: FixData::None,

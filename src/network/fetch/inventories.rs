@@ -155,8 +155,8 @@ fn describe_kept_state(context: &FetchContext, name: &str) -> String {
     let stack = context.snapshot.stack_id(name);
     match stack.and_then(|id| context.snapshot.stacks.lazy(id).former_address()) {
         Some(address) => format!(
-            "the cached state of {name} is from {address}: move that state with \
-             `init -migrate-state`, or use `--force` to start without it"
+            "the cached state of {name} is from {address}: copy that state with `state pull` and \
+             `state push`, or use `--force` to start without it"
         ),
         None => format!("the cached state of {name} still counts: to delete it, use `--force`"),
     }

@@ -18,7 +18,7 @@ pub(super) fn find_successors(
     snapshots: [&Snapshot; 2],
     changed: &BTreeSet<StackId>,
 ) -> BTreeMap<StackId, Option<StackId>> {
-    let [older, current] = snapshots.map(|snapshot| {
+    let [mut older, current] = snapshots.map(|snapshot| {
         let stacks = changed
             .iter()
             .filter_map(|id| snapshot.stacks.get_lazy(*id));
@@ -27,6 +27,13 @@ pub(super) fn find_successors(
             stack,
             address: stack.find_state_address(),
         }))
+    });
+    // Without its backend file, the stored state of `a@prod` looks like a Terraform workspace.
+    older.retain(|old| {
+        let new = snapshots[1].stacks.get_lazy(old.stack.id);
+        old.stack.foreign_state.is_none()
+            || old.stack.origin.is_backend_file()
+            || new.is_none_or(|new| !new.origin.is_backend_file())
     });
     let mut pairs = StackPairs {
         older,

@@ -24,6 +24,7 @@ pub const ALL: &[Check] = &[
     stacks::breaks_reader::CHECK,
     stacks::missing_output::CHECK,
     stacks::missing_stack::CHECK,
+    stacks::abandoned_state::CHECK,
     stacks::shared_state::CHECK,
     stacks::apply_order::CHECK,
     stacks::unknown_scope::CHECK,

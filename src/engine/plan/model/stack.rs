@@ -119,6 +119,11 @@ impl Deref for Stack {
 }
 
 impl Stack {
+    /// Whether the next apply adds resources that have no row, because their identity is unknown.
+    pub(crate) fn has_unidentified_resources(&self) -> bool {
+        !self.unidentified.is_empty()
+    }
+
     pub(in crate::engine::plan) fn new(
         mut context: StackContext,
         mut plan: StackPlan,

@@ -78,6 +78,11 @@ impl StackDefinition {
         state.file.cached_at.is_some().then_some(state)
     }
 
+    /// Whether its directory has further stacks.
+    pub(crate) fn has_siblings(&self) -> bool {
+        self.siblings != SiblingStacks::None
+    }
+
     /// The name without `@NAME`.
     pub(crate) fn base_name(&self) -> &str {
         self.origin.directory().unwrap_or(&self.name)

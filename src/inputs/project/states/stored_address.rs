@@ -60,15 +60,11 @@ impl StackInput {
 impl StackDefinition {
     /// The address of a stored state that no longer belongs to the stack.
     pub(crate) fn former_address(&self) -> Option<&str> {
-        let address = self.foreign_state.as_ref().and(self.abandoned_address())?;
-        Some(&address.text)
-    }
-
-    /// The address of a stored state that no apply writes any more, because the backend of the stack
-    /// has changed or its configuration is gone.
-    pub(crate) fn abandoned_address(&self) -> Option<&StoredAddress> {
-        let state = &self.foreign_state.as_ref().or(self.orphaned_copy())?.file;
-        state.address.as_ref().filter(|_| !state.is_absent)
+        let state = &self.foreign_state.as_ref()?.file;
+        if state.is_absent {
+            return None;
+        }
+        Some(&state.address.as_ref()?.text)
     }
 
     /// Sets an inventory from another address aside, or takes it back after an edit of the backend.

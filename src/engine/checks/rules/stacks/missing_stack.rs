@@ -18,6 +18,8 @@
 //! `check --since` also reports a data source that reads an object of a deleted stack, unless another
 //! stack manages that object.
 //!
+//! The finding also counts for `check PATH` of the stack that has moved.
+//!
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
 //! # Example
@@ -81,13 +83,16 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     addresses.sort_unstable();
     let stacks = snapshot.stacks.iter_lazy();
     let former_owners: FxHashMap<&str, &LazyStack> = stacks
-        .filter_map(|stack| Some((&*stack.abandoned_address()?.digest, &**stack)))
+        .filter_map(|stack| {
+            let address = snapshot.abandoned_copy(stack)?.file.address.as_ref()?;
+            Some((&*address.digest, &**stack))
+        })
         .collect();
     for address in addresses {
         if let StateAddress::Unit(directory) = address {
             findings.extend(unit_findings(snapshot, address, directory));
         } else if let Some(former) = FormerOwner::find(snapshot, address, &former_owners)
-            && !has_other_owner(snapshot, address)
+            && !snapshot.is_state_written(address)
         {
             findings.extend(state_findings(snapshot, address, &former));
         }
@@ -98,8 +103,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 /// The stack that had a state address.
 struct FormerOwner<'a> {
     stack: StackId,
-    /// The stack today. `None` if its configuration is gone.
-    successor: Option<StackId>,
+    /// The stacks that have its configuration today.
+    heirs: Vec<StackId>,
     /// The revision that shows the address. `None` if a stored state does.
     revision: Option<&'a str>,
 }
@@ -113,9 +118,16 @@ impl<'a> FormerOwner<'a> {
     ) -> Option<Self> {
         let digest = address.to_stored(&snapshot.root).map(|it| it.digest);
         if let Some(stack) = digest.and_then(|digest| stored.get(&*digest)) {
+            let mut heirs = snapshot.find_heirs_of_copy(stack);
+            if heirs.is_empty()
+                && let Some(revision) = &snapshot.revision
+                && revision.former_owner(address).is_some()
+            {
+                heirs = revision.heirs(stack.id);
+            }
             return Some(Self {
                 stack: stack.id,
-                successor: stack.former_address().map(|_| stack.id),
+                heirs,
                 revision: None,
             });
         }
@@ -123,7 +135,7 @@ impl<'a> FormerOwner<'a> {
         let stack = revision.former_owner(address)?;
         Some(Self {
             stack,
-            successor: revision.successor(stack),
+            heirs: revision.heirs(stack),
             revision: Some(&*revision.name),
         })
     }
@@ -146,6 +158,11 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
                 .with_label(describe_failure(dependency))
                 .with_help("correct the path, or remove the dependency");
             finding.parties.push(reader.into());
+            if let Some(revision) = &snapshot.revision {
+                finding
+                    .moved_stacks
+                    .extend(revision.successor_by_name(&name));
+            }
             findings.push(finding);
         }
     }
@@ -160,26 +177,21 @@ fn describe_failure(dependency: &DeclaredDependency) -> &'static str {
     }
 }
 
-/// Whether another Terraform workspace, or a stack of another repository, writes the state.
-fn has_other_owner(snapshot: &Snapshot, address: &StateAddress) -> bool {
-    snapshot.claim_indexes().any(|claims| {
-        let states = &claims.states;
-        !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
-    })
-}
-
 fn state_findings(
     snapshot: &Snapshot,
     address: &StateAddress,
     former: &FormerOwner,
 ) -> Vec<Finding> {
     let (owner, name) = (former.stack, address.describe(&snapshot.root));
-    let (label, help) = match former.successor {
-        Some(successor) => (
+    let (label, help) = match former.heirs.len() {
+        count @ 1.. => (
             format!("{owner} had the state {name}, but its backend has changed"),
-            format!("read the new address of {successor}, or restore its backend"),
+            format!(
+                "read the new address of {} once the state is there, or restore its backend",
+                join_briefly(count, &former.heirs)
+            ),
         ),
-        None => (
+        0 => (
             format!("{owner} had the state {name}, but its configuration is gone"),
             format!("read another state, or restore {owner}"),
         ),
@@ -206,6 +218,7 @@ fn state_findings(
             .with_help(&help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
+        finding.moved_stacks.clone_from(&former.heirs);
         Some(finding)
     });
     findings.collect()
@@ -253,6 +266,9 @@ fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding
             first.severity = Severity::Information;
         }
         first.parties.extend(group.iter().map(|it| it.parties[0]));
+        first
+            .moved_stacks
+            .extend(group.iter().flat_map(|it| &it.moved_stacks));
         let others = first.parties[1..].iter().map(|party| party.stack);
         let others = (!group.is_empty()).then(|| join_briefly(group.len(), others));
         first.with_notes(others.map(|names| format!("this also affects {names}")))

@@ -1,5 +1,6 @@
 //! Checks that compare stacks.
 
+pub(crate) mod abandoned_state;
 pub(crate) mod apply_order;
 pub(crate) mod breaks_reader;
 pub(crate) mod dependency_cycle;

@@ -1,0 +1,191 @@
+//! Finds the states that stay at their old address while their configuration gets a new one.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeSet, HashSet};
+
+use crate::engine::plan::{Action, LazyStack};
+use crate::identity::Mode;
+use crate::inputs::project::{StackId, StackInput, StackState, StateAddress};
+
+use super::Snapshot;
+
+/// A state that no stack writes any more.
+#[derive(Clone)]
+pub(crate) struct AbandonedState {
+    /// The stack that wrote it.
+    pub(crate) former: StackId,
+    /// The old address, for users.
+    pub(crate) address: String,
+    /// The number of its managed resources. `None` if only an older revision shows the state.
+    pub(crate) resource_count: Option<usize>,
+    /// The stacks that have its configuration now. Never empty. A split gives several.
+    pub(crate) heirs: Vec<StackId>,
+}
+
+/// The content of the state at the present address of a stack.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StateContent {
+    Resources(usize),
+    /// There is no state, or it has no managed resource.
+    Empty,
+    Unknown,
+}
+
+impl StateContent {
+    pub(crate) fn new(stack: &StackInput) -> Self {
+        if let Some(plan) = stack.given_plan() {
+            return Self::from_count(plan.prior_state.managed_rows().count());
+        }
+        let address = stack.stored_address(&stack.workspace).map(|it| it.digest);
+        let is_from_address = |state: &&StackState| match &state.file.address {
+            Some(stored) => Some(&stored.digest) == address.as_ref(),
+            // Only a local state, or a copy of one, is known to be from here without an address.
+            None => address.is_none(),
+        };
+        match stack.local_state().filter(is_from_address) {
+            Some(state) => Self::from_count(state.file.managed_rows().count()),
+            None if stack.is_never_applied() => Self::Empty,
+            None => Self::Unknown,
+        }
+    }
+
+    fn from_count(count: usize) -> Self {
+        match count {
+            0 => Self::Empty,
+            _ => Self::Resources(count),
+        }
+    }
+
+    pub(super) fn has_resources(self) -> bool {
+        matches!(self, Self::Resources(_))
+    }
+}
+
+impl Snapshot {
+    /// The abandoned states whose heirs would create their resources again.
+    pub(crate) fn abandoned_states(&self) -> Vec<AbandonedState> {
+        let mut states = self.find_abandoned_copies();
+        if let Some(revision) = &self.revision {
+            let stored = BTreeSet::from_iter(states.iter().map(|state| state.former));
+            let older = revision.inherited_states.iter();
+            states.extend(older.filter(|it| !stored.contains(&it.former)).cloned());
+        }
+        // After a split, one heir can get the whole state, and the others are new environments.
+        states.retain(|state| {
+            let mut heirs = state.heirs.iter().map(|id| self.stacks.lazy(*id));
+            heirs.clone().all(|heir| may_lack_state(heir))
+                && heirs.any(|heir| !imports_everything(heir))
+        });
+        states
+    }
+
+    /// The stored copy of a state that the stack no longer writes.
+    pub(crate) fn abandoned_copy<'a>(&self, stack: &'a StackInput) -> Option<&'a StackState> {
+        if let Some(copy) = stack.foreign_state.as_ref().or(stack.orphaned_copy()) {
+            return Some(copy).filter(|copy| !copy.file.is_absent);
+        }
+        let copy = stack.local_state()?;
+        if copy.file.address.is_none() || self.replacing_backend_files(stack).is_empty() {
+            return None;
+        }
+        Some(copy)
+    }
+
+    /// The stacks of the backend files beside a stack that has no address without such a file. Only
+    /// its stored copy keeps that stack alive.
+    pub(super) fn replacing_backend_files(&self, stack: &StackInput) -> Vec<StackId> {
+        if !stack.has_siblings() || stack.origin.is_backend_file() || stack.address_gap().is_none()
+        {
+            return Vec::new();
+        }
+        let siblings = self.stacks.iter_lazy();
+        let siblings =
+            siblings.filter(|it| it.origin.is_backend_file() && it.directory == stack.directory);
+        siblings.map(|sibling| sibling.id).collect()
+    }
+
+    /// Whether a stack writes the state, also in another Terraform workspace or repository.
+    pub(crate) fn is_state_written(&self, address: &StateAddress) -> bool {
+        self.claim_indexes().any(|claims| {
+            let states = &claims.states;
+            !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
+        })
+    }
+
+    /// The recorded and the predicted ids of the objects that a stack manages.
+    pub(super) fn managed_ids_of(&self, stack: StackId) -> HashSet<&str> {
+        let objects = self.claims.facts(stack).managed_ids();
+        objects.map(|object| object.id).collect()
+    }
+
+    fn find_abandoned_copies(&self) -> Vec<AbandonedState> {
+        let written = LazyCell::new(|| {
+            let stacks = self.stacks.iter_lazy();
+            let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
+            HashSet::<_>::from_iter(addresses.map(|address| address.digest))
+        });
+        let mut states = Vec::new();
+        for stack in self.stacks.iter_lazy() {
+            let Some(copy) = self.abandoned_copy(stack) else {
+                continue;
+            };
+            let Some(address) = &copy.file.address else {
+                continue;
+            };
+            let resource_count = copy.file.managed_rows().count();
+            if resource_count == 0 || written.contains(&address.digest) {
+                continue;
+            }
+            let heirs = self.find_heirs_of_copy(stack);
+            if !heirs.is_empty() {
+                states.push(AbandonedState {
+                    former: stack.id,
+                    address: address.text.to_string(),
+                    resource_count: Some(resource_count),
+                    heirs,
+                });
+            }
+        }
+        states
+    }
+
+    /// The stacks that have the configuration of an [abandoned copy](Self::abandoned_copy) now.
+    pub(crate) fn find_heirs_of_copy(&self, former: &LazyStack) -> Vec<StackId> {
+        if former.foreign_state.is_some() {
+            return vec![former.id];
+        }
+        if former.orphaned_copy().is_none() {
+            return self.replacing_backend_files(former);
+        }
+        // Without git, only an equal id shows where a directory went. Equal blocks do not, because
+        // all environments of a module have them.
+        let ids = self.managed_ids_of(former.id);
+        let others = self.stacks.iter_lazy();
+        let others = others.filter(|it| it.tree.is_some() && it.local_state().is_none());
+        let heirs = others.filter(|other| {
+            let mut objects = self.claims.facts(other.id).managed_ids();
+            other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
+        });
+        heirs.map(|heir| heir.id).collect()
+    }
+}
+
+/// With an unknown address or a placeholder, the stack may still write the old state.
+fn may_lack_state(stack: &StackInput) -> bool {
+    stack.find_state_address().is_some()
+        && !stack.is_template()
+        && stack.completeness.is_root_module()
+        && !StateContent::new(stack).has_resources()
+}
+
+/// Whether `import` blocks fill the new state.
+fn imports_everything(stack: &LazyStack) -> bool {
+    let stack = stack.force();
+    let rows = stack.rows.iter_enumerated();
+    let mut managed = rows
+        .filter(|(row, _)| stack.address(*row).mode == Mode::Managed)
+        .peekable();
+    managed.peek().is_some()
+        && managed.all(|(_, row)| row.change.action == Action::Import)
+        && !stack.has_unidentified_resources()
+}

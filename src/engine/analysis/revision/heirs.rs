@@ -1,0 +1,135 @@
+//! Finds the stacks that have the configuration of an older stack, but another state address.
+
+use std::collections::{BTreeSet, HashSet};
+
+use crate::engine::analysis::{AbandonedState, Snapshot, StateContent};
+use crate::identity::Mode;
+use crate::inputs::project::{StackId, StackInput, StateAddress};
+
+use super::Revision;
+use super::successors::has_configuration;
+
+/// A stack that the older revision lacks.
+struct AddedStack<'a> {
+    stack: &'a StackInput,
+    ids: HashSet<&'a str>,
+}
+
+pub(super) fn find_inherited_states(
+    revision: &Revision,
+    snapshots @ [older, current]: [&Snapshot; 2],
+    changed: &BTreeSet<StackId>,
+) -> Vec<AbandonedState> {
+    if revision.abandoned_states.is_empty() {
+        return Vec::new();
+    }
+    let added = find_added_stacks(revision, current, changed);
+    let mut states = Vec::new();
+    for (address, &former) in &revision.abandoned_states {
+        let old = older.stacks.lazy(former);
+        let resource_count = match StateContent::new(old) {
+            StateContent::Resources(count) => Some(count),
+            StateContent::Unknown if may_have_remote_resources(old, address) => None,
+            StateContent::Unknown | StateContent::Empty => continue,
+        };
+        let heirs = find_heirs(snapshots, old, revision.successor(former), &added);
+        let is_explained = heirs.iter().map(|id| current.stacks.lazy(*id)).any(|heir| {
+            has_address_without_options(heir, address)
+                || resource_count.is_none() && has_applied_workspace(current, heir)
+        });
+        if !heirs.is_empty() && !is_explained && !current.is_state_written(address) {
+            states.push(AbandonedState {
+                former,
+                address: address.describe(&older.root),
+                resource_count,
+                heirs,
+            });
+        }
+    }
+    states
+}
+
+fn find_added_stacks<'a>(
+    revision: &Revision,
+    current: &'a Snapshot,
+    changed: &BTreeSet<StackId>,
+) -> Vec<AddedStack<'a>> {
+    let successors = BTreeSet::from_iter(revision.successors.values().flatten().copied());
+    let stacks = changed
+        .difference(&successors)
+        .filter_map(|id| current.stacks.get_lazy(*id));
+    let stacks =
+        stacks.filter(|stack| has_configuration(stack) && stack.completeness.is_deployed());
+    let stacks = stacks.filter(|stack| current.replacing_backend_files(stack).is_empty());
+    let added = stacks.map(|stack| AddedStack {
+        stack,
+        ids: current.managed_ids_of(stack.id),
+    });
+    added.collect()
+}
+
+fn find_heirs(
+    [older, current]: [&Snapshot; 2],
+    old: &StackInput,
+    successor: Option<StackId>,
+    added: &[AddedStack],
+) -> Vec<StackId> {
+    let old_ids = older.managed_ids_of(old.id);
+    let mut heirs = Vec::new();
+    if let Some(id) = successor {
+        // A change can delete one caller of a module and add another. Only their names differ.
+        let ids = current.managed_ids_of(id);
+        if id == old.id || may_be_same_objects(&old_ids, &ids) {
+            heirs.push(id);
+        }
+    }
+    for new in added {
+        let is_split = successor.is_none() && new.stack.directory == old.directory;
+        if is_split || !new.ids.is_disjoint(&old_ids) {
+            heirs.push(new.stack.id);
+        }
+    }
+    heirs
+}
+
+/// Compares only the names, because a predicted id may lack its account.
+fn may_be_same_objects(old: &HashSet<&str>, new: &HashSet<&str>) -> bool {
+    let [old, new] = [old, new].map(|ids| {
+        HashSet::<_>::from_iter(ids.iter().filter_map(|id| id.rsplit([':', '/']).next()))
+    });
+    old.is_empty() || new.is_empty() || !old.is_disjoint(&new)
+}
+
+/// A directory without a backend and a state is usually an example.
+fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool {
+    let declares_resources = stack.module().is_some_and(|module| {
+        let mut resources = module
+            .resources()
+            .iter()
+            .filter_map(|it| it.base().resource());
+        module.calls.names().next().is_some() || resources.any(|(mode, ..)| mode == Mode::Managed)
+    });
+    matches!(address, StateAddress::Remote(_))
+        && !stack.is_template()
+        && stack.completeness.is_root_module()
+        && (declares_resources || !stack.has_all_files())
+}
+
+/// A backend file can add an environment, while the first one is still applied without a file.
+fn has_address_without_options(stack: &StackInput, address: &StateAddress) -> bool {
+    let Some(block) = stack.module().and_then(|module| module.backend()) else {
+        return false;
+    };
+    let own = StateAddress::new(&block.config, &stack.workspace, &stack.directory);
+    stack.origin.is_backend_file() && !stack.has_siblings() && own.as_ref() == Some(address)
+}
+
+/// If the states of the other Terraform workspaces were moved, `default` is probably unused.
+fn has_applied_workspace(snapshot: &Snapshot, stack: &StackInput) -> bool {
+    stack.has_siblings()
+        && snapshot.stacks.iter_lazy().any(|other| {
+            other.directory == stack.directory
+                && other.workspace != stack.workspace
+                && StateContent::new(other).has_resources()
+        })
+}
