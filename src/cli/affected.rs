@@ -37,8 +37,8 @@ pub(super) struct AffectedArgs {
     /// and list the stacks that were deleted
     #[arg(long, value_name = "REV")]
     since: Option<String>,
-    /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if no
-    /// order is safe
+    /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if stacks
+    /// wait for each other. The order prevents no destruction: run `check` too
     #[arg(long)]
     order: bool,
     /// The output format
@@ -152,8 +152,8 @@ fn render_waves(order: &ApplyOrder) -> String {
 fn report_order_problems(order: &ApplyOrder) -> ExitCode {
     for (later, earlier) in &order.outside {
         super::print_message(format!(
-            "warning: {later} must wait for {earlier}, which these files do not affect. Apply \
-             {earlier} first"
+            "warning: {later} must wait for {earlier}, which these files do not affect. Review \
+             the plan of {earlier}, because it has other changes. Apply {earlier} first"
         ));
     }
     order

@@ -2,7 +2,8 @@
 //!
 //! A stack must be applied after the stacks whose objects it reads. For the stacks of a cycle there
 //! is no such order: you cannot create them in a new account, and gantrycd cannot sort them. Remove
-//! one of the data sources, or move the object that it reads to another stack.
+//! one of the data sources, or move the object that it reads to another stack. A move needs an
+//! `import` block and a `removed` block with `destroy = false`: cut and paste alone destroys the object.
 //!
 //! Each data source on a cycle has a finding. The text output of `check` has one report for all
 //! stacks that depend on each other, and counts it once.

@@ -4,7 +4,8 @@
 //! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
 //! the apply fails halfway. The message says which, or names both.
 //!
-//! Move or delete the contents first, or [keep the parent](../next-apply.md#the-fix-keep-the-object).
+//! [Keep the parent](../next-apply.md#the-fix-keep-the-object), or delete the contents first. If you
+//! give them another parent, read the plan: most types are then replaced, and lose their data.
 //!
 //! # Example
 //!
@@ -89,6 +90,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .finding(&CHECK, title, &format!("is in the {noun}"))
         .with_detail(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_note(result)
-        .with_help(format!("change {stacks} first, or keep the {noun}"));
+        .with_help(format!(
+            "keep the {noun}, or change {stacks} first; moving the contents can replace them"
+        ));
     Some(wording.with_removal(finding))
 }

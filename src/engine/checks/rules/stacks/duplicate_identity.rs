@@ -2,7 +2,8 @@
 //!
 //! Each apply in one stack overwrites the changes of the other, and if one stack destroys the
 //! object, it is gone for both. gantrycd cannot put these stacks in an order. Keep the resource in
-//! one stack, and read it in the others with a data source. If the objects only look the same, for
+//! one stack, and replace it in the others by a data source and a `removed` block with
+//! `destroy = false`. If the objects only look the same, for
 //! example on two emulators, give them different realms.
 //!
 //! The quick fix "Read it here, manage it in STACK" turns the resource into a data source, changes

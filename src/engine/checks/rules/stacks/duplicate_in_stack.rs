@@ -1,7 +1,9 @@
 //! Two resources of one stack are the same object.
 //!
 //! Either the object was imported twice, or `count` or `for_each` repeats one id. gantrycd cannot
-//! tell which of the resources manages the object. Keep one of them, or give each its own id.
+//! tell which of the resources manages the object. If they are two objects, give each its own identity
+//! tag. Otherwise replace one by a `removed` block with `destroy = false`. Deleting its block, or
+//! changing its name, destroys the object for both.
 //!
 //! Two new resources with one name are reported too, even if the account is unknown: one provider
 //! configuration has one account. An unknown name counts if both blocks are in one module and have
@@ -68,7 +70,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        help: "give each its own id, or replace one by a `removed` block; a plain deletion would destroy the object",
+        help: "give each its own identity tag if they are two objects, or replace one by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }
@@ -91,7 +93,7 @@ mod tests {
             r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: give each its own id
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: give each its own identity tag
 resource "aws_iam_policy" "two" {
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
   count = 2

@@ -4,8 +4,9 @@
 //! `aws_iam_policy_attachment`, or the members of a Google IAM binding. Each apply deletes the
 //! children that the list lacks, without any edit. The other stack then creates them again.
 //!
-//! Replace the list by resources that add one child each, add the child to the list, or put the
-//! argument into `ignore_changes`.
+//! Add the child to the list, or put the argument into `ignore_changes`. You can also switch to
+//! resources that add one child each. If the resource with the list then goes away, replace it by a
+//! `removed` block with `destroy = false`: destroying it removes the children of all stacks.
 //!
 //! It is not reported if the configuration does not set the list, or if an unknown entry may be the
 //! child. If the list is in another repository, the finding is at the child.
@@ -35,7 +36,7 @@
 //!
 //! # Fixed
 //!
-//! Each stack adds only its own member.
+//! Each stack adds only its own member, and `live/access` forgets the binding.
 //!
 //! ```hcl
 //! #- live/access/main.tf
@@ -46,6 +47,12 @@
 //!   project = "shop-prod"
 //!   role    = "roles/cloudsql.client"
 //!   member  = "group:dba@shop.example"
+//! }
+//! removed {
+//!   from = google_project_iam_binding.sql
+//!   lifecycle {
+//!     destroy = false
+//!   }
 //! }
 //! ```
 
@@ -59,7 +66,7 @@ use crate::engine::plan::object_noun;
 use crate::identity::TagScheme;
 use crate::identity::overlap::OverlapRelation;
 
-use super::harm_wording::with_article;
+use super::harm_wording::{UNDO_OR_FORGET, with_article};
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -98,7 +105,7 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
             rule.list?,
             snapshot.describe_party(list)
         ))
-        .with_help(format!("add the {noun} to that list instead"));
+        .with_help(format!("add the {noun} to that list, and replace this block by a `removed` block with `destroy = false`"));
     Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }
 
@@ -119,9 +126,12 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             "destroying this resource removes each {noun}{object}, including {}",
             wording.row_names()
         );
-        return Some(wording.with_removal(finding).with_note(note).with_help(
-            help.unwrap_or("undo the change, or first remove the resource with a `removed` block"),
-        ));
+        return Some(
+            wording
+                .with_removal(finding)
+                .with_note(note)
+                .with_help(help.unwrap_or(UNDO_OR_FORGET)),
+        );
     }
     let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);
     let list = used.rule().list?;
@@ -132,7 +142,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         ),
         Some(additive) => (
             list,
-            format!("use {additive} instead, or add `{list}` to `ignore_changes`"),
+            format!(
+                "add `{list}` to `ignore_changes`, and use {additive} for new entries; deleting this block or emptying the list removes each {noun}"
+            ),
         ),
         None => (
             list,

@@ -241,7 +241,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .with_label(format!("each plan fails once {owner} is destroyed"))
             .with_note(format!("this holds if {} was applied", revision.name))
             .with_notes(read.is_scope_assumed.then_some(ASSUMED_SCOPE))
-            .with_help("manage the object in another stack, or stop reading it");
+            .with_help(format!("stop reading the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
         finding.parties.push(reader.into());
         finding.address = Some(read.address.to_string());
         Some(finding)

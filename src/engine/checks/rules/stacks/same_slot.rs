@@ -31,7 +31,8 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/invoices` uses another bucket.
+//! The stack `live/invoices` uses another bucket before its first apply. After an apply, this edit
+//! would delete the notifications of the first bucket.
 //!
 //! ```hcl
 //! #- live/invoices/main.tf
@@ -50,7 +51,7 @@ use crate::engine::claims::Harm;
 use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
-use super::harm_wording::with_article;
+use super::harm_wording::{UNDO_OR_FORGET, describe_collision_remedy, with_article};
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -79,7 +80,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Action::Destroy => {
             let help = describe_keep_fix(wording.snapshot, wording.cause);
             wording.with_removal(finding).with_help(help.unwrap_or(
-                "undo the change, or first remove the resource from one state with a `removed` block",
+                UNDO_OR_FORGET,
             ))
         }
         Action::Import => finding.with_help(
@@ -89,7 +90,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }))
-            .with_help(format!("manage the {noun} in only one stack, or use another one")),
+            .with_help(describe_collision_remedy(noun)),
         _ => finding
             .with_detail("each apply in one stack overwrites the changes of the other")
             .with_help(

@@ -55,7 +55,9 @@
 //! # Fixed
 //!
 //! Give the copy its own state, and run `init -reconfigure` in it. Do not use `-migrate-state`: it
-//! copies the state, so the next apply still destroys the resources of the original.
+//! copies the state, so the next apply still destroys the resources of the original. If the copy was
+//! applied already, [move its resources](../states.md#move-a-state) into its own state and out of the
+//! shared one. Otherwise the next apply of the original destroys them.
 //!
 //! ```hcl
 //! #- search/main.tf
@@ -211,7 +213,9 @@ fn describe_remedy(stack: &Stack, is_prefix: bool) -> String {
         }
         None => format!("change `{argument}` in the newer directory"),
     };
-    format!("{change}, and initialise it again without migrating the state")
+    format!(
+        "{change}, and initialise it again without migrating the state; if it was applied already, also move its resources out of this state, or the other apply destroys them"
+    )
 }
 
 #[cfg(test)]

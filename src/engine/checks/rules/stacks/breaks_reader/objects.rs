@@ -65,7 +65,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         "undo the change, or back up the data and restore it after the apply".to_owned()
     } else if !is_read && action != Action::Destroy {
         format!(
-            "add the new object beside the old one, apply {user} with the new id, and then delete the old one"
+            "add the new object beside the old one, apply {user} with the new id, and then delete the old one, which destroys any data in it"
         )
     } else {
         format!("change {user} first, or keep the object")

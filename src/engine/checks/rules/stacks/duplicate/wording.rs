@@ -4,7 +4,9 @@ use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
-use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::rules::stacks::harm_wording::{
+    UNDO_OR_FORGET, describe_change, describe_collision_remedy, with_article,
+};
 use crate::engine::checks::{Check, Finding, Severity};
 use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{
@@ -96,9 +98,7 @@ impl DuplicateWording<'_> {
             self.titled(format!("{} {verb} this {noun}", self.apply_of(cause)))
                 .with_note(change)
         };
-        finding.with_help(describe_keep_fix(self.snapshot, cause).unwrap_or(
-            "undo the change, or first remove the object from one state with a `removed` block",
-        ))
+        finding.with_help(describe_keep_fix(self.snapshot, cause).unwrap_or(UNDO_OR_FORGET))
     }
 
     /// An apply creates or imports an object that another resource has or creates.
@@ -124,9 +124,7 @@ impl DuplicateWording<'_> {
         if change.action == Action::Import {
             finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
         } else {
-            finding.with_help(format!(
-                "choose another name, or manage the {noun} only once"
-            ))
+            finding.with_help(describe_collision_remedy(noun))
         }
     }
 

@@ -4,6 +4,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::rules::stacks::harm_wording::describe_collision_remedy;
 use crate::engine::checks::{RelatedLocation, StackFindings, limit_related};
 use crate::engine::plan::{NewName, Stack, object_noun};
 use crate::inputs::project::StackId;
@@ -45,9 +46,7 @@ fn report(
             "{} of {} has the same name, so the apply fails, or both manage one {noun}",
             new.address, stack.name
         ))
-        .with_help(format!(
-            "choose another name, or manage the {noun} only once"
-        ));
+        .with_help(describe_collision_remedy(noun));
     finding.address = Some(new.address.to_string());
     let blocks = others().filter(|other| other.block != new.block);
     let blocks = blocks.filter_map(|it| Some((it, snapshot.resource_location(stack, it.block)?)));
