@@ -15,6 +15,7 @@ mod importing;
 mod many;
 pub mod mock;
 mod modules;
+mod moved_unit;
 mod never_applied;
 mod postgres;
 mod reach;

@@ -33,6 +33,22 @@ impl<'a> ObjectSet<'a> {
         }
     }
 
+    /// Whether other states together have all its addresses and ids. Addresses alone prove nothing,
+    /// because all environments of a module have them.
+    pub(crate) fn is_covered_by(&self, others: &[Self]) -> bool {
+        let mut addresses = self.addresses.keys();
+        !self.ids.is_empty()
+            && self
+                .ids
+                .iter()
+                .all(|id| others.iter().any(|other| other.ids.contains(id)))
+            && addresses.all(|address| {
+                others
+                    .iter()
+                    .any(|other| other.addresses.contains_key(address))
+            })
+    }
+
     /// Whether the object of a row is proven to be missing, and no other has replaced it.
     pub(crate) fn lacks_without_successor(&self, row: &StateRow) -> bool {
         find_id(row).is_some_and(|id| !self.ids.contains(id))

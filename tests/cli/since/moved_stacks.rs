@@ -91,6 +91,9 @@ fn a_stored_copy_follows_a_moved_directory_by_its_ids() {
     repository.add_stack("a", TOPIC);
     assert_eq!(repository.abandoned(""), ABANDONED);
     assert_eq!(repository.abandoned("--since=HEAD a"), ABANDONED);
+    // As after `state push`, the new state has another lineage.
+    repository.import_topic("a");
+    assert_eq!(repository.findings(""), NOTHING);
 }
 
 #[test]
@@ -107,6 +110,8 @@ fn a_split_into_backend_files_is_one_finding() {
         repository.import_state("a@dev", &[]);
         assert_eq!(repository.abandoned(options), expected, "{has_copy}");
         repository.import_topic("a@prod");
+        let status = repository.run("status").out;
+        assert!(!status.starts_with("a "), "{status}");
         assert_eq!(repository.abandoned("--since=HEAD"), NOTHING);
     }
 }
@@ -168,7 +173,7 @@ fn changes_that_leave_no_resources_behind_are_quiet() {
         },
     ];
     for (position, change) in changes.into_iter().enumerate() {
-        let repository = Repository::new(&[("a", TOPIC)]);
+        let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
         change(&repository);
         assert_eq!(repository.abandoned("--since=HEAD"), NOTHING, "{position}");
     }

@@ -60,7 +60,10 @@ fn moved_files_and_stacks_keep_their_findings_old() {
     repository.rename("b", "live/z");
     repository.edit("live/z/setup.tf", "\"b\"", "\"z\"");
     repository.commit();
-    assert_eq!(repository.findings("--since=HEAD^"), NOTHING);
+    assert_eq!(
+        repository.findings("--since=HEAD^"),
+        ["warning abandoned-state live/z"]
+    );
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! Finds the state files that make no stack: backups, downloads and outdated inventories.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use crate::inputs::project::StackOrigin;
+use crate::inputs::project::{StackOrigin, StateAddress};
+use crate::inputs::state::ObjectSet;
 
 use super::discover::FoundStack;
 
@@ -23,16 +24,52 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
                 .push((stack, version));
         }
     }
-    let mut is_copy = vec![false; stacks.len()];
+    let with_files = stacks.iter().filter(|stack| stack.origin.is_backend_file());
+    let split = HashSet::<_>::from_iter(with_files.map(|stack| &stack.directory));
+    let mut is_copy = Vec::from_iter(stacks.iter().map(|stack| {
+        (stack.module.is_none() || split.contains(&stack.directory))
+            && was_pushed_elsewhere(stack, stacks)
+    }));
     for versions in by_lineage.values() {
         for (stack, version @ (_, Reverse(position))) in versions {
             let mut others = versions.iter();
-            is_copy[*position] =
+            is_copy[*position] |=
                 others.any(|(other, theirs)| is_copy_of(stack, other, version < theirs));
         }
     }
     let mut is_copy = is_copy.into_iter();
     stacks.retain(|_| is_copy.next() == Some(false));
+}
+
+/// Whether an inventory is left from a stack whose state was moved. `state push` to an empty address
+/// starts a new lineage, so only the objects show this.
+fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
+    let Some(copy) = stack.state.as_ref().map(|state| &state.file) else {
+        return false;
+    };
+    if copy.address.is_none() || stack.origin.is_external() || stack.origin.is_backend_file() {
+        return false;
+    }
+    if let Some(module) = stack.module {
+        // With a complete `backend` block, the user can still apply the stack.
+        let is_partial = module.backend().is_some_and(|block| {
+            StateAddress::new(&block.config, stack.origin.workspace(), &stack.directory).is_none()
+        });
+        if !is_partial {
+            return false;
+        }
+    }
+    let heirs = all.iter().filter_map(|other| {
+        let state = &other.state.as_ref()?.file;
+        let may_be_heir = match stack.module {
+            Some(_) => other.origin.is_backend_file() && other.directory == stack.directory,
+            // Comparing the sizes first avoids loading the rows of each state.
+            None => other.module.is_some() && state.rows.len() == copy.rows.len(),
+        };
+        (may_be_heir && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
+    });
+    let heirs = Vec::from_iter(heirs);
+    !heirs.is_empty() && ObjectSet::new(copy).is_covered_by(&heirs)
 }
 
 /// Decides between two stacks whose states have one lineage. A copied directory stays a stack,

@@ -9,7 +9,7 @@
 //! If the stack should start empty, accept the finding. The old objects then stay, without a stack.
 //!
 //! The old address comes from [`check --since`](../since.md), or from a copy that `refresh` has
-//! stored. The title says "may" until `refresh` or a plan shows that the new address has no resources.
+//! stored. The title says "may" if the content of the new address is not stored, and no plan shows it.
 //! These cases have no finding:
 //!
 //! - The new state has resources, or `import` blocks cover all of them. After a split, one state with
@@ -35,7 +35,7 @@
 //! resource "aws_sqs_queue" "jobs" {}
 //! #- .gantrycd/state/jobs.json
 //! {"version": 1, "name": "jobs",
-//!  "backend": {"address": "s3:shop-states/jobs", "digest": "DIGEST"},
+//!  "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
 //!  "resources": [{"address": "aws_sqs_queue.jobs", "provider": "registry.terraform.io/hashicorp/aws"}]}
 //! ```
 //!
