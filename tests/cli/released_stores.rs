@@ -6,18 +6,12 @@ use std::fs;
 use crate::cli::{json, run};
 use crate::support::example::Example;
 use crate::support::released::{
-    assert_has_fields, assert_same_findings, released, write_repository,
+    RELEASES_WITH_INDEX, assert_has_fields, assert_same_findings, read_json, released, stored_by,
+    write_repository,
 };
+use crate::support::terraform::write_files;
 
-const RELEASES: [&str; 3] = ["e04a8bb", "344ec98", "1aa028a"];
-
-/// `a` and `b` share a bucket, a topic of Google and a log group with `skip_destroy`. `b` has deleted
-/// the block of the log group.
-fn stored_by(release: &str) -> Example {
-    let workspace = Example::copy_of(&released("mixed"));
-    Example::copy_of(&released(&format!("{release}/stored"))).copy_to(&workspace.path(".gantrycd"));
-    workspace
-}
+const RELEASES: [&str; 4] = ["e04a8bb", "344ec98", "1aa028a", "8bb9138"];
 
 /// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
 fn findings(workspace: &Example) -> Vec<String> {
@@ -108,13 +102,14 @@ fn an_inventory_proves_only_what_its_writer_knew() {
             "warning untaggable-type -",
         ]
     );
-    assert_eq!(findings(&stored_by("344ec98")), current);
-    assert_eq!(findings(&stored_by("1aa028a")), current);
+    for release in &RELEASES[1..] {
+        assert_eq!(findings(&stored_by(release)), current, "{release}");
+    }
 }
 
-/// The incidents of `tests/released/organization` in one workspace, with the inventories of 1aa028a
+/// The incidents of `tests/released/organization` in one workspace, with the inventories of a release
 /// in place of their states.
-fn incidents_with_inventories() -> Example {
+fn incidents_with_inventories(release: &str) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     for name in ["shop", "platform"] {
@@ -124,27 +119,31 @@ fn incidents_with_inventories() -> Example {
             .iter()
             .for_each(|path| fs::remove_file(path).unwrap());
     }
-    let stored = Example::copy_of(&released("1aa028a/organization/stored"));
+    let stored = Example::copy_of(&released(&format!("{release}/organization/stored")));
     stored.copy_to(&workspace.path(".gantrycd"));
     workspace
 }
 
 #[test]
 fn inventories_prove_each_kind_of_harm() {
-    let workspace = incidents_with_inventories();
-    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-    assert_same_findings(&report, "1aa028a/organization/check.json");
+    for release in RELEASES_WITH_INDEX {
+        let workspace = incidents_with_inventories(release);
+        let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+        assert_same_findings(&report, &format!("{release}/organization/check.json"));
+    }
 }
 
 #[test]
 fn a_baseline_accepts_each_kind_of_harm() {
-    let (workspace, baseline) = (
-        incidents_with_inventories(),
-        released("1aa028a/organization/baseline.json"),
-    );
-    let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
-    let done = run(workspace.root(), &arguments);
-    assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+    for release in RELEASES_WITH_INDEX {
+        let (workspace, baseline) = (
+            incidents_with_inventories(release),
+            released(&format!("{release}/organization/baseline.json")),
+        );
+        let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
+        let done = run(workspace.root(), &arguments);
+        assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+    }
 }
 
 #[test]
@@ -190,4 +189,46 @@ fn older_inventories_ask_for_a_refresh() {
         let errors = String::from_utf8(refreshed.stderr).unwrap();
         assert!(errors.starts_with("[1/1] b: "), "{errors}");
     }
+}
+
+#[test]
+fn all_codes_remain() {
+    let codes = fs::read_to_string(released("8bb9138/codes.txt")).unwrap();
+    let codes = Vec::from_iter(codes.lines()).join(",");
+    let done = run(stored_by("8bb9138").root(), &["check", "--exclude", &codes]);
+    assert_eq!(done.code, Some(0), "{done:?}");
+}
+
+#[test]
+fn the_fields_of_affected_remain() {
+    let done = run(
+        stored_by("8bb9138").root(),
+        &["affected", "a/main.tf", "--format", "json"],
+    );
+    assert_has_fields(&json(&done), "8bb9138/mixed-output/affected.json");
+}
+
+/// With another fingerprint, a merge request shows an old finding as fixed and as new.
+#[test]
+fn fingerprints_remain_and_the_inventories_are_current() {
+    let workspace = incidents_with_inventories("8bb9138");
+    let done = run(
+        workspace.root(),
+        &["check", "--format", "gitlab", "--require-states"],
+    );
+    assert!(!done.err.contains("older gantrycd-ls"), "{}", done.err);
+    let [old, new] = [read_json("8bb9138/organization/gitlab.json"), json(&done)].map(|report| {
+        let findings = report.as_array().unwrap().iter();
+        BTreeSet::from_iter(findings.map(|it| it["fingerprint"].as_str().unwrap().to_owned()))
+    });
+    assert_eq!(new, old);
+}
+
+#[test]
+fn a_downloaded_module_is_read() {
+    let workspace = Example::empty();
+    write_files(workspace.root(), include_str!("../released/modules.txt"));
+    Example::copy_of(&released("8bb9138/modules/stored")).copy_to(&workspace.path(".gantrycd"));
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_same_findings(&report, "8bb9138/modules/check.json");
 }

@@ -1,4 +1,4 @@
-//! Repositories with today's version meet those that have published with 1aa028a.
+//! Repositories with today's version meet those that have published with a release.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,12 +7,14 @@ use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository};
 use crate::support::postgres::psql;
-use crate::support::released::{assert_same_findings, released, write_repository};
+use crate::support::released::{
+    RELEASES_WITH_INDEX, assert_same_findings, released, write_repository,
+};
 
-/// The index as 1aa028a left it.
-fn released_index() -> Option<Index> {
+/// The index as a release left it.
+fn released_index(release: &str) -> Option<Index> {
     let index = Index::new()?;
-    let dump = fs::read_to_string(released("1aa028a/organization/index.sql")).unwrap();
+    let dump = fs::read_to_string(released(&format!("{release}/organization/index.sql"))).unwrap();
     index.sql(&format!("drop schema gantrycd_index cascade;\n{dump}"));
     // The result must not depend on the date.
     index.sql("update stack set published_at = now(), read_at = now()");
@@ -26,8 +28,13 @@ fn migrate(index: &Index) {
 }
 
 /// The same after `index init` of today's version.
-fn restored_index() -> Option<Index> {
-    released_index().inspect(migrate)
+fn restored_index(release: &str) -> Option<Index> {
+    let index = released_index(release)?;
+    // 8bb9138 has today's schema.
+    if release == "1aa028a" {
+        migrate(&index);
+    }
+    Some(index)
 }
 
 fn repository(name: &str) -> Repository {
@@ -40,49 +47,57 @@ fn repository(name: &str) -> Repository {
 
 #[test]
 fn harm_is_found_against_released_rows() {
-    let Some(index) = restored_index() else {
-        return;
-    };
-    let shop = repository("shop");
-    let report = index.check(&shop, &[]);
-    assert_same_findings(&report, "1aa028a/organization/shop-check.json");
+    for release in RELEASES_WITH_INDEX {
+        let Some(index) = restored_index(release) else {
+            return;
+        };
+        let shop = repository("shop");
+        let report = index.check(&shop, &[]);
+        assert_same_findings(&report, &format!("{release}/organization/shop-check.json"));
 
-    let baseline = released("1aa028a/organization/shop-baseline.json");
-    let report = index.check(&shop, &["--baseline", baseline.to_str().unwrap()]);
-    assert_eq!(titles(&report), NO_FINDINGS);
+        let baseline = released(&format!("{release}/organization/shop-baseline.json"));
+        let report = index.check(&shop, &["--baseline", baseline.to_str().unwrap()]);
+        assert_eq!(titles(&report), NO_FINDINGS);
+    }
 }
 
 #[test]
 fn a_fresh_clone_reads_its_own_released_rows() {
-    let Some(index) = restored_index() else {
-        return;
-    };
-    let report = index.check(&repository("shop").fresh_clone(), &[]);
-    assert_same_findings(&report, "1aa028a/organization/clone-check.json");
+    for release in RELEASES_WITH_INDEX {
+        let Some(index) = restored_index(release) else {
+            return;
+        };
+        let report = index.check(&repository("shop").fresh_clone(), &[]);
+        assert_same_findings(&report, &format!("{release}/organization/clone-check.json"));
+    }
 }
 
 /// If a key changes, repositories with different versions no longer meet, and no finding says so.
 #[test]
 fn the_same_keys_and_rows_are_published() {
-    let (Some(old), Some(new)) = (restored_index(), Index::new()) else {
-        return;
-    };
-    for name in ["shop", "platform", "types"] {
-        new.publish(&repository(name), &[]);
-    }
-    let [old, new] = [old, new].map(|index| {
-        let rows = index.sql(
-            "select stack, address, identity_key, stack_key, state_key, is_lookup, type, \
+    for release in RELEASES_WITH_INDEX {
+        let (Some(old), Some(new)) = (restored_index(release), Index::new()) else {
+            return;
+        };
+        for name in ["shop", "platform", "types"] {
+            new.publish(&repository(name), &[]);
+        }
+        let [old, new] = [old, new].map(|index| {
+            let rows = index.sql(
+                "select stack, address, identity_key, stack_key, state_key, is_lookup, type, \
              cloud_identity_id, cloud_identity_realm, path, line, details from visible_resource",
-        );
-        BTreeSet::from_iter(rows.lines().map(str::to_owned))
-    });
-    assert!(old.len() > 1000, "{}", old.len());
-    // A later version may publish more.
-    let (mut lost, added) = (&old - &new, &new - &old);
-    // Its name has a `/`. The released key had only the last part, so that `a/app` met `b/app`.
-    lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));
-    assert!(lost.is_empty(), "lost: {lost:#?}, added: {added:#?}");
+            );
+            BTreeSet::from_iter(rows.lines().map(str::to_owned))
+        });
+        assert!(old.len() > 1000, "{}", old.len());
+        // A later version may publish more.
+        let (mut lost, added) = (&old - &new, &new - &old);
+        // Its name has a `/`. The released key had only the last part, so that `a/app` met `b/app`.
+        if release == "1aa028a" {
+            lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));
+        }
+        assert!(lost.is_empty(), "lost: {lost:#?}, added: {added:#?}");
+    }
 }
 
 /// The columns that 1aa028a reads.
@@ -92,7 +107,7 @@ const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path,
 
 #[test]
 fn the_migration_changes_nothing_that_released_clients_use() {
-    let Some(index) = released_index() else {
+    let Some(index) = released_index("1aa028a") else {
         return;
     };
     let read = || {
@@ -111,7 +126,7 @@ fn the_migration_changes_nothing_that_released_clients_use() {
 
 #[test]
 fn each_command_works_before_the_migration_and_asks_for_it() {
-    let Some(index) = released_index() else {
+    let Some(index) = released_index("1aa028a") else {
         return;
     };
     let run = |repository: &Repository, user, arguments: &[&str]| {

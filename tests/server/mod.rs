@@ -9,5 +9,6 @@ mod outputs;
 mod overview;
 mod protocol;
 mod provider_files;
+mod released;
 mod scopes;
 mod shared_module;

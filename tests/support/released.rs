@@ -9,6 +9,9 @@ use serde_json::{Value, json};
 use super::example::Example;
 use super::terraform::write_files;
 
+/// The releases that have results for the repositories in `organization`.
+pub const RELEASES_WITH_INDEX: [&str; 2] = ["1aa028a", "8bb9138"];
+
 pub fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("tests/released")
@@ -21,7 +24,15 @@ pub fn write_repository(workspace: &Example, name: &str) -> Vec<PathBuf> {
     write_files(workspace.root(), &files)
 }
 
-fn read_json(path: &str) -> Value {
+/// `a` and `b` share a bucket, a topic of Google and a log group with `skip_destroy`. `b` has deleted
+/// the block of the log group.
+pub fn stored_by(release: &str) -> Example {
+    let workspace = Example::copy_of(&released("mixed"));
+    Example::copy_of(&released(&format!("{release}/stored"))).copy_to(&workspace.path(".gantrycd"));
+    workspace
+}
+
+pub fn read_json(path: &str) -> Value {
     serde_json::from_slice(&fs::read(released(path)).unwrap()).unwrap()
 }
 

@@ -1,0 +1,61 @@
+//! The capabilities, commands and requests that 8bb9138 offered to editors.
+
+use serde_json::json;
+
+use crate::support::client::Client;
+use crate::support::released::{assert_has_fields, read_json, stored_by};
+
+#[test]
+fn all_commands_and_requests_answer_with_their_fields() {
+    let workspace = stored_by("8bb9138");
+    let recorded = |name: &str| format!("8bb9138/server/{name}.json");
+    let mut client = Client::spawn(workspace.root());
+    let new = client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
+    client.notify("initialized", json!({}));
+    assert_has_fields(&new, &recorded("capabilities"));
+    let old = read_json(&recorded("capabilities"));
+    for list in [
+        "/executeCommandProvider/commands",
+        "/codeActionProvider/codeActionKinds",
+    ] {
+        let [old, new] = [&old, &new].map(|it| it.pointer(list).unwrap().as_array().unwrap());
+        assert!(old.iter().all(|name| new.contains(name)), "{new:?}");
+    }
+
+    let status = client.receive("a status with errors", |message| {
+        message["method"] == "gantrycd/status" && message["params"]["errors"] != 0
+    });
+    assert_has_fields(&status["params"], &recorded("notification"));
+    assert_has_fields(
+        &client.request("gantrycd/tree", json!({})),
+        &recorded("tree"),
+    );
+    for (name, argument) in [
+        ("status", json!({})),
+        ("explain", json!({ "subject": "a/aws_s3_bucket.files" })),
+        ("showGraph", json!({ "format": "dot" })),
+    ] {
+        let command = json!({ "command": format!("gantrycd.{name}"), "arguments": [argument] });
+        assert_has_fields(
+            &client.request("workspace/executeCommand", command),
+            &recorded(name),
+        );
+    }
+}
+
+#[test]
+fn the_stored_variables_of_github_are_shown() {
+    const WORKFLOW: &str = ".github/workflows/apply.yml";
+    for release in ["344ec98", "1aa028a", "8bb9138"] {
+        let workspace = stored_by(release);
+        workspace.write(
+            ".git/config",
+            "[remote \"origin\"]\nurl = git@github.com:acme/infra.git\n",
+        );
+        workspace.write(WORKFLOW, "jobs:\n  apply:\n    name: ${{ vars.REALM }}\n");
+        let mut client = Client::start(workspace.root(), json!({}));
+        client.open(WORKFLOW);
+        let (text, _) = client.hover(WORKFLOW, 2, 21).expect(release);
+        assert!(text.contains("a/b"), "{release}: {text}");
+    }
+}
