@@ -36,7 +36,7 @@
 //! #- .gantrycd/state/jobs.json
 //! {"version": 1, "name": "jobs",
 //!  "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
-//!  "resources": [{"address": "aws_sqs_queue.jobs", "provider": "registry.terraform.io/hashicorp/aws"}]}
+//!  "resources": [{"address": "aws_sqs_queue.jobs", "provider": "aws", "attributes": {}}]}
 //! ```
 //!
 //! # Fixed
