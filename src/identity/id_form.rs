@@ -119,6 +119,19 @@ impl IdForm {
         Some(id + self.end)
     }
 
+    /// The form for the manual. A template is shown by its attributes, without their normal forms.
+    #[cfg(test)]
+    pub(super) fn describe(&self) -> String {
+        let parts = self.parts.iter().map(|(prefix, template)| {
+            let mut names = Vec::from_iter(template.attributes().map(|(name, _)| name));
+            names.dedup();
+            let is_whole = template.attributes().all(|(_, forms)| forms.is_empty());
+            let origin = if is_whole { "" } else { "from " };
+            format!("{prefix}{{{origin}{}}}", names.join(", "))
+        });
+        parts.collect::<String>() + self.end
+    }
+
     /// Adds the names in an id. The placement is left out: projects and regions have several
     /// spellings.
     pub(super) fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {

@@ -10,15 +10,18 @@ use serde::Deserialize;
 use smallvec::SmallVec;
 
 use super::id_form::IdForm;
-use super::overlap::{OverlapType, RuleEvidence, is_hashed, split_elements};
+use super::overlap::{OverlapType, RuleEvidence, is_hashed, is_value, split_elements};
 use super::stand_in::has_stand_in;
 use super::tables::TABLES;
-use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, known, split_path, unknown};
+use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
 use super::{Mode, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
 /// Stands among the import values of a row for the first argument of `replaced_with` that is set.
 /// The value of that argument can be a secret, so only its name is kept.
 const REPLACING_ARGUMENT: &str = "@replaced_with";
+
+/// Finds the values of an argument, or of a path such as `condition.title`, in a block.
+type BlockValues<'a> = &'a dyn Fn(&str) -> KeyValues<'static>;
 
 /// The field `import` in the row of a type.
 #[derive(Default, Deserialize)]
@@ -28,7 +31,7 @@ pub(crate) struct ImportRule {
     pub(super) id: Option<IdForm>,
     /// Whether the provider has no import for the type.
     unsupported: bool,
-    /// The harm of each import, as a clause for [`ImportRefusal::Harmful`].
+    /// The harm of an import, as a clause. Beside `id`, it counts for the values that `id` refuses.
     harm: Option<&'static str>,
     /// The arguments that an import cannot read, and whose change replaces the object.
     pub(super) replaced_with: Vec<&'static str>,
@@ -64,16 +67,16 @@ impl StateRow {
     /// # Errors
     /// If the id is not certain or must not be shown, or if the import would do harm.
     pub fn import_id(&self) -> Result<String, ImportRefusal> {
-        self.import_id_for_block(|_| false)
+        self.import_id_for_block(&|_| unknown())
     }
 
-    /// Like [`Self::import_id`], for a known new block. `is_unset` says whether that block certainly
-    /// does not set an argument or a nested block. This avoids refusals: an older inventory does not
-    /// show whether a table was restored from a backup, but that only matters if the new block says so.
-    pub(crate) fn import_id_for_block(
-        &self,
-        is_unset: impl Fn(&str) -> bool,
-    ) -> Result<String, ImportRefusal> {
+    /// Like [`Self::import_id`], with the values that the new block has for an argument or a path.
+    /// They avoid refusals. An older inventory does not show whether a table was restored from a
+    /// backup, which only matters if the block says so. And the block has the name behind a hash.
+    ///
+    /// # Errors
+    /// As for [`Self::import_id`].
+    pub fn import_id_for_block(&self, block: BlockValues) -> Result<String, ImportRefusal> {
         let known_type = ResourceType::find(&self.address.resource_type);
         let rule = known_type.import.as_deref();
         let rule = rule.ok_or(ImportRefusal::NoTemplate)?;
@@ -81,31 +84,35 @@ impl StateRow {
             return Err(ImportRefusal::NoTemplate);
         }
         let form = rule.form()?;
-        if !rule.replaced_with.iter().all(|name| is_unset(name)) {
+        let may_be_set = |name: &&str| block(name).iter().any(|it| it.as_deref() != Some("false"));
+        if rule.replaced_with.iter().any(may_be_set) {
             rule.check_replacement(&self.attributes)?;
         }
         // The provider copies a name into `arn` and `id` without its mark. `sg-1a2b` has no name.
         if self.attributes.has_sensitive_name && !known_type.has_short_id() {
             return Err(ImportRefusal::Sensitive);
         }
-        let refusal = Cell::new(None);
+        let refusal = Cell::new(
+            rule.harm
+                .map_or(ImportRefusal::NotRecorded, ImportRefusal::Harmful),
+        );
         let id = form.concatenate(&|input| {
             let KeyInput::Attribute(name) = input else {
                 return unknown();
             };
-            let values = known_type.read_import_value(&self.attributes, name);
+            let values = known_type.read_import_value(&self.attributes, name, block);
             values.unwrap_or_else(|reason| {
-                let takes_default =
-                    reason == ImportRefusal::NotStored && is_unset(split_path(name).0);
-                refusal.set(Some(reason));
-                if takes_default {
+                // The id must fit the new block, so an argument that it lacks is no part of the id.
+                let is_unset = reason == ImportRefusal::NotStored && block(name).is_empty();
+                refusal.set(reason);
+                if is_unset {
                     KeyValues::new()
                 } else {
                     unknown()
                 }
             })
         });
-        id.ok_or_else(|| refusal.take().unwrap_or(ImportRefusal::NotRecorded))
+        id.ok_or_else(|| refusal.into_inner())
     }
 
     /// Whether its provider only shares the names of its types with the one that the tables describe.
@@ -137,13 +144,12 @@ impl ImportRule {
 
     /// The template, unless all resources of the type are refused.
     pub(super) fn form(&self) -> Result<&IdForm, ImportRefusal> {
-        if self.unsupported {
-            return Err(ImportRefusal::Unsupported);
+        match (&self.id, self.harm) {
+            (Some(form), _) => Ok(form),
+            (None, Some(harm)) => Err(ImportRefusal::Harmful(harm)),
+            (None, None) if self.unsupported => Err(ImportRefusal::Unsupported),
+            (None, None) => Err(ImportRefusal::NoTemplate),
         }
-        if let Some(harm) = self.harm {
-            return Err(ImportRefusal::Harmful(harm));
-        }
-        self.id.as_ref().ok_or(ImportRefusal::NoTemplate)
     }
 
     fn check_replacement(&self, attributes: &RowAttributes) -> Result<(), ImportRefusal> {
@@ -179,10 +185,17 @@ impl ResourceType {
             }
             let text = match (self.find_kept_text(kept, name), forms) {
                 (None, _) => {
+                    // The template applies its other forms when the id is built.
+                    let is_personal = forms.contains(&NormalForm::Hash);
+                    let forms: &[_] = if is_personal {
+                        &[NormalForm::Hash]
+                    } else {
+                        &[]
+                    };
                     Some(OverlapType::store_values(texts(name), forms).unwrap_or_default())
                 }
                 // Keys hash each member of a grant, but `serviceAccount:…` names no person.
-                (Some(hash), [NormalForm::Starts(start)]) if is_hashed(hash) => {
+                (Some(hash), [NormalForm::Only(start)]) if is_hashed(hash) => {
                     OverlapType::store_values(texts(name).filter(|it| it.starts_with(start)), &[])
                 }
                 (Some(_), _) => None,
@@ -219,6 +232,7 @@ impl ResourceType {
         &'static self,
         kept: &'a RowAttributes,
         name: &'static str,
+        block: BlockValues,
     ) -> Result<KeyValues<'a>, ImportRefusal> {
         let recorded = self.find_kept_text(kept, name);
         let mut values = KeyValues::new();
@@ -226,15 +240,23 @@ impl ResourceType {
             if text == SENSITIVE {
                 return Err(ImportRefusal::Sensitive);
             }
-            if is_hashed(text) {
-                return Err(ImportRefusal::Personal(name));
-            }
             // `--since` assumes the rows of a stack without a state.
             if has_stand_in(text) {
                 return Err(ImportRefusal::NotStored);
             }
-            values.extend(known(Some(text)));
+            if !is_hashed(text) {
+                values.push(Some(text.into()));
+                continue;
+            }
+            let written = block(name).into_iter().flatten().find(|written| {
+                is_value(text, written)
+                    || self.keys.has_hashed_value(kept, name, written) == Some(true)
+            });
+            values.push(Some(written.ok_or(ImportRefusal::Personal(name))?));
         }
         Ok(values)
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -18,9 +18,8 @@ use super::tables::TypeTables;
 use super::template::ValueTemplate;
 
 pub(crate) use super::template::{KeyInput, KeySource, KeyValues};
-pub(super) use key::is_hashed;
 pub(crate) use key::{ListEntry, MissingPart, OverlapKey, is_value};
-pub(super) use key::{MAX_ENTRY_PARTS, stable_hash};
+pub(super) use key::{MAX_ENTRY_PARTS, is_hashed, stable_hash};
 pub(super) use overlap_type::split_elements;
 pub(crate) use overlap_type::{OverlapType, PROVIDER_ATTRIBUTE};
 pub(crate) use rule_id::RuleId;

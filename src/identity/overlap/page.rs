@@ -1,12 +1,13 @@
 //! Writes `docs/types.md`, which lists what is compared for each resource type.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
+use crate::identity::provider::is_type_without_objects;
 use crate::identity::tables::TABLES;
-use crate::identity::{ProviderRules, ResourceType};
+use crate::identity::{ImportRefusal, ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 
@@ -24,10 +25,15 @@ This page lists the types for which gantrycd-ls knows more than a recorded [iden
 - **Parent**: whether other types are inside of it, and the types that it is inside of.
 - **Survives**: the objects that stay in the cloud when Terraform destroys their resource. These \
 facts were read in the sources of the providers, or follow from a slot that survives.
+- **Import id**: the `id` of an `import` block, with the recorded attributes in braces, or why the type \
+is refused. `{from arn}` is a text that follows from the attribute, such as the name in an ARN. \
+After \"not with\" stand the arguments that an import cannot read, so that the next apply would \
+replace the object. An empty cell means that no template is known.
 
 A ✓ after a rule means that two stacks were applied with the real provider and a real server, or \
 for AWS with the emulator moto. The other rules were only read: they follow from the schema and the known \
-behavior of the type.
+behavior of the type. A ✓ after an import id means that the real provider imported the object from moto, \
+and planned no replacement. The other ids were only read.
 ";
 
 #[test]
@@ -35,9 +41,9 @@ fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
-        page += "| type | new id | slot | list | parent | survives |\n|---|---|---|---|---|---|\n";
+        page += "| type | new id | slot | list | parent | survives | import id |\n|---|---|---|---|---|---|---|\n";
         let general = ResourceType::find(provider.name);
-        if !general.keys.rules.is_empty() {
+        if !general.keys.rules.is_empty() || general.import.is_some() {
             page += &describe_type("*", general);
         }
         let mut rows = Vec::from_iter(TABLES.rows());
@@ -45,10 +51,18 @@ fn the_page_of_types_is_up_to_date() {
             ProviderRules::for_type(name).name == provider.name
                 && (row.has_predictable_id()
                     || own_rules(name, row).next().is_some()
+                    || has_own_import(row, general)
                     || !row.deletion.describe().is_empty())
         });
         rows.sort_by_key(|(name, _)| *name);
         page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
+    }
+    page += "\n## Types without a cloud object\n\n| type | import id |\n|---|---|\n";
+    let rows = TABLES
+        .rows()
+        .filter(|(name, _)| is_type_without_objects(name));
+    for (name, row) in BTreeMap::from_iter(rows) {
+        _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
@@ -109,7 +123,7 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         texts.join("; ")
     };
     format!(
-        "| {} | {} | {} | {} | {} | {} |\n",
+        "| {} | {} | {} | {} | {} | {} | {} |\n",
         if name == "*" {
             "all types".to_owned()
         } else {
@@ -120,7 +134,30 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
         row.deletion.describe(),
+        describe_import(row),
     )
+}
+
+fn has_own_import(row: &ResourceType, general: &ResourceType) -> bool {
+    describe_import(row) != describe_import(general)
+}
+
+fn describe_import(row: &ResourceType) -> String {
+    let Some(rule) = &row.import else {
+        return String::new();
+    };
+    let mut text = match rule.form() {
+        Ok(form) => format!("`{}`", form.describe().replace('|', "\\|")),
+        Err(ImportRefusal::NoTemplate) => String::new(),
+        Err(refusal) => refusal.to_string(),
+    };
+    if rule.evidence == RuleEvidence::Run {
+        text += " ✓";
+    }
+    if !rule.replaced_with.is_empty() {
+        _ = write!(text, "; not with `{}`", rule.replaced_with.join("`, `"));
+    }
+    text
 }
 
 fn describe_rule(rule: &OverlapRule) -> String {

@@ -274,11 +274,13 @@ impl ProviderFile {
             );
         }
         // A template would let a repository print any value of a state.
-        require(
-            self.types.values().all(|facts| facts.import.is_none()),
-            "import",
-            "Only a built-in provider can have `import`",
-        )?;
+        for (name, facts) in &self.types {
+            require(
+                facts.import.is_none(),
+                name,
+                "Only a built-in provider can have `import`",
+            )?;
+        }
         for (attribute, argument) in self.types.values().flat_map(|it| &it.references) {
             require(
                 argument.is_some(),

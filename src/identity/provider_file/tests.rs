@@ -46,6 +46,11 @@ fn each_mistake_is_underlined() {
     );
     for (old, new, expected) in [
         ("\"role", "\"rôle", "\"rôle\": Unknown field"),
+        (
+            r#""rules""#,
+            r#""types": {"flags_switch": {"import": {"id": "{token}"}}}, "rules""#,
+            "flags_switch: Only a built-in provider can have `import`",
+        ),
         ("slot", "place", "\"place\": Unknown variant"),
         ("|lower", "|upper", ": Unknown variant `upper`"),
         ("\n]}", "", ": EOF while parsing"),

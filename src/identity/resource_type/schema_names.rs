@@ -41,9 +41,13 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         let further = row.further_ids.iter().filter(|(it, _)| **it != "name");
         let further = further.flat_map(|(it, rule)| rule.changes_with.iter().chain([it]));
         own.extend(further.chain(&row.echoes).map(|it| (*it).to_owned()));
+        // Rows of data sources and of newer types inherit the default of their provider, `{id}`.
         let imported = row.import.iter().flat_map(|rule| rule.attributes());
+        let imported = imported.filter(|name| *name != "id");
         own.extend(imported.map(String::from));
-        if (row.short_id.is_some() || row.carries_id || row.holds_data) && own.is_empty() {
+        if (row.short_id.is_some() || row.carries_id || row.holds_data || row.is_key)
+            && own.is_empty()
+        {
             own.push("id".to_owned());
         }
         if let Some(search) = &row.search {

@@ -32,6 +32,9 @@ pub(in crate::identity) enum NormalForm {
     /// `starts:sg-` makes all values without this start unknown.
     #[serde(skip)]
     Starts(&'static str),
+    /// `only:https` is not set for a value without this start, so the next alternative counts.
+    #[serde(skip)]
+    Only(&'static str),
     /// `before:;` is the text before the first `;`, or all of it.
     #[serde(skip)]
     Before(&'static str),
@@ -41,6 +44,9 @@ pub(in crate::identity) enum NormalForm {
     /// `with:user:` puts `user:` before the text.
     #[serde(skip)]
     With(&'static str),
+    /// `suffix:.com` puts `.com` after the text.
+    #[serde(skip)]
+    Suffix(&'static str),
     /// `then:self` is the text `self` for a flag that is true. It is not set for a false one.
     #[serde(skip)]
     Then(&'static str),
@@ -125,6 +131,8 @@ impl NormalForm {
             Some(("behind", mark)) => Ok(Self::Behind(mark)),
             Some(("yaml", path)) => Ok(Self::Yaml(path)),
             Some(("with", start)) => Ok(Self::With(start)),
+            Some(("only", start)) => Ok(Self::Only(start)),
+            Some(("suffix", end)) => Ok(Self::Suffix(end)),
             Some(("then", text)) => Ok(Self::Then(text)),
             Some(("id", resource_type)) => Ok(Self::Id(resource_type)),
             _ => Self::deserialize(word.into_deserializer()),
@@ -154,6 +162,9 @@ impl NormalForm {
             Self::Before(mark) => known(text.split_once(mark).map_or(text, |(start, _)| start)),
             Self::Behind(mark) => known(text.split_once(mark).map_or(text, |(_, end)| end)),
             Self::With(start) => known(&format!("{start}{text}")),
+            Self::Suffix(end) => known(&format!("{text}{end}")),
+            Self::Only(start) if text.starts_with(start) => known(text),
+            Self::Only(_) => return KeyValues::new(),
             Self::Yaml(path) => return read_yaml(text, path),
             Self::ApiGroup => known(text.split_once('/').map_or("", |(group, _)| group)),
             Self::Path => known(text.trim_matches('/')),

@@ -158,7 +158,10 @@ impl CandidateAttributes {
 
     fn is_set(&self, name: &str) -> bool {
         let key = find(&self.keys, name).and_then(Field::value);
-        key.is_some_and(KeyAttribute::is_set) || self.text(name).is_some_and(|it| !it.is_empty())
+        let map = find(&self.tag_maps, name).and_then(Field::value);
+        key.is_some_and(KeyAttribute::is_set)
+            || map.is_some_and(|map| !map.properties.is_empty())
+            || self.text(name).is_some_and(|it| !it.is_empty())
     }
 
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
