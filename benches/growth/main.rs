@@ -172,6 +172,7 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         Usage::Json => &["--format", "json"],
         Usage::Sarif => &["--format", "sarif"],
         Usage::Fix => &["--fix"],
+        Usage::Move => return finish_move(program, root.path(), size),
         Usage::Init => return run_init(program, root.path(), size),
         Usage::Actions => return request_actions(program, root.path()),
     };
@@ -193,6 +194,19 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         }
     };
     assert_eq!(found, expected, "{code} in {} as {usage:?}", shape.name);
+    Ok(cost)
+}
+
+fn finish_move(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
+    let (output, cost) = measure(program, |command| {
+        command
+            .args(["finish-move", "--write"])
+            .current_dir(root)
+            .output()
+    })?;
+    assert!(output?.status.success(), "the move is refused");
+    let written = fs::read_to_string(root.join("b/main.tf"))?;
+    assert_eq!(written.matches("import {").count(), size);
     Ok(cost)
 }
 

@@ -11,6 +11,8 @@ pub enum Usage {
     Json,
     Sarif,
     Fix,
+    /// The command `finish-move --write`.
+    Move,
     /// The command `init`.
     Init,
     /// Requests for the code actions in the first line of `a/main.tf`.
@@ -36,6 +38,7 @@ const ALL: &[Usage] = &[
     Usage::Actions,
 ];
 const JSON: &[Usage] = &[Usage::Json];
+const MOVE: &[Usage] = &[Usage::Json, Usage::Move];
 const DUPLICATE: &str = "duplicate-identity";
 
 pub const fn shape(
@@ -81,6 +84,28 @@ pub const SHAPES: &[GrowingShape] = &[
                 format!("output \"o{it}\" {{\n  value = aws_s3_bucket.b{it}.arn\n}}\n")
             });
             beside_owner(n, blocks("b", n) + &outputs, buckets("b", n))
+        },
+    ),
+    shape(
+        "a split into two stacks",
+        MOVE,
+        ("unfinished-move", |_| 2),
+        |n| {
+            two_stacks([
+                (String::new(), state(buckets("b", n))),
+                (blocks("b", n), state(Vec::new())),
+            ])
+        },
+    ),
+    shape(
+        "a split with for_each",
+        MOVE,
+        ("unfinished-move", |_| 2),
+        |n| {
+            two_stacks([
+                (String::new(), state(keyed_buckets("b", n))),
+                (for_each_block(n), state(Vec::new())),
+            ])
         },
     ),
     shape(

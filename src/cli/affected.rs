@@ -38,7 +38,7 @@ pub(super) struct AffectedArgs {
     #[arg(long, value_name = "REV")]
     since: Option<String>,
     /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if stacks
-    /// wait for each other. The order prevents no destruction: run `check` too
+    /// wait for each other, or a move loses data. The order prevents no other harm: run `check` too
     #[arg(long)]
     order: bool,
     /// The output format
@@ -114,6 +114,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
                 "deleted_stacks": deleted,
                 "unused_files": Vec::from_iter(unused.iter().map(|(path, _)| path)),
                 "order_cycles": Vec::from_iter(order.cycles.iter().map(names)),
+                "is_order_safe": order.is_safe(),
             }))?;
         }
     }
@@ -159,7 +160,11 @@ fn report_order_problems(order: &ApplyOrder) -> ExitCode {
     order
         .describe_cycles()
         .for_each(|it| super::print_error(&it));
-    ExitCode::from(u8::from(!order.cycles.is_empty()))
+    for loss in &order.losses {
+        let severity = if loss.loses_data { "error" } else { "warning" };
+        super::print_message(format!("{severity}: {}", loss.message));
+    }
+    ExitCode::from(u8::from(!order.is_safe()))
 }
 
 /// The directory and the options with which the user plans a stack.

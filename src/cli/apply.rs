@@ -67,6 +67,30 @@ pub(super) fn apply(
     }
 }
 
+/// Writes the edits of one fix, to all of its files or to none.
+///
+/// # Errors
+/// A file cannot be written, or has changed since the snapshot. The message names it.
+pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), String> {
+    let mut files = FixFiles::new();
+    for path in BTreeSet::from_iter(edits.iter().map(|edit| &edit.location.path)) {
+        // A symbolic link may lead out of the workspace.
+        let real = path
+            .canonicalize()
+            .ok()
+            .filter(|it| it.starts_with(&snapshot.root));
+        let real = real
+            .ok_or_else(|| format!("{}: not a file of the workspace", snapshot.relative(path)))?;
+        files.insert(real, path.clone());
+    }
+    let fixes = vec![Fix {
+        title: String::new(),
+        edits,
+        is_safe: false,
+    }];
+    write(snapshot, &Batch { files, fixes })
+}
+
 /// The files that a fix changes: the real path, and the path that was read.
 type FixFiles = BTreeMap<PathBuf, Arc<Path>>;
 

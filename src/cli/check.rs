@@ -32,8 +32,8 @@ Exit code: 0 no problems, 1 problems found, 2 the check could not run
 Codes, which `gantrycd-ls explain CODE` describes:
   Between stacks       duplicate-identity, duplicate-in-stack, duplicate-elsewhere, same-slot,
                        exclusive-list, destroys-parent, breaks-reader, missing-output,
-                       missing-stack, abandoned-state, shared-state, apply-order, unknown-scope,
-                       dependency-cycle
+                       missing-stack, unfinished-move, abandoned-state, shared-state, apply-order,
+                       unknown-scope, dependency-cycle
   Tags and identities  malformed-realm, untaggable-type, declaration-does-not-reach,
                        identity-in-default-tags, bare-null, sensitive-declaration,
                        unknown-gantrycd-tag, ignored-tags, unsupported-provider, lonely-realm,

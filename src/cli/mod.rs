@@ -7,6 +7,7 @@ mod check;
 mod completions;
 mod explain;
 mod export;
+mod finish_move;
 mod git;
 mod github;
 mod graph;
@@ -66,6 +67,7 @@ GitHub:
   github        Manage environments and Actions variables from .github/settings.hcl
 
 More:
+  finish-move   Write the `removed` and `import` blocks of resources that move to another stack
   import-state  Store a state that you already have
   completions   Print the script that completes commands and options in a shell
   help          Print the options of a command
@@ -127,6 +129,9 @@ enum Command {
     Index(index::IndexArgs),
     /// Manage environments and Actions variables from .github/settings.hcl
     Github(github::GithubArgs),
+    /// Write the `removed` and `import` blocks of resources that move to another stack
+    #[command(after_help = "Exit code: 0 done, 1 a move was refused, 2 could not run")]
+    FinishMove(finish_move::FinishMoveArgs),
     /// Store a state that you already have
     ImportState(refresh::ImportStateArgs),
     /// Print the script that completes commands and options in a shell
@@ -205,6 +210,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         Some(Command::Graph(arguments)) => graph::run(&arguments),
         Some(Command::Refresh(arguments)) => refresh::run(&arguments),
         Some(Command::ImportState(arguments)) => refresh::import_state(&arguments),
+        Some(Command::FinishMove(arguments)) => run_in_pool(|| finish_move::run(&arguments)),
         Some(Command::Affected(arguments)) => affected::run(&arguments),
         Some(Command::Completions(arguments)) => completions::run(&arguments),
         Some(Command::Publish(arguments)) => index::publish::run(&arguments),

@@ -164,6 +164,11 @@ pub(crate) trait ProviderBehavior: Sync {
         None
     }
 
+    /// Whether an import finds an object in another region than that of its provider by `ID@REGION`.
+    fn imports_with_region(&self) -> bool {
+        false
+    }
+
     /// The scope of a recorded object, also if its resource may have chosen it.
     fn recorded_scope<'a>(&self, row: &'a StateRow) -> Option<&'a str> {
         self.recorded_placement(row, PlacementPart::Account)

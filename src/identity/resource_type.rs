@@ -15,7 +15,8 @@ use super::overlap::{OverlapRule, OverlapType};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::TypeTables;
 use super::template::{
-    KeyInput, KeySource, KeyValues, ValueTemplate, as_flag, at_path, known, normalize, split_path,
+    KeyInput, KeySource, KeyValues, NormalForm, ValueTemplate, as_flag, at_path, known, normalize,
+    split_path,
 };
 use super::{
     ArgumentLookup, DataSourceType, IdSource, IdentityKeys, Mode, OnConflict, PlacementPart,
@@ -79,6 +80,8 @@ pub(crate) struct ResourceType {
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
     pub is_key: bool,
+    /// The arguments that tell two objects without a name apart. Only their hashes are kept.
+    traits: Vec<&'static str>,
     /// The attributes of users that make the cloud refuse a deletion, so that a replacement fails too.
     pub held_by: Vec<&'static str>,
     /// The arguments, beside its lists, that the provider fills from separate resources.
@@ -136,6 +139,9 @@ impl ResourceType {
         self.further_ids.extend(general.further_ids.clone());
         self.keys = general.keys.clone();
         self.keys.references = take(&mut self.references);
+        for name in &self.traits {
+            self.keys.keep(Mode::Managed, name, &[NormalForm::Hash]);
+        }
         self.tag_scheme = provider.tags.as_ref().map(|tags| tags.scheme);
         if self.own_tags.is_some() || self.tags_select {
             let mut scheme = self.tag_scheme().clone();

@@ -3,6 +3,7 @@
 mod assumed_states;
 mod git;
 mod moved_stacks;
+mod moves;
 mod new_findings;
 
 use std::fs;

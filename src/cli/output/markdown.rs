@@ -146,9 +146,10 @@ impl SummaryPage<'_> {
             return String::new();
         }
         let order = ApplyOrder::for_waiting_stacks(self.report.snapshot);
-        let cycles = order.describe_cycles();
-        let mut lines = Vec::from_iter(cycles.map(|text| format!("- {}\n", self.prose(&text))));
-        if lines.is_empty() {
+        let losses = order.losses.iter().map(|loss| loss.message.clone());
+        let problems = order.describe_cycles().chain(losses);
+        let mut lines = Vec::from_iter(problems.map(|text| format!("- {}\n", self.prose(&text))));
+        if order.is_safe() {
             lines.extend(order.waves.iter().zip(1..).map(|(wave, number)| {
                 let names = wave.iter().map(|stack| self.code(stack.name()));
                 format!("{number}. {}\n", join_names(names, ", "))

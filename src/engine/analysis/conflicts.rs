@@ -52,6 +52,8 @@ impl Snapshot {
                 // Each of these victims has a finding of its own.
                 ConflictSubject::Duplicate(_)
                 | ConflictSubject::State
+                | ConflictSubject::ReplacedImport
+                | ConflictSubject::Move { .. }
                 | ConflictSubject::Order(_) => {}
                 ConflictSubject::Overlap(_)
                 | ConflictSubject::ReadObject(_)

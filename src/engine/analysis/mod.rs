@@ -21,6 +21,7 @@ mod searches;
 mod skipped_files;
 mod snapshot;
 mod stack_cache;
+mod stack_moves;
 mod state_conflicts;
 mod state_gap;
 mod tag_destination;
@@ -38,6 +39,7 @@ pub(crate) use preview::Preview;
 pub(crate) use revision::OlderSnapshot;
 pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
+pub(crate) use stack_moves::{StackMove, UNFINISHED_MOVE};
 pub(crate) use state_gap::StateGap;
 
 pub(crate) use labels::ScopeContradiction;

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use petgraph::algo::has_path_connecting;
+use petgraph::graphmap::DiGraphMap;
+
 use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
+use crate::engine::plan::Arrival;
 use crate::inputs::project::StackId;
 
 use super::Snapshot;
@@ -20,7 +24,39 @@ impl Snapshot {
         }
         conflicts.retain(|conflict| self.is_wait_proven(conflict));
         remove_repeated_rows(&mut conflicts);
+        self.add_waits_for_imports(&mut conflicts);
         conflicts
+    }
+
+    /// A stack forgets an object only after its import, so that the object is always in a state.
+    fn add_waits_for_imports(&self, conflicts: &mut Vec<Conflict>) {
+        let mut waits =
+            DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
+        for found in self.stack_moves() {
+            let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
+            // The other order destroys nothing. So it wins if the new stack needs it, for example for
+            // a new output.
+            if has_path_connecting(&waits, to, from, None) {
+                continue;
+            }
+            let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
+                !object.is_destroyed
+                    && (object.arrival == Arrival::Imported || found.is_credible(object))
+            }));
+            forgotten.sort_by_key(|object| !object.is_irreplaceable());
+            if let Some(first) = forgotten.first() {
+                let reason = WaitReason::Import {
+                    count: forgotten.len(),
+                    is_pending: self.knows_all_rows(to),
+                };
+                conflicts.extend(Conflict::waiting(
+                    reason,
+                    found.old_row(first).into(),
+                    vec![to.into()],
+                ));
+                waits.add_edge(from, to, ());
+            }
+        }
     }
 
     /// The rows that lose an id which other stacks mention only until their own next apply.
@@ -58,7 +94,8 @@ impl Snapshot {
         }
     }
 
-    fn knows_all_rows(&self, stack: StackId) -> bool {
+    /// Whether a resource without a row certainly is not applied yet.
+    pub(crate) fn knows_all_rows(&self, stack: StackId) -> bool {
         let stack = self.stacks.lazy(stack);
         stack.plan.is_some() || stack.local_state().is_some() || stack.is_never_applied()
     }

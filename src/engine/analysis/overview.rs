@@ -8,16 +8,22 @@ use rustc_hash::FxHashSet;
 use crate::identity::Realm;
 use crate::inputs::project::StackId;
 
-use super::Snapshot;
+use super::{Snapshot, StackMove};
 
 /// Each update of a snapshot starts with an empty one.
 #[derive(Default)]
 pub(super) struct Overview {
+    stack_moves: OnceLock<Vec<StackMove>>,
     realms: OnceLock<BTreeMap<Realm, usize>>,
     stacks_with_harm: OnceLock<FxHashSet<StackId>>,
 }
 
 impl Snapshot {
+    /// The objects that go from one stack to another, sorted by the old and the new stack.
+    pub(crate) fn stack_moves(&self) -> &[StackMove] {
+        (self.overview.stack_moves).get_or_init(|| self.find_stack_moves())
+    }
+
     /// The number of stacks for each realm that is used after the next apply.
     pub fn realms(&self) -> &BTreeMap<Realm, usize> {
         self.overview.realms.get_or_init(|| {

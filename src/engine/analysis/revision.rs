@@ -8,6 +8,7 @@ mod heirs;
 mod imports;
 mod missing_modules;
 mod orphans;
+mod pasted_blocks;
 mod readers;
 mod successors;
 
@@ -16,12 +17,13 @@ use std::sync::Arc;
 
 use crate::base::files::Overlay;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::LazyStack;
+use crate::engine::plan::{LazyStack, MoveSign};
 use crate::inputs::project::{PendingChanges, StackId, StackInput, StateAddress, Workspace};
 
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 use heirs::find_inherited_states;
 use orphans::{OrphanedRead, find_orphaned_reads};
+use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
 /// The differences between the stacks of an older revision and those of the workspace.
@@ -36,6 +38,7 @@ pub(crate) struct Revision {
     abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
     pub(super) inherited_states: Vec<AbandonedState>,
+    added: AddedSigns,
     pub(crate) orphaned_reads: BTreeSet<OrphanedRead>,
 }
 
@@ -86,6 +89,7 @@ impl Analyzer {
         workspace.set_assumptions(older.find_assumptions());
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
+        snapshot.overview = Arc::default();
         // The harm of a loss depends on the revision.
         let losses = snapshot.claims.losses();
         diff.shared
@@ -118,6 +122,7 @@ impl Revision {
         }
         let mut revision = Self {
             name: name.into(),
+            added: find_added_signs([older, current], &diff.stacks, &successors),
             successors,
             edited,
             abandoned_states,
@@ -153,6 +158,11 @@ impl Revision {
     /// Today's id of a stack that had this name, if the change has touched it.
     pub(crate) fn successor_by_name(&self, name: &str) -> Option<StackId> {
         *self.successors.get(&StackId::new(name))?
+    }
+
+    /// Whether the change adds a resource with this sign to a stack.
+    pub(super) fn adds(&self, stack: StackId, sign: &MoveSign) -> bool {
+        self.added.get(sign).is_some_and(|it| it.contains(&stack))
     }
 
     pub(crate) fn is_edited(&self, stack: StackId) -> bool {

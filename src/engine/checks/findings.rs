@@ -14,7 +14,9 @@ use rustc_hash::FxHashSet;
 
 use crate::base::files::file_name;
 use crate::base::text::TextChange;
-use crate::engine::analysis::{MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff};
+use crate::engine::analysis::{
+    MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE,
+};
 use crate::engine::claims::{ClaimIndex, SharedKey};
 use crate::inputs::config::is_test_file;
 use crate::inputs::project::{StackId, is_editable};
@@ -67,13 +69,17 @@ impl Findings {
         findings
     }
 
-    /// Checks only the objects, keys and states for which a stack is to blame.
+    /// Checks only the objects, keys, states and moves for which a stack is to blame.
     pub(crate) fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut findings = Self::empty(snapshot, &Settings::default());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
         keys.retain(|key| snapshot.conflicts(key).iter().any(|it| !it.is_mutual()));
         findings.check_shared(snapshot, Vec::from_iter(keys), None);
+        findings
+            .checks
+            .retain(|check| check.code == UNFINISHED_MOVE);
+        findings.check_workspace(snapshot);
         findings.store.commit(snapshot);
         findings
     }

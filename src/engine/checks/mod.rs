@@ -35,6 +35,7 @@ pub(crate) use finding_cache::FindingCache;
 pub(crate) use finding_store::FindingsByFile;
 pub(crate) use findings::Findings;
 pub use fixes::Fix;
+pub(crate) use fixes::move_fix::DirectoryMove;
 pub(crate) use fixes::scope_fix;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use joined::{OutputBlockKey, group_by_key, join_findings};

@@ -44,6 +44,15 @@ pub(crate) enum ConflictSubject {
     Output(MissingOutput),
     /// A state that the causes and the victims write.
     State,
+    /// Objects that go from one stack to another, without the blocks that keep them.
+    Move {
+        from: StackId,
+        to: StackId,
+        /// The one of the two that must be applied after the other.
+        waiting: Option<StackId>,
+    },
+    /// An object that a stack imports and replaces. That stack is the cause and the victim.
+    ReplacedImport,
     /// The causes must be applied after the victims.
     Order(WaitReason),
 }

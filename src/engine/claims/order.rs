@@ -1,6 +1,6 @@
 //! Finds the stacks whose apply is safe only after the apply of another stack.
 //!
-//! The causes of these conflicts must wait for the victims. No harm is done in that order.
+//! The causes of these conflicts must wait for the victims. That order harms no other stack.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,6 +28,12 @@ pub(crate) enum WaitReason {
     Overlap(OverlapUse),
     /// It creates an object that the victim is about to destroy.
     SameObject(ObjectKey),
+    /// It forgets objects that the victim is about to import.
+    Import {
+        count: usize,
+        /// Whether the state of the victim shows that it has not imported them yet.
+        is_pending: bool,
+    },
     /// It reads an output that the victim declares, but has not applied.
     NewOutput(Arc<StateAddress>, ArcStr),
     /// It asks for an object that the victim is about to create.
@@ -42,7 +48,11 @@ impl Conflict {
     }
 
     /// `None` without victims.
-    fn waiting(reason: WaitReason, cause: RowOrStack, victims: Vec<RowOrStack>) -> Option<Self> {
+    pub(crate) fn waiting(
+        reason: WaitReason,
+        cause: RowOrStack,
+        victims: Vec<RowOrStack>,
+    ) -> Option<Self> {
         (!victims.is_empty()).then(|| Self {
             subject: ConflictSubject::Order(reason),
             causes: [cause].into(),

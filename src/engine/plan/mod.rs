@@ -14,6 +14,7 @@ mod inspection;
 mod lazy_stack;
 mod mentioned_ids;
 mod model;
+mod move_signs;
 mod moves;
 mod outline;
 mod outputs;
@@ -39,6 +40,7 @@ pub(crate) use evaluation::{
 pub(crate) use address_outputs::with_address_outputs;
 pub(crate) use lazy_stack::LazyStack;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
+pub(crate) use model::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
     LookupName, Move, NewAddress, NewAddresses, NewRead, OutputRead, OverlapUse, PlannedOutcome,
@@ -52,6 +54,7 @@ pub(crate) use model::{
 pub(crate) use model::{Endpoint, EndpointProof, ResourceEndpoint};
 pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
 pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
+pub(crate) use move_signs::MoveSign;
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputChanges, OutputSource, ShapeChange, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;

@@ -10,6 +10,7 @@ use crate::language::eval::Location;
 
 use super::coverage::StackCoverage;
 use super::model::{IdentityAfter, ResolvedRow, ShownScope, Stack};
+use super::move_signs::MoveSigns;
 
 /// It is cached, so these queries plan no stack.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -23,6 +24,9 @@ pub(crate) struct StackOutline {
     pub(crate) rows_not_compared: usize,
     /// Whether the next apply removes the object of a row.
     pub(crate) removes_objects: bool,
+    /// Whether the next apply imports an object, and replaces it.
+    pub(crate) replaces_imports: bool,
+    pub(crate) move_signs: MoveSigns,
     pub(crate) coverage: StackCoverage,
     /// See [`Stack::read_states`].
     pub(crate) read_states: Box<[StateAddress]>,
@@ -46,6 +50,8 @@ impl StackOutline {
                 .rows
                 .iter()
                 .any(|row| row.change.action.removes_object()),
+            replaces_imports: stack.imports.replaced().next().is_some(),
+            move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states(),
             shown_scopes: stack.shown_scopes.clone(),

@@ -8,8 +8,11 @@ mod gaps;
 mod given_plan;
 mod id_arguments;
 mod ids;
+mod imported_objects;
 mod imports;
+mod likeness;
 mod lookup_names;
+mod moved_objects;
 mod new_addresses;
 mod new_reads;
 mod new_resources;
@@ -188,8 +191,8 @@ impl<'a> Planner<'a> {
     fn predict_rows(&mut self) -> StackPlan {
         let mut plan = self.plan_recorded_rows();
         plan.successors = self.successors(&plan.rows);
-        let imported = self.plan_imports(&mut plan);
-        let without_identity = self.plan_new_instances(&imported, &mut plan);
+        self.plan_imports(&mut plan);
+        let without_identity = self.plan_new_instances(&mut plan);
         self.plan_overlaps(without_identity, &mut plan);
         self.drop_unassumed_removals(&mut plan);
         plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);

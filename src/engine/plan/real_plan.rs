@@ -21,8 +21,8 @@ use crate::language::eval::{Type, Value, json_to_value};
 use super::evaluation::{Evaluation, Evaluations};
 use super::ignored_removals::find_ignored_removal;
 use super::model::{
-    Action, Change, ChangeEvidence, IdentityAfter, PlanEvidence, ResolvedRow, StackContext,
-    StackOutputs, StackPlan,
+    Action, Change, ChangeEvidence, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
+    StackContext, StackOutputs, StackPlan,
 };
 
 use super::servers::find_servers;
@@ -92,6 +92,13 @@ pub(super) fn resolve_rows(
             }
         }
         row.change = resolve_change(&mut resolver, entry, row);
+        if entry.is_import {
+            let import = describe_import(entry, &row.change);
+            resolved
+                .imports
+                .by_address
+                .insert(entry.address.clone(), import);
+        }
         row.is_uncertain = row.change.action == Action::Unknown;
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
             let ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
@@ -106,6 +113,18 @@ pub(super) fn resolve_rows(
     resolved.rows = rows;
     resolver.add_overlap_uses(&mut resolved, &positions, evaluation.as_ref());
     resolved
+}
+
+fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
+    let id = entry.before.as_ref().and_then(|it| it.row.import_id().ok());
+    let replacement = (change.action == Action::Replace).then(|| {
+        let cause = change.evidence.describe_cause();
+        cause.unwrap_or_else(|| "its block differs from the object".to_owned())
+    });
+    PendingImport {
+        id: id.map(Into::into),
+        replacement,
+    }
 }
 
 pub(super) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {

@@ -10,8 +10,8 @@ use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, Evaluations, LiteralEdit};
 use super::model::{
-    FileStamps, FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
-    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
+    FileStamps, FutureUse, IdArgument, MovedObject, NewAddresses, PlannedOutcome, ReadTarget,
+    ResourceConfig, ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
 };
 use super::overlaps::StackConfiguration;
 use super::planner::with_planner;
@@ -125,6 +125,30 @@ pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -
         with_planner(stack, registry, |planner| planner.find_new_addresses(stack))
             .unwrap_or_default()
     })
+}
+
+/// The addresses of the resources that the next apply creates or imports.
+pub(crate) fn new_resources(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+) -> impl Iterator<Item = Address> {
+    let resources = with_planner(stack, registry, |it| it.list_new_resources(stack));
+    resources.unwrap_or_default().into_keys()
+}
+
+/// The objects that `old` gives up, and that new resources of `new` may stand for.
+pub(crate) fn moved_objects(
+    old: &Stack,
+    new: &Stack,
+    registry: &IdentityRegistry,
+) -> Vec<MovedObject> {
+    let objects = with_planner(new, registry, |planner| {
+        with_planner(old, registry, |it| {
+            planner.find_moved_objects(new, old, Some(&it))
+        })
+        .unwrap_or_else(|| planner.find_moved_objects(new, old, None))
+    });
+    objects.unwrap_or_default()
 }
 
 /// The arguments of a stack that evaluate to a value with this id.

@@ -111,6 +111,10 @@ impl ProviderBehavior for AwsBehavior {
         (part == PlacementPart::Region).then_some(REGION)
     }
 
+    fn imports_with_region(&self) -> bool {
+        true
+    }
+
     fn scope_noun(&self) -> &'static str {
         "account"
     }

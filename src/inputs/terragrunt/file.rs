@@ -9,7 +9,7 @@ use crate::language::eval::Location;
 use crate::language::syntax::{Body, NestedBlock, parse_json_body};
 
 /// The files that make a directory a unit. Terragrunt takes the first that exists.
-pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
+pub(crate) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 pub(super) const STACK_FILE: &str = "terragrunt.stack.hcl";
 /// Terragrunt merges this file over each configuration beside it.
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";

@@ -38,7 +38,7 @@ pub(crate) use dependencies::{DeclaredDependency, OutputNeed};
 pub(crate) use dependent_inputs::DependentInput;
 pub(crate) use download::{VERSION_FILE, is_in_download};
 pub(crate) use file::{
-    CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file, parse_body,
+    CACHE_DIRECTORY, STACK_DIRECTORY, UNIT_FILES, is_entry_file, may_be_terragrunt_file, parse_body,
 };
 pub(crate) use file_cache::TrackedFile;
 pub(crate) use gap::UnitGap;

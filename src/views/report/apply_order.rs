@@ -22,6 +22,16 @@ pub(crate) struct ApplyOrder {
     pub cycles: Vec<Vec<StackId>>,
     /// Each pair is a stack and a stack that it must wait for. The second one is in no wave.
     pub outside: Vec<LaterAndEarlier>,
+    /// The unfinished moves in which one of the applies destroys an object.
+    pub losses: Vec<MoveLoss>,
+}
+
+/// An apply destroys objects that another stack starts to declare.
+pub(crate) struct MoveLoss {
+    /// One sentence, with the advice.
+    pub message: String,
+    /// Whether data is lost, so that no order is safe.
+    pub loses_data: bool,
 }
 
 impl ApplyOrder {
@@ -62,7 +72,13 @@ impl ApplyOrder {
             waves: sort_into_waves(&graph),
             cycles,
             outside,
+            losses: find_losses(snapshot, stacks),
         }
+    }
+
+    /// Whether the waves can be applied without a failure or a loss of moved data.
+    pub(crate) fn is_safe(&self) -> bool {
+        self.cycles.is_empty() && self.losses.iter().all(|loss| !loss.loses_data)
     }
 
     /// The number of the wave of each stack, from 1.
@@ -79,6 +95,27 @@ impl ApplyOrder {
             format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")
         })
     }
+}
+
+fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss> {
+    let moves = snapshot.stack_moves().iter();
+    let own = moves.filter(|it| stacks.contains(&it.from) || stacks.contains(&it.to));
+    let losses = own.filter_map(|found| {
+        let mut lost = Vec::from_iter(found.lost_objects());
+        lost.sort_by_key(|object| !object.is_irreplaceable());
+        let loses_data = lost.first()?.is_irreplaceable();
+        let addresses = join_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
+        let message = format!(
+            "the move from {} to {} is unfinished, so each order destroys {addresses}; run \
+             `gantrycd-ls finish-move`",
+            found.from, found.to
+        );
+        Some(MoveLoss {
+            message,
+            loses_data,
+        })
+    });
+    losses.collect()
 }
 
 /// Sorted, each pair once.

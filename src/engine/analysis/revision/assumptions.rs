@@ -147,6 +147,8 @@ impl<'a> ConcernSearch<'a> {
                 used.push(address);
             }
         }
+        let pasted = self.older.find_pasted_resources(old, id);
+        used.extend(&pasted);
         if !used.is_empty() {
             let parts = self.parts.entry(id).or_default();
             parts.resources.extend(used.into_iter().cloned());

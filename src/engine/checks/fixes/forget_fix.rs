@@ -7,7 +7,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Edit;
 use crate::engine::checks::fixes::tag_fix::append_to_body;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, Stack};
+use crate::engine::plan::{Action, IdentityAfter, Stack};
 use crate::identity::{Address, ModulePath, ModuleStep};
 use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, MoveEndpoint, is_override};
 use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
@@ -39,7 +39,9 @@ impl RemovalEdits {
         if self.has_call_of(address) && row.extras.refactoring_block.is_none() {
             return Some(());
         }
-        if row.change.action != Action::Destroy || !can_forget(stack) {
+        // A plan also lists a deletion if the provider only forgets the object.
+        let is_deleted = matches!(row.change.action, Action::Destroy | Action::Forget);
+        if !is_deleted || row.change.identity_after != IdentityAfter::Gone || !can_forget(stack) {
             return None;
         }
         if row.extras.refactoring_block.is_none()
@@ -66,7 +68,7 @@ impl RemovalEdits {
             && stack.plan.is_none()
             && *self
                 .has_new_unread_call
-                .get_or_insert_with(|| has_new_unread_call(stack))
+                .get_or_insert_with(|| !stack.new_unread_calls().is_empty())
         {
             return None;
         }
@@ -190,26 +192,6 @@ impl<'a> GoneCall<'a> {
         }
         None
     }
-}
-
-/// Whether the stack calls a module that was not read, and that has no rows yet.
-fn has_new_unread_call(stack: &Stack) -> bool {
-    let has_rows = |path: &[Box<str>]| {
-        stack.rows.iter().any(|row| {
-            let steps = row.planned_address().module.steps().iter();
-            steps.take(path.len()).map(|(name, _)| name).eq(path)
-        })
-    };
-    stack.tree.iter().any(|tree| {
-        tree.nodes().iter_enumerated().any(|(id, node)| {
-            let mut unread = node
-                .module
-                .calls
-                .names()
-                .filter(|call| tree.child(id, call).is_none());
-            unread.any(|call| !has_rows(&[tree.call_path(id), vec![call.into()]].concat()))
-        })
-    })
 }
 
 /// A `removed` block cannot name single instances.

@@ -3,6 +3,7 @@
 pub(super) mod forget_fix;
 pub(super) mod keep_fix;
 mod lister;
+pub(super) mod move_fix;
 pub(super) mod object_editor;
 pub(super) mod opt_out;
 pub(super) mod output_fix;

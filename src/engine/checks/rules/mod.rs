@@ -26,6 +26,7 @@ pub const ALL: &[Check] = &[
     stacks::missing_stack::CHECK,
     stacks::abandoned_state::CHECK,
     stacks::shared_state::CHECK,
+    stacks::unfinished_move::CHECK,
     stacks::apply_order::CHECK,
     stacks::unknown_scope::CHECK,
     tags::untaggable_type::CHECK,

@@ -10,7 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::model::{Endpoint, ScopeKey};
 use crate::identity::{
-    InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::inputs::settings::ScopeSetting;
@@ -68,6 +68,18 @@ impl<'a> Evaluation<'a> {
         resource: &BlockInstance,
     ) -> Option<Rc<PlacedProvider>> {
         self.named_provider(resource.module_instance, &self.provider_of(resource)?)
+    }
+
+    /// The same for an address. Without a block, it is the default configuration of the root module.
+    pub(in crate::engine::plan) fn provider_at(
+        &self,
+        address: &Address,
+    ) -> Option<Rc<PlacedProvider>> {
+        if let Some(resource) = self.resource_at(address) {
+            return self.placed_provider(&resource);
+        }
+        let default = ProviderRules::for_type(&address.resource_type).name;
+        self.named_provider(InstanceId::ROOT, &ProviderRef::from_name(default))
     }
 
     /// The configuration that a reference in a module instance leads to.

@@ -28,7 +28,11 @@ pub(crate) struct Move {
 }
 
 impl Move {
-    pub(in crate::engine::plan) fn new(from: &impl Display, to: &impl Display) -> Self {
+    pub(crate) fn to_block(&self) -> String {
+        format!("moved {{\n  from = {}\n  to   = {}\n}}", self.from, self.to)
+    }
+
+    pub(crate) fn new(from: &impl Display, to: &impl Display) -> Self {
         Self {
             from: from.to_string().into(),
             to: to.to_string().into(),

@@ -1,14 +1,14 @@
 //! Groups the objects that one apply removes, if one is a setting or a part of the other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::identity::naming::unique_ids;
 use crate::identity::overlap::OverlapRole;
-use crate::identity::{ParentObject, StateRow};
+use crate::identity::{IdHash, MentionKind, ParentObject, StateRow};
 use crate::inputs::project::RowId;
 
 use super::change::Action;
@@ -30,6 +30,33 @@ impl RelatedRemovals {
     /// The group of a row, including that row. Empty if no other row is related.
     pub(crate) fn group(&self, row: RowId) -> &[RowId] {
         self.0.get(&row).map_or(&[], |group| group)
+    }
+}
+
+impl Stack {
+    /// The further destroyed rows that some objects need: their settings, parts and parents, and the
+    /// objects whose ids they use, such as the key of a table.
+    pub(crate) fn destroyed_parts(&self, rows: &BTreeSet<RowId>) -> BTreeSet<RowId> {
+        let mut parts = BTreeSet::<RowId>::new();
+        for row in rows {
+            if !parts.contains(row) {
+                parts.extend(self.related_removals().group(*row));
+            }
+        }
+        let used = FxHashSet::from_iter(rows.iter().flat_map(|row| self.used_ids(*row)));
+        let needed = destroyed_rows(self).filter(|(id, row)| {
+            !rows.contains(id) && (parts.contains(id) || row.own_ids().any(|it| used.contains(&it)))
+        });
+        needed.map(|(id, _)| id).collect()
+    }
+
+    /// The ids of other objects that a recorded row needs.
+    pub(crate) fn used_ids(&self, row: RowId) -> impl Iterator<Item = IdHash> {
+        let records = self.record(row).into_iter();
+        let mentions = records.flat_map(|record| &record.row.attributes.mentions);
+        mentions
+            .filter(|it| it.kind == MentionKind::Use)
+            .map(|it| it.id)
     }
 }
 

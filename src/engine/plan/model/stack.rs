@@ -14,6 +14,7 @@ use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::{KeyGaps, UnidentifiedInstances};
+use super::imports::PendingImports;
 use super::lookup_name::LookupName;
 use super::mentioned_ids::{FutureUses, IdArgument};
 use super::new_address::NewAddresses;
@@ -41,6 +42,7 @@ pub struct Stack {
     pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
     /// The names of these resources, as far as they can be compared.
     pub(crate) new_names: Box<[NewName]>,
+    pub(crate) imports: PendingImports,
     pub(crate) key_gaps: KeyGaps,
     pub(in crate::engine::plan) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
@@ -81,6 +83,7 @@ pub(crate) struct StackPlan {
     pub overlap_uses: Vec<OverlapUse>,
     pub unidentified: Vec<UnidentifiedInstances>,
     pub new_names: Vec<NewName>,
+    pub imports: PendingImports,
     pub key_gaps: KeyGaps,
     pub shown_scopes: Vec<ShownScope>,
     pub successors: Vec<Successor>,
@@ -152,6 +155,7 @@ impl Stack {
             overlap_uses: plan.overlap_uses.into(),
             unidentified: plan.unidentified.into(),
             new_names: plan.new_names.into(),
+            imports: plan.imports,
             key_gaps: plan.key_gaps,
             shown_scopes: plan.shown_scopes.into(),
             successors: Successors::new(plan.successors),

@@ -192,7 +192,7 @@ impl<'a> Planner<'a> {
                 .is_none()
     }
 
-    fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
+    pub(super) fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
         let (evaluation, mut module) = (self.evaluation, InstanceId::ROOT);
         for step @ (name, key) in address.module.steps() {
             let caller = &self.tree.nodes()[evaluation.module_node(module)].module;

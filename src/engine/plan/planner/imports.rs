@@ -1,8 +1,5 @@
 //! Plans the resources of `import` blocks. Since Terraform 1.16, every module can have them.
 
-use std::collections::BTreeMap;
-
-use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
@@ -11,14 +8,15 @@ use crate::engine::plan::model::{
     ShownScope, StackPlan,
 };
 use crate::identity::{
-    Address, IdSource, Identity, InstanceKey, ModulePath, ResourceType, RowAttributes, StateRow,
-    opts_out,
+    Address, Identity, InstanceKey, ModulePath, PlacementPart, ResourceType, RowAttributes,
+    StateRow, opts_out,
 };
 use crate::inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
 use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData};
 
 use super::Planner;
+use super::imported_objects::ImportedObject;
 use super::new_resources::new_claim;
 
 /// The cost of one imported instance.
@@ -33,10 +31,9 @@ struct ModuleImport<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// Adds the resources of `import` blocks that name one object. Returns all new addresses that
-    /// these blocks certainly name.
-    pub(super) fn plan_imports(&mut self, plan: &mut StackPlan) -> FxHashSet<Address> {
-        let (mut imported, mut taken) = (FxHashSet::default(), None);
+    /// Lists the pending imports, and adds a row for each that names one object.
+    pub(super) fn plan_imports(&mut self, plan: &mut StackPlan) {
+        let mut taken = None;
         for import in self.list_imports() {
             let taken: &mut FxHashSet<_> = taken.get_or_insert_with(|| {
                 plan.rows
@@ -44,15 +41,23 @@ impl<'a> Planner<'a> {
                     .map(|row| row.planned_address().clone())
                     .collect()
             });
-            for repetition in self.import_repetitions(&import) {
+            let repetitions = self.import_repetitions(&import);
+            plan.imports.is_partial |= repetitions.is_none();
+            for repetition in repetitions.into_iter().flatten() {
                 let address = self.import_target(&import, &repetition);
+                plan.imports.is_partial |= address.is_none();
                 let Some(address) = address.filter(|address| !taken.contains(address)) else {
                     continue;
                 };
                 // If the id is only a name, the arguments of the resource may still decide its identity.
-                imported.insert(address.clone());
+                let pending = plan.imports.by_address.entry(address.clone()).or_default();
+                let Some(object) = self.read_imported_object(&import, &repetition, &address) else {
+                    continue;
+                };
+                pending.id.clone_from(&object.id);
+                pending.replacement = self.explain_replaced_import(&address, &object);
                 if let Some(row) =
-                    self.plan_import(&import, &repetition, address, &mut plan.shown_scopes)
+                    self.plan_import(&import, &object, address, &mut plan.shown_scopes)
                 {
                     taken.insert(row.address.clone());
                     plan.rows.push(row);
@@ -60,7 +65,21 @@ impl<'a> Planner<'a> {
             }
         }
         plan.shown_scopes.dedup();
-        imported
+    }
+
+    /// `None` if the `id` or the `identity` is unknown.
+    fn read_imported_object(
+        &self,
+        import: &ModuleImport,
+        repetition: &Repetition,
+        address: &Address,
+    ) -> Option<ImportedObject> {
+        if let Some(id) = self.import_argument(import, "id", repetition) {
+            let region = self.own_placement(address, PlacementPart::Region);
+            return ImportedObject::from_id(address, &id, region.as_deref());
+        }
+        let identity = self.import_argument(import, "identity", repetition)?;
+        ImportedObject::from_identity(address, &identity)
     }
 
     fn list_imports(&self) -> Vec<ModuleImport<'a>> {
@@ -84,11 +103,11 @@ impl<'a> Planner<'a> {
     }
 
     /// The instances of an `import` block, if they are known and within the limits.
-    fn import_repetitions(&self, import: &ModuleImport) -> Vec<Repetition> {
+    fn import_repetitions(&self, import: &ModuleImport) -> Option<Vec<Repetition>> {
         let each = self.import_argument(import, "for_each", &Repetition::Single);
         let all = match each.as_ref().map(BlockInstances::from_for_each) {
             Some(BlockInstances::Known(known)) => known.all.clone(),
-            Some(BlockInstances::Unknown) => return Vec::new(),
+            Some(BlockInstances::Unknown) => return None,
             None => vec![Repetition::Single],
         };
         let has_steps = self
@@ -97,23 +116,20 @@ impl<'a> Planner<'a> {
             .spend_stack_steps((1 + all.len()) * STEPS_PER_IMPORT);
         self.evaluation
             .report_refusal(import.instance, || import.block.header_location());
-        if has_steps { all } else { Vec::new() }
+        has_steps.then_some(all)
     }
 
     fn plan_import(
         &mut self,
         import: &ModuleImport,
-        repetition: &Repetition,
+        object: &ImportedObject,
         address: Address,
         shown_scopes: &mut Vec<ShownScope>,
     ) -> Option<ResolvedRow> {
         if self.evaluation.may_be_in_other_cloud(&address) {
             return None;
         }
-        let argument = |name| self.import_argument(import, name, repetition);
-        let id = argument("id");
-        let text = id.as_ref().and_then(Value::to_visible_text);
-        let imported = imported_attributes(&address, id, argument("identity"))?;
+        let imported = object.attributes.clone();
         let resource_id = self.find_resource(&address);
         let is_in_outdated_module =
             resource_id.is_some_and(|id| self.tree.nodes()[id.module_node].is_outdated);
@@ -129,14 +145,15 @@ impl<'a> Planner<'a> {
         let claim = self
             .imported_claim(&address, configured, imported)
             .or_else(|| {
-                let expanded = self.expand_import_id(&address, text.as_deref()?)?;
+                let expanded = self.expand_import_id(&address, object)?;
                 self.imported_claim(&address, configured, expanded)
             });
         let (change, short_id) = match claim {
             Some(claim) => (new_claim(claim, true), None),
             None if configured.is_some_and(|it| self.may_opt_out(it)) => return None,
             None => {
-                let short_id = ResourceType::find(&address.resource_type).hash_short_id(&text?)?;
+                let short_id = ResourceType::find(&address.resource_type)
+                    .hash_short_id(object.id.as_ref()?)?;
                 let change = Change::predicted(
                     Action::Import,
                     IdentityAfter::UnknownId,
@@ -244,37 +261,4 @@ impl<'a> Planner<'a> {
         let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
         self.new_resource_claim(address, source, Some(imported), (own, all), false)
     }
-}
-
-/// The attributes that the `id` or the `identity` of an `import` block gives a resource.
-fn imported_attributes(
-    address: &Address,
-    id: Option<Value>,
-    identity: Option<Value>,
-) -> Option<RowAttributes> {
-    let source = IdSource::for_type(&address.resource_type, address.mode);
-    // Terraform refuses sensitive values here.
-    let text = |value: &Value| match &value.data {
-        _ if value.is_sensitive() => None,
-        ValueData::Text(text) => Some(ArcStr::from(&**text)),
-        ValueData::Number(number) => Some(number.to_string().into()),
-        ValueData::Bool(flag) => Some(flag.to_string().into()),
-        ValueData::Null(_) => Some(ArcStr::new()),
-        _ => None,
-    };
-    if let Some(id) = id {
-        let id = text(&id)?;
-        let attribute = |name: &str| (name == source.name()).then(|| id.clone());
-        return Some(RowAttributes::with_id(source, attribute, None));
-    }
-    let identity = identity.filter(|map| map.is_wholly_known() && !map.is_sensitive())?;
-    let entries = identity.entries().iter();
-    let entries = entries.map(|entry| Some((ArcStr::from(&*entry.key), text(&entry.value)?)));
-    let values: BTreeMap<_, _> = entries.collect::<Option<_>>()?;
-    let attribute = |name: &str| values.get(name).cloned();
-    Some(RowAttributes::with_id(
-        source,
-        attribute,
-        Some(values.clone()),
-    ))
 }

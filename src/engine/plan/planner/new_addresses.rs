@@ -1,7 +1,5 @@
 //! Finds the resources and module calls that the user renamed without a `moved` block.
 
-mod likeness;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -12,7 +10,7 @@ use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
-use likeness::{Likeness, Pairing, pair};
+use super::likeness::{Likeness, Pairing, pair};
 
 /// The destroyed rows of a stack, and the new resources of their types.
 struct AddressSearch<'a> {

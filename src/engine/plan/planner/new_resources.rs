@@ -10,8 +10,8 @@ use smallvec::SmallVec;
 use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstancePaths, is_repeated};
 use crate::engine::plan::model::{
-    Action, Change, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow,
-    ResourceConfig, StackPlan, UnidentifiedInstances,
+    Action, Change, GapReason, IdentityAfter, PendingImports, PlanReason, PlannedOutcome,
+    ResolvedRow, ResourceConfig, StackPlan, UnidentifiedInstances,
 };
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
@@ -52,11 +52,7 @@ impl NewRows {
 impl<'a> Planner<'a> {
     /// Adds the instances that have no row, if they will certainly claim or read a known object.
     /// Returns the other new resources that may have keys for overlaps.
-    pub(super) fn plan_new_instances(
-        &mut self,
-        imported: &FxHashSet<Address>,
-        plan: &mut StackPlan,
-    ) -> Vec<ResolvedRow> {
+    pub(super) fn plan_new_instances(&mut self, plan: &mut StackPlan) -> Vec<ResolvedRow> {
         let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows));
         for (module_node, node) in self.tree.current_nodes() {
             let evaluation = self.evaluation;
@@ -86,9 +82,12 @@ impl<'a> Planner<'a> {
                         Mode::Data => new
                             .readers
                             .extend(self.plan_new_reader(id, address, &instance)),
-                        Mode::Managed => {
-                            self.plan_new_resource(id, (address, &instance), imported, &mut new)
-                        }
+                        Mode::Managed => self.plan_new_resource(
+                            id,
+                            (address, &instance),
+                            &plan.imports,
+                            &mut new,
+                        ),
                     }
                 }
             }
@@ -240,7 +239,7 @@ impl<'a> Planner<'a> {
         &mut self,
         id: ResourceId,
         (address, instance): (Address, &BlockInstance),
-        imported: &FxHashSet<Address>,
+        imports: &PendingImports,
         new: &mut NewRows,
     ) {
         let attributes = self.predict_attributes(&address);
@@ -254,7 +253,7 @@ impl<'a> Planner<'a> {
             if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
                 let change = Change {
                     on_conflict: self.on_conflict(&address),
-                    ..new_claim(claim, imported.contains(&address))
+                    ..new_claim(claim, imports.by_address.contains_key(&address))
                 };
                 return new.resources.push((
                     configured,

@@ -1,54 +1,15 @@
-//! Plans the imports and data sources that name their object by a name or a short id.
+//! Plans the data sources that name their object by a short id.
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, InstanceId};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
 use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
-use crate::identity::{Address, IdHash, Mode, ProviderRules, ResourceType, RowAttributes};
-use crate::inputs::config::ProviderRef;
+use crate::identity::{Address, IdHash, Mode, ResourceType};
 use crate::inputs::project::ResourceId;
-use crate::language::eval::{Type, Value};
 
 use super::Planner;
 use super::lookup_names::{is_instantiated, searches};
 use super::object_names::name_argument;
 
 impl Planner<'_> {
-    /// The attributes with the full id of the object that an import names by a part of that id.
-    /// `None` if the arguments of its block have this name, because they then decide the id.
-    pub(super) fn expand_import_id(&self, address: &Address, id: &str) -> Option<RowAttributes> {
-        let known = ResourceType::find(&address.resource_type);
-        // Such an id is a full one, or has several parts.
-        let name = known
-            .imported_name()
-            .filter(|_| !id.contains([':', '|', ',']))?;
-        self.evaluations.prove(Option::is_some, |evaluation| {
-            let instance = evaluation.resource_at(address);
-            let configured = |argument: &str| match &instance {
-                Some(instance) => evaluation.argument_or_blocks(instance, argument),
-                None => Value::null(Type::Unknown),
-            };
-            if configured(name).as_text().is_some_and(|it| id.contains(it)) {
-                return None;
-            }
-            let provider = match &instance {
-                Some(instance) => evaluation.placed_provider(instance),
-                None => {
-                    let default = ProviderRules::for_type(&address.resource_type).name;
-                    evaluation.named_provider(InstanceId::ROOT, &ProviderRef::from_name(default))
-                }
-            };
-            let provider = provider.filter(|provider| !provider.may_be_emulated)?;
-            let arguments = |argument: &str| {
-                let imported = (argument == name).then(|| Value::text(id));
-                imported.unwrap_or_else(|| configured(argument))
-            };
-            let placement = |part| evaluation.placement(&provider, part);
-            known.fill_generated_id(&arguments, &placement).or_else(|| {
-                let behavior = provider.rules.behavior;
-                behavior.predict_id(&address.resource_type, &arguments, &placement)
-            })
-        })
-    }
-
     /// The row of a new data source that asks for a short id.
     pub(super) fn plan_short_id_reader(
         &self,

@@ -7,7 +7,8 @@
 //!   apply ends the use
 //! - writes a list, while another stack is about to delete its own entry there
 //! - creates an object or fills a slot that another stack is about to destroy. This needs the states
-//!   of both.
+//!   of both. If the object could move instead, the finding is [`unfinished-move`](unfinished-move.md).
+//! - forgets an object that another stack is about to import
 //! - reads an output that the other stack declares, but its state lacks. A state also lacks each
 //!   output whose value is null.
 //! - asks by name or id for an object that only the next apply of another stack creates
@@ -59,7 +60,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
-use crate::engine::claims::Conflict;
+use crate::engine::claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use crate::inputs::project::StackId;
 
 pub(crate) const CHECK: Check = Check {
@@ -75,8 +76,9 @@ pub(crate) const SPLIT_THE_CHANGE: &str = "make two changes: first add the new o
      and move their users, then remove the old ones";
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let conflicts = snapshot.order_conflicts();
+    let mut conflicts = snapshot.order_conflicts();
     let order = StackCycles::new(&conflicts);
+    remove_unfinished_moves(snapshot, &mut conflicts);
     let (of_rows, of_stacks): (Vec<_>, Vec<_>) =
         conflicts.iter().partition(|it| it.causing_row().is_some());
     let findings = of_rows.into_iter();
@@ -84,6 +86,35 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::from_iter(findings);
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
     findings
+}
+
+/// "Apply the old stack first" would destroy an object that the user wants to move. The findings of
+/// the move say so, and also make its stacks wait.
+fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
+    let mut moving = BTreeSet::<(RowOrStack, StackId)>::new();
+    for found in snapshot.stack_moves().iter().filter(|it| !it.is_finished()) {
+        moving.extend(
+            found
+                .objects
+                .iter()
+                .map(|it| (found.old_row(it).into(), found.to)),
+        );
+    }
+    conflicts.retain(|conflict| {
+        let cause = conflict.causes[0];
+        let is_import = matches!(
+            conflict.subject,
+            ConflictSubject::Order(WaitReason::Import { .. })
+        );
+        !conflict.victims.iter().all(|victim| {
+            let (row, other) = if is_import {
+                (cause, victim.party)
+            } else {
+                (victim.party, cause)
+            };
+            moving.contains(&(row, other.stack))
+        })
+    });
 }
 
 /// The stacks that must wait for each other.
@@ -138,7 +169,11 @@ impl StackCycles {
 impl Finding {
     /// Whether its stacks must wait for the apply of another stack.
     pub(crate) fn is_about_order(&self) -> bool {
-        self.code == CHECK.code
+        match self.conflict.as_ref().map(|conflict| &conflict.subject) {
+            Some(ConflictSubject::Move { waiting, .. }) => *waiting == self.stack(),
+            Some(ConflictSubject::Order(WaitReason::Import { is_pending, .. })) => *is_pending,
+            _ => self.code == CHECK.code,
+        }
     }
 
     /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.

@@ -22,13 +22,16 @@ pub(super) fn finding(
             (Some(used.role()), used.rule().noun.unwrap_or(own_noun))
         }
         ConflictSubject::Order(WaitReason::SameObject(_)) => (Some(OverlapRole::Slot), own_noun),
+        ConflictSubject::Order(WaitReason::Import { count, .. }) => {
+            return import_finding(snapshot, conflict, *count, cycles);
+        }
         _ => (None, own_noun),
     };
     let (verb, object, risk) = match role {
         Some(OverlapRole::Slot) => (
-            "manage",
-            format!("this {noun}"),
-            format!("this apply fails, or the other stack then destroys the {noun}"),
+            "destroy",
+            format!("the old {noun}"),
+            format!("this apply fails, or the other stack then destroys the new {noun}"),
         ),
         Some(OverlapRole::Reader) => (
             "create",
@@ -36,7 +39,7 @@ pub(super) fn finding(
             "this data source finds nothing".to_owned(),
         ),
         Some(OverlapRole::List) => (
-            "manage",
+            "delete",
             format!("{} here", with_article(noun)),
             format!("one apply removes the {noun} that the other stack still expects"),
         ),
@@ -53,11 +56,7 @@ pub(super) fn finding(
     };
     let stacks = conflict.victim_stacks();
     let first = join_briefly(stacks.len(), &stacks);
-    let still = if role == Some(OverlapRole::Reader) {
-        ""
-    } else {
-        "still "
-    };
+    let still = if verb == "use" { "still " } else { "" };
     let title = match stacks.len() {
         1 => format!("Apply {first} first: it {still}{verb}s {object}"),
         _ => format!("Apply {first} first: they {still}{verb} {object}"),
@@ -75,6 +74,7 @@ pub(super) fn finding(
     let mut finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
         .with_detail(format!("the change of {users} is not applied yet"))
+        .with_notes(describe_destroyed_users(snapshot, &conflict))
         .with_note(format!("in the other order, {risk}"))
         .with_victims(&conflict, |it| format!("{} changes first", describe(it)));
     if !matches!(
@@ -85,4 +85,51 @@ pub(super) fn finding(
     }
     let finding = cycles.advise(finding, &conflict);
     Some(finding.with_conflict(snapshot, &conflict, vec![cause.into()]))
+}
+
+/// The advised apply can end a use by destroying the user.
+fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
+    let destroyed = Vec::from_iter(conflict.victim_rows().filter(|row| {
+        matches!(
+            snapshot.row(*row).change.action,
+            Action::Destroy | Action::Replace
+        )
+    }));
+    if destroyed.is_empty() {
+        return None;
+    }
+    let names = destroyed.iter().map(|row| snapshot.describe_party(*row));
+    Some(format!(
+        "that destroys {}",
+        join_briefly(destroyed.len(), names)
+    ))
+}
+
+/// The old stack of a finished move forgets `count` objects.
+fn import_finding(
+    snapshot: &Snapshot,
+    conflict: &Conflict,
+    count: usize,
+    cycles: &StackCycles,
+) -> Option<Finding> {
+    let (cause, first) = (
+        conflict.causing_row()?,
+        conflict.victims.first().party.stack,
+    );
+    let noun = object_noun(&snapshot.address(cause).resource_type);
+    let title = match count - 1 {
+        0 => format!("Apply {first} first: it imports this {noun}"),
+        others => format!("Apply {first} first: it imports this {noun} and {others} more"),
+    };
+    let finding = CHECK
+        .finding(snapshot.change_location(cause)?, title)
+        .with_label(describe_change(snapshot, cause))
+        .with_note(format!(
+            "in the other order, no state has the {noun} until the import succeeds"
+        ));
+    Some(
+        cycles
+            .advise(finding, conflict)
+            .with_conflict(snapshot, conflict, vec![cause.into()]),
+    )
 }

@@ -1,9 +1,11 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
 use crate::engine::plan::planner::Planner;
 use crate::engine::plan::planner::ids::{IdChange, NameProof, find_id_change};
 use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::overlap::OverlapType;
+use crate::identity::search::{SearchType, TextHash};
 use crate::identity::{Address, ResourceType, StateRow};
 
 /// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
@@ -18,7 +20,7 @@ pub(super) struct Likeness {
     has_same_label: bool,
     has_same_key: bool,
     /// Whether a name is unknown, so that the apply may replace a moved object.
-    has_unknown_name: bool,
+    pub(super) has_unknown_name: bool,
 }
 
 impl Likeness {
@@ -58,7 +60,9 @@ impl Planner<'_> {
         };
         let resource = || Some(certain_block.clone());
         let id_change = find_id_change(certain, row, NameProof::KnownParts, resource);
-        if id_change.is_some_and(IdChange::is_difference) {
+        if id_change.is_some_and(IdChange::is_difference)
+            || has_other_property(certain, row, &certain_block)
+        {
             return None;
         }
         let mut likeness = Likeness::default();
@@ -98,6 +102,20 @@ impl Planner<'_> {
         }
         Some(likeness)
     }
+}
+
+/// Whether an argument that searches compare differs, such as the range of a VPC.
+fn has_other_property(evaluation: &Evaluation, row: &StateRow, block: &BlockInstance) -> bool {
+    let search = SearchType::find(&row.address.resource_type);
+    let Some((search, recorded)) = search.zip(row.attributes.properties.as_deref()) else {
+        return false;
+    };
+    search.attributes().any(|name| {
+        let old = recorded.iter().find(|it| it.name == TextHash::new(name));
+        let new = evaluation.argument(block, name).to_visible_text();
+        old.zip(new)
+            .is_some_and(|(old, new)| !new.is_empty() && old.value != TextHash::new(&new))
+    })
 }
 
 /// The new item that an old one became.

@@ -1,0 +1,142 @@
+//! `finish-move`: prints or writes the `removed` and `import` blocks of resources that were cut from
+//! one stack and pasted into another.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use similar::{ChangeTag, TextDiff};
+
+use crate::base::text::{Span, join_briefly};
+use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::checks::{DirectoryMove, Edit};
+use crate::language::eval::Location;
+use crate::views::setup::{Advisor, CoverageReport};
+
+use super::{apply, print_error, print_message};
+
+const NEXT_STEPS: &str = "Next, mend the references, and run `gantrycd-ls check`, which names the \
+                          stack to apply first. No plan may create or destroy a moved resource.";
+
+/// Arguments of `finish-move`.
+#[derive(clap::Args)]
+pub(super) struct FinishMoveArgs {
+    /// Finish only the moves from or to the stacks at this path
+    #[arg(default_value = ".")]
+    path: PathBuf,
+    /// Change the files. Without it, the command only prints the diff
+    #[arg(long)]
+    write: bool,
+}
+
+/// The workspace after some fixes, which are not written yet.
+struct FinishedMoves {
+    after: Snapshot,
+    files: BTreeSet<Arc<Path>>,
+}
+
+pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
+    let path = super::resolve(&arguments.path)?;
+    let loaded = super::load_workspace(&arguments.path)?;
+    let before = &loaded.snapshot;
+    super::warn_unreadable_states(before);
+    let Some(FinishedMoves { after, files }) = finish_all(before, &path) else {
+        print_message("No file was changed.");
+        return Ok(ExitCode::FAILURE);
+    };
+    if files.is_empty() {
+        print_message("No unfinished move was found.");
+        super::print_coverage(&CoverageReport::new(&Advisor::new(before)));
+        return Ok(ExitCode::SUCCESS);
+    }
+    let (mut diff, mut edits) = (String::new(), Vec::new());
+    for path in &files {
+        let [old, new] =
+            [before, &after].map(|it| it.source(path).map_or("", |source| source.text()));
+        let [old_name, new_name] =
+            ["a", "b"].map(|side| format!("{side}/{}", before.relative(path)));
+        diff += &TextDiff::from_lines(old, new)
+            .unified_diff()
+            .header(&old_name, &new_name)
+            .to_string();
+        edits.extend(list_edits(path, old, new));
+    }
+    if arguments.write {
+        apply::write_edits(before, edits)?;
+    }
+    super::print(&diff)?;
+    if arguments.write {
+        print_message(NEXT_STEPS);
+    } else {
+        print_message("No file was changed. To write these blocks, add --write.");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Finishes one move after the other, because two can edit one file. `None` if one is refused.
+fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
+    let directory = if path.is_dir() { path } else { path.parent()? };
+    let (mut after, mut files) = (before.clone(), BTreeSet::new());
+    let (mut seen, mut is_refused) = (BTreeSet::new(), false);
+    for wanted in before.stack_moves().iter().filter(|it| !it.is_finished()) {
+        let directories = DirectoryMove::new(before, wanted).directories();
+        if !directories.iter().any(|it| it.starts_with(directory)) {
+            continue;
+        }
+        warn_if_likely(wanted);
+        let current = after
+            .stack_moves()
+            .iter()
+            .find(|it| (it.from, it.to) == (wanted.from, wanted.to));
+        let (Some(current), true) = (current, seen.insert(directories)) else {
+            continue;
+        };
+        let moves = DirectoryMove::new(&after, current);
+        match moves.finish() {
+            Ok((fix, snapshot)) => {
+                print_message(&fix.title);
+                files.extend(fix.edits.into_iter().map(|edit| edit.location.path));
+                after = snapshot;
+            }
+            Err(refusal) => {
+                print_error(&format!("cannot finish the move of {}", moves.describe()));
+                for line in refusal.lines() {
+                    print_message(format!("  {line}"));
+                }
+                is_refused = true;
+            }
+        }
+    }
+    (!is_refused).then_some(FinishedMoves { after, files })
+}
+
+fn warn_if_likely(found: &StackMove) {
+    let likely = found.objects.iter().filter(|object| !object.is_certain());
+    let addresses = Vec::from_iter(likely.map(|object| &object.new_address));
+    if !addresses.is_empty() {
+        let addresses = join_briefly(addresses.len(), addresses);
+        print_message(format!(
+            "note: no id proves the move of {addresses} to {}, so it is only likely",
+            found.to
+        ));
+    }
+}
+
+/// One edit for each changed line. The bytes between them stay, also invalid ones.
+fn list_edits(path: &Arc<Path>, old: &str, new: &str) -> Vec<Edit> {
+    let (mut edits, mut offset) = (Vec::new(), 0);
+    for change in TextDiff::from_lines(old, new).iter_all_changes() {
+        let (start, line) = (offset, change.value());
+        if change.tag() != ChangeTag::Insert {
+            offset += line.len();
+        }
+        let location = Location::new(path, Span::new(start, offset));
+        match change.tag() {
+            ChangeTag::Equal => {}
+            ChangeTag::Delete => edits.push(Edit::new(location, "")),
+            ChangeTag::Insert => edits.push(Edit::new(location, line)),
+        }
+    }
+    edits
+}

@@ -1,0 +1,283 @@
+//! Finds the objects that move from one stack to another.
+//!
+//! Common [signs](MoveSign) choose the pairs of stacks, and the planner pairs their resources. If an
+//! object fits several stacks, the best evidence wins.
+
+use std::collections::BTreeMap;
+use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::claims::RowRef;
+use crate::engine::plan::{
+    Arrival, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress, PlacementMatch, rows,
+};
+use crate::identity::Address;
+use crate::inputs::project::{NodeId, OtherClaim, StackId, is_editable};
+use crate::language::eval::Location;
+
+use super::Snapshot;
+
+/// The code of the finding, which a comment in the new stack can allow.
+pub(crate) const UNFINISHED_MOVE: &str = "unfinished-move";
+
+/// An address or a name that leaves more stacks than this at once does not show where an object goes.
+const MAX_STACKS_PER_SIGN: usize = 64;
+
+/// All objects that go from one stack to another.
+#[derive(Debug)]
+pub(crate) struct StackMove {
+    pub from: StackId,
+    pub to: StackId,
+    /// Sorted by their old row.
+    pub objects: Vec<MovedObject>,
+    /// Further objects, for which an `allow` comment accepts that the move stays unfinished.
+    pub accepted: Vec<MovedObject>,
+    /// Whether the resources of `to` count as not applied yet. Otherwise its state is unknown.
+    pub is_new: bool,
+    /// A third stack that fits one of the objects equally well.
+    pub rival: Option<StackId>,
+}
+
+impl StackMove {
+    pub(crate) fn old_row(&self, object: &MovedObject) -> RowRef {
+        RowRef {
+            stack: self.from,
+            row: object.old_row,
+        }
+    }
+
+    /// Whether the old stack forgets each object, and the new one imports it.
+    pub(crate) fn is_finished(&self) -> bool {
+        (self.objects.iter()).all(|it| !it.is_destroyed && it.arrival == Arrival::Imported)
+    }
+
+    /// Whether enough is known about the move of an object to stop a pipeline.
+    pub(crate) fn is_credible(&self, object: &MovedObject) -> bool {
+        let is_same_place = object.placement == PlacementMatch::Same;
+        match object.evidence {
+            MoveEvidence::Id => true,
+            MoveEvidence::Name => self.is_new || is_same_place,
+            MoveEvidence::Address | MoveEvidence::Company => self.is_new && is_same_place,
+        }
+    }
+
+    /// The objects that one of the applies destroys, in each order.
+    pub(crate) fn lost_objects(&self) -> impl Iterator<Item = &MovedObject> {
+        self.objects.iter().filter(|object| {
+            (object.is_destroyed || matches!(object.arrival, Arrival::Replaced(_)))
+                && self.is_credible(object)
+        })
+    }
+
+    fn best_evidence(&self) -> MoveEvidence {
+        let all = self.objects.iter().map(|object| object.evidence);
+        all.max().unwrap_or(MoveEvidence::Company)
+    }
+}
+
+impl Snapshot {
+    /// Sorted by the old and then by the new stack.
+    pub(super) fn find_stack_moves(&self) -> Vec<StackMove> {
+        let pairs = self.find_common_signs().into_iter();
+        let mut moves = Vec::from_iter(
+            pairs.filter_map(|((from, to), signs)| self.compare_stacks(from, to, &signs)),
+        );
+        keep_best(
+            &mut moves,
+            |it, object| (it.from, object.old_row),
+            |it| it.to,
+        );
+        keep_best(
+            &mut moves,
+            |it, object| (it.to, object.new_address.clone()),
+            |it| it.from,
+        );
+        moves.retain(|found| found.best_evidence() > MoveEvidence::Company);
+        for StackMove {
+            to,
+            objects,
+            accepted,
+            ..
+        } in &mut moves
+        {
+            accepted.extend(objects.extract_if(.., |object| self.is_loss_accepted(*to, object)));
+        }
+        moves
+    }
+
+    /// By the old and the new stack.
+    fn find_common_signs(&self) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
+        let mut leaving = FxHashMap::<_, Vec<_>>::default();
+        for stack in self.stacks.iter_lazy() {
+            for sign in &stack.outline.move_signs.leaving {
+                leaving.entry(sign).or_default().push(stack.id);
+            }
+        }
+        leaving.retain(|_, stacks| stacks.len() <= MAX_STACKS_PER_SIGN);
+        let mut common = BTreeMap::<_, Vec<_>>::new();
+        for stack in self.stacks.iter_lazy() {
+            for sign in &stack.outline.move_signs.arriving {
+                for from in leaving.get(sign).into_iter().flatten() {
+                    common.entry((*from, stack.id)).or_default().push(*sign);
+                }
+            }
+        }
+        common
+    }
+
+    fn compare_stacks(&self, from: StackId, to: StackId, signs: &[MoveSign]) -> Option<StackMove> {
+        let (old, new) = (self.stacks.lazy(from), self.stacks.lazy(to));
+        // A whole stack that moves needs its state, and no imports.
+        if !new.completeness.is_root_module()
+            || self.may_be_one_stack(from, to)
+            || self.abandoned_copy(old).is_some()
+        {
+            return None;
+        }
+        // Without a state, each resource looks new. A stack that was split off consists mostly of the
+        // blocks that leave the old one, but an example or another environment does not.
+        let count_blocks = |signs: &[MoveSign]| signs.iter().filter(|it| it.is_block()).count();
+        let is_split_off = 2 * count_blocks(signs) > count_blocks(&new.outline.move_signs.arriving);
+        let is_unapplied = !new.completeness.is_deployed();
+        let is_added = |sign| (self.revision.as_ref()).is_some_and(|it| it.adds(to, sign));
+        let is_new =
+            self.knows_all_rows(to) || signs.iter().any(is_added) || is_unapplied && is_split_off;
+        let has_id = signs
+            .iter()
+            .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
+        let needed = if is_new || is_split_off {
+            MoveEvidence::Address
+        } else if has_id || is_unapplied {
+            MoveEvidence::Name
+        } else {
+            return None;
+        };
+        let objects = self.find_moved_objects(old, new);
+        let found = StackMove {
+            from,
+            to,
+            objects,
+            accepted: Vec::new(),
+            is_new,
+            rival: None,
+        };
+        (found.best_evidence() >= needed).then_some(found)
+    }
+
+    fn find_moved_objects(&self, old: &LazyStack, new: &LazyStack) -> Vec<MovedObject> {
+        let mut objects = rows::moved_objects(old.force(), new.force(), &self.registry);
+        let renamed = rows::new_addresses(old.force(), &self.registry);
+        objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
+        if objects.iter().any(MovedObject::is_certain) {
+            // The proven object shows that both stacks use one account.
+            for object in objects
+                .iter_mut()
+                .filter(|it| it.placement == PlacementMatch::Unknown)
+            {
+                object.placement = PlacementMatch::Same;
+            }
+        }
+        // Another profile or role mostly means another account.
+        let logins = new.logins();
+        let has_other_login = !logins.is_empty()
+            && logins
+                .iter()
+                .all(|it| !new.has_same_login(&it.key, old, None));
+        if has_other_login
+            && objects
+                .iter()
+                .all(|it| !it.is_certain() && it.placement != PlacementMatch::Same)
+        {
+            objects.clear();
+        }
+        objects
+    }
+
+    fn may_be_one_stack(&self, from: StackId, to: StackId) -> bool {
+        let [old, new] = [from, to].map(|stack| &self.claims.facts(stack).state);
+        let claim = OtherClaim {
+            has_same_address: true,
+            is_recorded: true,
+            is_declared: false,
+        };
+        new.is_same(old) || new.may_repeat(old, claim)
+    }
+
+    fn is_loss_accepted(&self, stack: StackId, object: &MovedObject) -> bool {
+        let locations = self.declaration_locations(stack, &object.new_address);
+        object.arrival != Arrival::Imported
+            && locations.iter().any(|Location { path, span }| {
+                self.file(path)
+                    .is_some_and(|file| file.allows(UNFINISHED_MOVE, span.start))
+            })
+    }
+
+    /// The written text that declares an address: the source of a unit, the calls from the root module
+    /// down, and the block. It leaves out installed modules.
+    pub(crate) fn declaration_locations(&self, stack: StackId, address: &Address) -> Vec<Location> {
+        let stack = self.stacks.lazy(stack);
+        let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
+        let mut locations = Vec::from_iter(unit.map(|unit| unit.location.clone()));
+        let Some(tree) = &stack.tree else {
+            return locations;
+        };
+        let (mut blocks, mut node) = (Vec::new(), Some(NodeId::ROOT));
+        for (call, _) in address.module.steps() {
+            let Some(caller) = node else { break };
+            blocks.extend(stack.node_module(caller).calls.get(call));
+            node = tree.child(caller, call);
+        }
+        if let Some(node) = node {
+            blocks.extend(stack.node_module(node).resource(
+                address.mode,
+                &address.resource_type,
+                &address.name,
+            ));
+        }
+        locations.extend(
+            blocks
+                .iter()
+                .map(|it| self.written_location(it.base().header_location())),
+        );
+        locations.retain(|location| is_editable(&location.path));
+        locations
+    }
+}
+
+/// Of the objects with one key, keeps those with the best evidence. If several are left, their moves
+/// get the `other_end` of each other as a rival.
+fn keep_best<Key: Eq + Hash>(
+    moves: &mut [StackMove],
+    key: fn(&StackMove, &MovedObject) -> Key,
+    other_end: fn(&StackMove) -> StackId,
+) {
+    // Two environments have the same addresses. An object goes where its neighbours go.
+    let ranks = Vec::from_iter(
+        moves
+            .iter()
+            .map(|it| (it.best_evidence(), it.objects.len())),
+    );
+    let mut candidates = FxHashMap::<_, Vec<_>>::default();
+    for (found, rank) in moves.iter().zip(&ranks) {
+        for object in &found.objects {
+            let candidate = ((object.is_certain(), rank), other_end(found));
+            candidates
+                .entry(key(found, object))
+                .or_default()
+                .push(candidate);
+        }
+    }
+    for (found, rank) in moves.iter_mut().zip(&ranks) {
+        for object in std::mem::take(&mut found.objects) {
+            let others = candidates[&key(found, &object)].iter();
+            let own = (object.is_certain(), rank);
+            match others.filter(|(_, stack)| *stack != other_end(found)).max() {
+                Some((best, _)) if *best > own => continue,
+                Some((best, stack)) if *best == own => found.rival = Some(*stack),
+                _ => {}
+            }
+            found.objects.push(object);
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! The fix "Finish the move". It writes `removed` blocks into the old stack, and `import` blocks into
+//! the new one.
+//!
+//! The stacks of one directory share these blocks. So the fix finishes all moves between two
+//! directories, or none.
+
+mod imports;
+mod refusal;
+mod removals;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::base::text::{count_noun, join_briefly};
+use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::claims::RowRef;
+use crate::engine::plan::{Action, Arrival, Stack};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackId;
+use crate::inputs::terragrunt::UNIT_FILES;
+
+use super::forget_fix::{append_block, takes_blocks};
+use super::trial::try_edits;
+use super::{Edit, Fix};
+
+pub(crate) use refusal::MoveRefusal;
+use refusal::{MoveObstacle, Obstacles};
+
+/// All moves from one directory to another.
+pub(crate) struct DirectoryMove<'a> {
+    snapshot: &'a Snapshot,
+    /// Never empty.
+    moves: Vec<&'a StackMove>,
+}
+
+impl<'a> DirectoryMove<'a> {
+    /// The moves that have the directories of `first`.
+    pub(crate) fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
+        let wanted = directories(snapshot, first);
+        let all = snapshot.stack_moves().iter();
+        let moves = all
+            .filter(|it| directories(snapshot, it) == wanted)
+            .collect();
+        Self { snapshot, moves }
+    }
+
+    /// The old and the new directory.
+    pub(crate) fn directories(&self) -> [&'a Path; 2] {
+        directories(self.snapshot, self.moves[0])
+    }
+
+    /// `3 resources from live/shop to live/orders`
+    pub(crate) fn describe(&self) -> String {
+        let list = |end: fn(&StackMove) -> StackId| {
+            let stacks = BTreeSet::from_iter(self.moves.iter().map(|it| end(it)));
+            join_briefly(stacks.len(), stacks)
+        };
+        let count = self.moves.iter().map(|it| it.objects.len()).sum();
+        format!(
+            "{} from {} to {}",
+            count_noun(count, "resource"),
+            list(|it| it.from),
+            list(|it| it.to)
+        )
+    }
+
+    /// The fix, and the snapshot after it.
+    ///
+    /// # Errors
+    /// The applies would still lose something, or the blocks have no place.
+    pub(crate) fn finish(&self) -> Result<(Fix, Snapshot), MoveRefusal> {
+        let edits = self.draft_edits()?;
+        let after = try_edits(self.snapshot, &edits)?;
+        self.check_result(&after)?;
+        Ok((
+            Fix::new(format!("Finish the move of {}", self.describe()), edits),
+            after,
+        ))
+    }
+
+    /// The edits before their trial. This plans no stack again, so a check can call it.
+    pub(in crate::engine::checks) fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
+        let mut obstacles = Obstacles::default();
+        for found in &self.moves {
+            if let Some(rival) = found.rival {
+                return Err(MoveRefusal::Ambiguous(rival));
+            }
+            let old = &self.snapshot.stacks[found.from];
+            if old.assumed.is_some() || old.published.is_some() && old.plan.is_none() {
+                return Err(MoveRefusal::NoState(found.from));
+            }
+            self.add_parts_left_behind(found, &mut obstacles);
+        }
+        let ids = imports::find_ids(self, &mut obstacles);
+        let removals = removals::find_removals(self, &mut obstacles)?;
+        obstacles.into_result()?;
+        let mut edits = removals::write(self, removals)?;
+        edits.extend(imports::write(self, &ids)?);
+        Ok(edits)
+    }
+
+    /// A bucket that moves without its versioning loses it, and a table becomes unreadable without
+    /// its key.
+    fn add_parts_left_behind(&self, found: &StackMove, obstacles: &mut Obstacles) {
+        let old = &self.snapshot.stacks[found.from];
+        let mut parts = old.destroyed_parts(&found.objects.iter().map(|it| it.old_row).collect());
+        for other in self
+            .snapshot
+            .stack_moves()
+            .iter()
+            .filter(|it| it.from == found.from)
+        {
+            for object in other.objects.iter().chain(&other.accepted) {
+                parts.remove(&object.old_row);
+            }
+        }
+        // A `removed` block shows that the user wants the destruction.
+        parts.retain(|row| old.rows[*row].extras.refactoring_block.is_none());
+        for row in parts {
+            obstacles.add(
+                old.address(row),
+                MoveObstacle::LeftBehind(found.from, found.to),
+            );
+        }
+    }
+
+    /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
+    /// stack forgets an object which does not move.
+    fn check_result(&self, after: &Snapshot) -> Result<(), MoveRefusal> {
+        let (before, mut obstacles) = (self.snapshot, Obstacles::default());
+        for found in after
+            .stack_moves()
+            .iter()
+            .filter(|it| directories(after, it) == self.directories())
+        {
+            for object in &found.objects {
+                let obstacle = match &object.arrival {
+                    _ if object.is_destroyed => MoveObstacle::NotRemovable(found.from),
+                    Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
+                    Arrival::Created(_) => MoveObstacle::NotImported(found.to),
+                    Arrival::Imported => continue,
+                };
+                obstacles.add(&object.new_address, obstacle);
+            }
+        }
+        let moving = moving_rows(before);
+        // The rows of a real plan have other positions than those of its prediction.
+        for old in self
+            .stacks_in(self.directories()[0])
+            .filter(|it| it.plan.is_none())
+        {
+            for (row, _) in old.records_enumerated() {
+                let [was_forgotten, is_forgotten] = [old, &after.stacks[old.id]]
+                    .map(|it| it.rows[row].change.action == Action::Forget);
+                if is_forgotten
+                    && !was_forgotten
+                    && !moving.contains(&RowRef { stack: old.id, row })
+                {
+                    obstacles.add(old.address(row), MoveObstacle::Orphaned(old.id));
+                }
+            }
+        }
+        obstacles.into_result()
+    }
+
+    fn stacks_in(&self, directory: &Path) -> impl Iterator<Item = &'a Stack> {
+        let all = self.snapshot.stacks.iter_lazy();
+        all.filter(move |it| *it.directory == *directory)
+            .map(|it| &**it.force())
+    }
+}
+
+fn directories<'a>(snapshot: &'a Snapshot, found: &StackMove) -> [&'a Path; 2] {
+    [found.from, found.to].map(|stack| &*snapshot.stacks.lazy(stack).directory)
+}
+
+/// The old rows of all moves.
+fn moving_rows(snapshot: &Snapshot) -> BTreeSet<RowRef> {
+    let moves = snapshot.stack_moves().iter();
+    moves
+        .flat_map(|found| found.objects.iter().map(|it| found.old_row(it)))
+        .collect()
+}
+
+/// The file that takes new blocks for the root module of a stack.
+enum BlockTarget<'a> {
+    Module(&'a ConfigFile),
+    /// Other units can have the same module, so the blocks go into a `generate` block of this one.
+    Unit(&'a ConfigFile),
+}
+
+impl<'a> BlockTarget<'a> {
+    /// The file at `preferred` is the first choice.
+    fn find(
+        snapshot: &'a Snapshot,
+        stack: &'a Stack,
+        preferred: Option<&Path>,
+    ) -> Result<Self, MoveRefusal> {
+        let files = stack.module().into_iter().flat_map(|module| &module.files);
+        let own = files.filter(|file| {
+            file.path.parent() == Some(&*stack.directory)
+                && !snapshot.is_generated_in_memory(&file.path)
+                && takes_blocks(snapshot, file)
+        });
+        let has_source = stack
+            .unit
+            .as_ref()
+            .is_some_and(|unit| unit.source.is_some());
+        let (target, file) = match own.min_by_key(|file| Some(&*file.path) != preferred) {
+            Some(file) if !has_source => (Self::Module(file), file),
+            _ => {
+                let mut files = UNIT_FILES
+                    .iter()
+                    .filter_map(|name| snapshot.file(&stack.directory.join(name)));
+                let file = files.find(|file| stack.unit.is_some() && takes_blocks(snapshot, file));
+                let file = file.ok_or(MoveRefusal::NoFile(stack.id))?;
+                (Self::Unit(file), file)
+            }
+        };
+        let mut users = snapshot.stacks_of(file).into_iter();
+        match users.find(|user| snapshot.stacks.lazy(*user).directory != stack.directory) {
+            Some(user) => Err(MoveRefusal::SharedFile(stack.id, user)),
+            None => Ok(target),
+        }
+    }
+
+    /// `name` is that of the generated file.
+    fn append(&self, name: &str, blocks: &str) -> Edit {
+        let file = match self {
+            Self::Module(file) => return append_block(file, blocks),
+            Self::Unit(file) => file,
+        };
+        let (mut label, mut number) = (name.to_owned(), 1);
+        while file.source().text().contains(&format!("\"{label}\"")) {
+            number += 1;
+            label = format!("{name}_{number}");
+        }
+        let contents = blocks.replace("${", "$${").replace("%{", "%%{");
+        let block = format!(
+            "generate \"{label}\" {{\n  path      = \"{label}.tf\"\n  \
+             if_exists = \"overwrite_terragrunt\"\n  contents  = <<EOF\n{contents}\nEOF\n}}"
+        );
+        append_block(file, &block)
+    }
+}

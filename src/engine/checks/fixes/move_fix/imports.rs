@@ -1,0 +1,168 @@
+//! The `import` blocks of a move.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::secrets::is_secret_name;
+use crate::engine::checks::Edit;
+use crate::engine::plan::{Arrival, Doubt, MovedObject, PlacementMatch, Stack};
+use crate::identity::{Address, ImportRefusal};
+use crate::inputs::project::StackId;
+use crate::language::syntax::string_literal;
+
+use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
+use super::{BlockTarget, DirectoryMove};
+
+/// The first versions of both tools with `import` blocks, and with `for_each` in them.
+const FIRST_IMPORTING_VERSION: (u32, u32) = (1, 5);
+const FIRST_REPEATING_VERSION: (u32, u32) = (1, 7);
+
+/// The id that each new stack imports at an address.
+pub(super) type ImportIds<'a> = BTreeMap<&'a Address, BTreeMap<StackId, String>>;
+
+/// The ids of the objects that have no `import` block yet.
+pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -> ImportIds<'a> {
+    let mut ids = ImportIds::new();
+    for found in &all.moves {
+        for object in found
+            .objects
+            .iter()
+            .filter(|it| it.arrival != Arrival::Imported)
+        {
+            match find_id(&all.snapshot.stacks[found.from], found.to, object) {
+                Ok(id) => {
+                    _ = ids
+                        .entry(&object.new_address)
+                        .or_default()
+                        .insert(found.to, id)
+                }
+                Err(obstacle) => obstacles.add(&object.new_address, obstacle),
+            }
+        }
+    }
+    ids
+}
+
+fn find_id(old: &Stack, new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
+    if let Arrival::Replaced(cause) = &object.arrival {
+        return Err(MoveObstacle::Replaced(cause.clone()));
+    }
+    if object.placement >= PlacementMatch::Unlikely {
+        return Err(MoveObstacle::OtherPlacement(new));
+    }
+    match &object.doubt {
+        // At worst the apply replaces the object, as it would without the import.
+        Some(Doubt::UnknownName(_)) if !object.is_irreplaceable() => {}
+        Some(doubt) => return Err(MoveObstacle::Unknown(doubt.clone(), new)),
+        None => {}
+    }
+    let record = old.record(object.old_row).ok_or(ImportRefusal::NotRecorded);
+    let id = record
+        .and_then(|it| it.row.import_id())
+        .map_err(MoveObstacle::NoImportId)?;
+    Ok(match &object.import_region {
+        Some(region) => format!("{id}@{region}"),
+        None => id,
+    })
+}
+
+/// `None` if no block is missing.
+pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>, MoveRefusal> {
+    let (snapshot, new) = (all.snapshot, &all.snapshot.stacks[all.moves[0].to]);
+    let Some(first) = ids.keys().next() else {
+        return Ok(None);
+    };
+    let stacks = Vec::from_iter(all.stacks_in(&new.directory));
+    let (selector, version) = match stacks[..] {
+        [_] => (None, FIRST_IMPORTING_VERSION),
+        _ => {
+            let selector = StackSelector::find(&stacks).ok_or(MoveRefusal::NoSelector(new.id))?;
+            (Some(selector), FIRST_REPEATING_VERSION)
+        }
+    };
+    if new.needs_tool_older_than(version) {
+        return Err(MoveRefusal::OldTool(new.id, "import"));
+    }
+    let blocks = Vec::from_iter(ids.iter().map(|(address, by_stack)| match &selector {
+        Some(selector) => selector.import_block(address, by_stack),
+        None => format!(
+            "import {{\n  to = {address}\n  id = {}\n}}",
+            string_literal(&by_stack[&new.id])
+        ),
+    }));
+    let pasted = snapshot.declaration_locations(new.id, first);
+    let target = BlockTarget::find(snapshot, new, pasted.first().map(|it| &*it.path))?;
+    Ok(Some(target.append("moved_in", &blocks.join("\n\n"))))
+}
+
+/// An expression that has another value in each stack of a directory.
+struct StackSelector {
+    expression: String,
+    values: BTreeMap<StackId, String>,
+}
+
+impl StackSelector {
+    fn find(stacks: &[&Stack]) -> Option<Self> {
+        let by_workspace = Self::new("terraform.workspace".to_owned(), stacks, |stack| {
+            // In HCP Terraform, the value depends on where the plan runs.
+            let is_cloud = stack.backend.as_ref().is_some_and(|it| it.is_cloud());
+            (!is_cloud).then(|| stack.workspace.to_string())
+        });
+        by_workspace.or_else(|| {
+            let root = stacks.first()?.module()?;
+            let inputs = stacks
+                .iter()
+                .map(|it| (it.id, it.input_variables.without_defaults(root)));
+            let inputs = BTreeMap::from_iter(inputs);
+            let plain = root.variables.iter().filter(|(name, block)| {
+                !is_secret_name(name)
+                    && ["sensitive", "ephemeral"]
+                        .iter()
+                        .all(|it| block.attribute(it).is_none())
+            });
+            let selectors = plain.filter_map(|(name, _)| {
+                Self::new(format!("var.{name}"), stacks, |stack| {
+                    let value = inputs[&stack.id].input(name)?;
+                    // A number or a flag in quotes may be converted, and then equals no key.
+                    let text = value.as_text().filter(|it| {
+                        it.starts_with(char::is_alphabetic) && it.parse::<bool>().is_err()
+                    });
+                    text.map(String::from)
+                })
+            });
+            // The name of an environment changes less often than a size.
+            selectors.max_by_key(|it| {
+                it.values
+                    .iter()
+                    .all(|(stack, value)| stack.name().contains(value))
+            })
+        })
+    }
+
+    /// `None` unless the values are known and different.
+    fn new(
+        expression: String,
+        stacks: &[&Stack],
+        value: impl Fn(&Stack) -> Option<String>,
+    ) -> Option<Self> {
+        let values = stacks.iter().map(|stack| Some((stack.id, value(stack)?)));
+        let values: BTreeMap<_, _> = values.collect::<Option<_>>()?;
+        let are_distinct = BTreeSet::from_iter(values.values()).len() == values.len();
+        are_distinct.then_some(Self { expression, values })
+    }
+
+    /// A stack without an id imports nothing, also one that is added later.
+    fn import_block(&self, address: &Address, ids: &BTreeMap<StackId, String>) -> String {
+        let entries = ids.iter().map(|(stack, id)| {
+            format!(
+                "{} = {}",
+                string_literal(&self.values[stack]),
+                string_literal(id)
+            )
+        });
+        let (entries, expression) = (Vec::from_iter(entries).join(", "), &self.expression);
+        format!(
+            "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == {expression} }}\n  \
+             to       = {address}\n  id       = each.value\n}}"
+        )
+    }
+}

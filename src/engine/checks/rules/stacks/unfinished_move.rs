@@ -1,0 +1,237 @@
+//! A resource moves to another stack, but its object does not.
+//!
+//! If you cut a block from one stack and paste it into another, the old stack destroys the object,
+//! and the new stack creates an empty one. To keep it, the old stack needs a `removed` block with
+//! `destroy = false`, and the new stack an `import` block. The quick fix "Finish the move" and
+//! `gantrycd-ls finish-move` write both.
+//!
+//! One move has one finding in each stack. Without a loss of data or a failing apply, it is only
+//! information. To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
+//! [Move a resource](../moves.md) has all steps and rules.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/shop/main.tf
+//! provider "aws" {}
+//! ^^^^^^^^^^^^^^^^^ error unfinished-move: live/shop destroys this bucket, and live/files creates an empty one
+//! #- live/shop/terraform.tfstate
+//! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices .id=invoices .bucket=invoices
+//! #- live/files/main.tf
+//! resource "aws_s3_bucket" "invoices" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning unfinished-move: live/shop destroys this bucket, and live/files creates an empty one
+//!   bucket = "invoices"
+//! }
+//! #- live/files/terraform.tfstate
+//! output.name
+//! ```
+//!
+//! # Fixed
+//!
+//! Both stacks have their blocks, and are applied: first `live/files`, then `live/shop`.
+//!
+//! ```hcl
+//! #- live/shop/main.tf
+//! removed {
+//!   from = aws_s3_bucket.invoices
+//!   lifecycle {
+//!     destroy = false
+//!   }
+//! }
+//! #- live/shop/terraform.tfstate
+//! #- live/files/main.tf
+//! resource "aws_s3_bucket" "invoices" {
+//!   bucket = "invoices"
+//! }
+//!
+//! import {
+//!   to = aws_s3_bucket.invoices
+//!   id = "invoices"
+//! }
+//! #- live/files/terraform.tfstate
+//! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices
+//! ```
+
+mod problem;
+mod replaced_imports;
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{Snapshot, StackMove, UNFINISHED_MOVE};
+use crate::engine::checks::fixes::move_fix::DirectoryMove;
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
+use crate::engine::plan::{Arrival, MovedObject};
+use crate::inputs::project::StackId;
+
+use super::harm_wording::describe_change;
+use problem::{MoveOutcome, MoveProblem};
+
+pub(crate) const CHECK: Check = Check {
+    code: UNFINISHED_MOVE,
+    page: include_str!("../../../../../docs/checks/unfinished-move.md"),
+    severity: Severity::Error,
+    scope: CheckScope::Workspace(check),
+    fixes,
+};
+
+const FIX_HELP: &str = "keep the object with `removed` and `import` blocks: take the quick fix \
+                        \"Finish the move\", or run `gantrycd-ls finish-move`";
+
+const REPLACEMENT_HELP: &str = "give the block the values that the imported object has";
+
+fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut findings = replaced_imports::findings(snapshot);
+    for found in snapshot.stack_moves() {
+        let objects = found
+            .objects
+            .iter()
+            .filter(|it| !has_other_finding(snapshot, found, it));
+        let mut problems = Vec::from_iter(objects.filter_map(|it| MoveProblem::new(found, it)));
+        problems.sort_by_key(|problem| Reverse(problem.rank()));
+        let Some(worst) = problems.first() else {
+            continue;
+        };
+        let refusal = DirectoryMove::new(snapshot, found).draft_edits().err();
+        let report = MoveReport {
+            snapshot,
+            found,
+            problems: &problems,
+            refusal: refusal.map(|it| it.to_string()),
+        };
+        // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
+        let destruction = problems.iter().find(|it| it.object.is_destroyed);
+        findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
+        findings.extend(report.finding(found.to, worst));
+    }
+    findings
+}
+
+fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let Some(&ConflictSubject::Move { from, to, .. }) =
+        finding.conflict.as_ref().map(|it| &it.subject)
+    else {
+        return Vec::new();
+    };
+    let moves = snapshot
+        .stack_moves()
+        .iter()
+        .filter(|it| (it.from, it.to) == (from, to));
+    let finished = moves.filter_map(|found| DirectoryMove::new(snapshot, found).finish().ok());
+    finished.map(|(fix, _)| fix).collect()
+}
+
+/// Whether a check for duplicates or slots says that the old stack destroys the imported object.
+fn has_other_finding(snapshot: &Snapshot, found: &StackMove, object: &MovedObject) -> bool {
+    let row = found.old_row(object);
+    let duplicates = snapshot
+        .claims
+        .duplicates_of_row(row)
+        .flat_map(|(it, _)| &it.conflicts);
+    let mut conflicts = duplicates.chain(snapshot.claims.slot_overlaps(row));
+    object.arrival == Arrival::Imported && conflicts.any(|it| it.harm == Some(Harm::Destroys))
+}
+
+/// The problems of one move, the worst first.
+struct MoveReport<'a> {
+    snapshot: &'a Snapshot,
+    found: &'a StackMove,
+    problems: &'a [MoveProblem<'a>],
+    /// The reason why the move has no fix.
+    refusal: Option<String>,
+}
+
+impl MoveReport<'_> {
+    /// The finding in one of the two stacks. It speaks about `main`, and lists the other objects.
+    fn finding(&self, stack: StackId, main: &MoveProblem) -> Option<Finding> {
+        let (snapshot, StackMove { from, to, .. }) = (self.snapshot, self.found);
+        let (row, address) = (self.found.old_row(main.object), &main.object.new_address);
+        let old = snapshot
+            .change_location(row)
+            .or_else(|| snapshot.state_location(row))?;
+        let new = snapshot
+            .declaration_locations(*to, address)
+            .into_iter()
+            .next();
+        let new = new.or_else(|| snapshot.target_location(*to))?;
+        let (old_label, new_label) = (describe_change(snapshot, row), main.describe_arrival());
+        let (finding, party) = if stack == *from {
+            (
+                CHECK
+                    .finding(old, main.title())
+                    .with_label(old_label)
+                    .with_related(new_label, new),
+                row.into(),
+            )
+        } else {
+            (
+                CHECK
+                    .finding(new, main.title())
+                    .with_label(new_label)
+                    .with_related(old_label, old),
+                stack.into(),
+            )
+        };
+        let others = self
+            .problems
+            .iter()
+            .map(|it| &it.object.new_address)
+            .filter(|it| *it != address);
+        let others = (self.problems.len() > 1).then(|| {
+            format!(
+                "the move also has {}",
+                join_briefly(self.problems.len() - 1, others)
+            )
+        });
+        let finding = finding
+            .with_severity(main.severity_in(stack))
+            .with_notes(main.describe_doubts())
+            .with_notes(others);
+        let mut finding =
+            self.advise(finding, main)
+                .with_conflict(snapshot, &self.conflict(main), vec![party]);
+        finding.address.get_or_insert_with(|| address.to_string());
+        Some(finding)
+    }
+
+    fn advise(&self, finding: Finding, main: &MoveProblem) -> Finding {
+        let StackMove { from, to, .. } = self.found;
+        if main.outcome == MoveOutcome::Replaced {
+            return finding.with_help(REPLACEMENT_HELP);
+        }
+        let Some(refusal) = &self.refusal else {
+            return finding.with_help(FIX_HELP);
+        };
+        finding.with_note(format!("no fix can finish the move: {refusal}")).with_help(format!(
+            "to keep the object, {from} needs a `removed` block with `destroy = false`, and {to} an \
+             `import` block; read both plans before you apply"
+        ))
+    }
+
+    /// Has each object with the harm of `main`, so that a baseline accepts no further one.
+    fn conflict(&self, main: &MoveProblem) -> Conflict {
+        let &StackMove { from, to, .. } = self.found;
+        let alike = self.problems.iter().filter(|it| it.harm() == main.harm());
+        let rows = alike.map(|problem| RowOrStack::from(self.found.old_row(problem.object)));
+        let (causes, victims) = if main.object.is_destroyed {
+            (rows.collect(), vec![Victim::new(to, true)])
+        } else {
+            (
+                [to.into()].into(),
+                rows.map(|row| Victim::new(row, false)).collect(),
+            )
+        };
+        let mut waits = self.problems.iter().filter_map(MoveProblem::waiting_stack);
+        let waiting = waits.clone().find(|stack| *stack == to).or(waits.next());
+        Conflict {
+            subject: ConflictSubject::Move { from, to, waiting },
+            causes,
+            harm: main.harm(),
+            victims: victims.into(),
+            timing: Timing::AfterApply,
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The result of the next applies for one moved object, with its severity and its words.
+
+use crate::engine::analysis::StackMove;
+use crate::engine::checks::Severity;
+use crate::engine::claims::Harm;
+use crate::engine::plan::{
+    Arrival, MoveEvidence, MovedObject, OnConflict, PlacementMatch, object_noun,
+};
+use crate::identity::ResourceType;
+use crate::inputs::project::StackId;
+
+/// The mildest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum MoveOutcome {
+    /// The old stack forgets the object, and the creation adopts it.
+    Adopted,
+    /// The old stack forgets the object, and the creation fails or gives a second one.
+    Abandoned,
+    /// The old stack forgets the object, and the creation fails.
+    Blocked,
+    /// The old stack destroys the object, and the new stack creates another one.
+    Recreated,
+    /// The old stack destroys the object that the new stack imports.
+    Destroyed,
+    /// The new stack imports the object, and replaces it.
+    Replaced,
+}
+
+pub(super) struct MoveProblem<'a> {
+    found: &'a StackMove,
+    pub object: &'a MovedObject,
+    pub outcome: MoveOutcome,
+}
+
+impl<'a> MoveProblem<'a> {
+    /// `None` if the move of the object is finished.
+    pub(super) fn new(found: &'a StackMove, object: &'a MovedObject) -> Option<Self> {
+        let outcome = match (&object.arrival, object.is_destroyed) {
+            (Arrival::Imported, false) => return None,
+            (Arrival::Imported | Arrival::Replaced(_), true) => MoveOutcome::Destroyed,
+            (Arrival::Replaced(_), false) => MoveOutcome::Replaced,
+            (Arrival::Created(_), true) => MoveOutcome::Recreated,
+            (Arrival::Created(None), false) => MoveOutcome::Abandoned,
+            (Arrival::Created(Some(OnConflict::Fails)), false) => MoveOutcome::Blocked,
+            (Arrival::Created(Some(_)), false) => MoveOutcome::Adopted,
+        };
+        Some(Self {
+            found,
+            object,
+            outcome,
+        })
+    }
+
+    /// The problem with the highest rank stands for its move.
+    pub(super) fn rank(&self) -> impl Ord + use<> {
+        (
+            self.severity(),
+            self.outcome,
+            self.object.is_irreplaceable(),
+            self.object.evidence,
+        )
+    }
+
+    /// The severity in the stack that causes the problem.
+    fn severity(&self) -> Severity {
+        let (object, is_new) = (self.object, self.found.is_new);
+        let is_harm = match self.outcome {
+            MoveOutcome::Adopted => false,
+            // If the unknown state has the object already, the `removed` block ends a duplicate.
+            MoveOutcome::Abandoned | MoveOutcome::Blocked => {
+                is_new && (object.is_certain() || object.is_irreplaceable())
+            }
+            MoveOutcome::Recreated => object.is_irreplaceable(),
+            MoveOutcome::Destroyed | MoveOutcome::Replaced => true,
+        };
+        // In any account, an import by the old name is replaced by a block with another name.
+        let is_proven = object.is_certain()
+            || self.outcome == MoveOutcome::Replaced && object.evidence == MoveEvidence::Name;
+        if !is_harm || !self.found.is_credible(object) {
+            Severity::Information
+        } else if is_proven && is_new {
+            Severity::Error
+        } else {
+            Severity::Warning
+        }
+    }
+
+    pub(super) fn severity_in(&self, stack: StackId) -> Severity {
+        match (stack == self.found.from, self.object.is_destroyed) {
+            (true, true) | (false, false) => self.severity(),
+            (false, true) => self.severity().min(Severity::Warning),
+            (true, false) => Severity::Information,
+        }
+    }
+
+    pub(super) fn harm(&self) -> Option<Harm> {
+        match self.outcome {
+            _ if self.severity() < Severity::Warning => None,
+            MoveOutcome::Adopted | MoveOutcome::Abandoned | MoveOutcome::Blocked => {
+                Some(Harm::Fails)
+            }
+            MoveOutcome::Recreated | MoveOutcome::Destroyed | MoveOutcome::Replaced => {
+                Some(Harm::Destroys)
+            }
+        }
+    }
+
+    /// The stack whose apply must not come first.
+    pub(super) fn waiting_stack(&self) -> Option<StackId> {
+        match self.outcome {
+            // The id is taken until the old stack has destroyed the object.
+            MoveOutcome::Recreated if self.object.is_certain() && self.found.is_new => {
+                Some(self.found.to)
+            }
+            // Once the old stack has forgotten the object, no state shows the problem.
+            _ if !self.object.is_destroyed && self.harm().is_some() => Some(self.found.from),
+            _ => None,
+        }
+    }
+
+    pub(super) fn title(&self) -> String {
+        let StackMove { from, to, .. } = self.found;
+        let noun = object_noun(&self.object.new_address.resource_type);
+        let known = ResourceType::find(&self.object.new_address.resource_type);
+        match self.outcome {
+            MoveOutcome::Adopted => {
+                format!("{to} takes over this {noun} from {from} without an import")
+            }
+            MoveOutcome::Abandoned => {
+                format!("{from} forgets this {noun}, but {to} does not import it")
+            }
+            MoveOutcome::Blocked => {
+                format!("The next apply of {to} fails: this {noun} of {from} still exists")
+            }
+            MoveOutcome::Recreated if known.holds_data => {
+                format!("{from} destroys this {noun}, and {to} creates an empty one")
+            }
+            MoveOutcome::Recreated => {
+                format!("{from} destroys this {noun}, and {to} creates a new one")
+            }
+            MoveOutcome::Destroyed => {
+                format!("{from} destroys this {noun}, although {to} imports it")
+            }
+            MoveOutcome::Replaced => {
+                format!("{to} imports this {noun} from {from}, and then destroys it")
+            }
+        }
+    }
+
+    pub(super) fn describe_arrival(&self) -> String {
+        let (stack, address) = (self.found.to, &self.object.new_address);
+        match &self.object.arrival {
+            Arrival::Created(_) => format!("{stack} declares {address} without an `import` block"),
+            Arrival::Imported => format!("{stack} imports {address}"),
+            Arrival::Replaced(cause) => format!("{stack} replaces {address}, because {cause}"),
+        }
+    }
+
+    pub(super) fn describe_doubts(&self) -> Vec<String> {
+        let (stack, mut notes) = (self.found.to, Vec::new());
+        let evidence = match self.object.evidence {
+            MoveEvidence::Id => None,
+            MoveEvidence::Name => Some("has the name of the object"),
+            MoveEvidence::Address => Some("has the old address"),
+            MoveEvidence::Company => Some("fits a part of a moved object"),
+        };
+        if let Some(evidence) = evidence
+            && self.severity() < Severity::Error
+        {
+            notes.push(format!(
+                "this move is only likely: the new resource {evidence}, but its id is unknown"
+            ));
+            if self.object.placement == PlacementMatch::Unknown {
+                notes.push("the stacks may use different accounts; set `scopes` in gantrycd.hcl to be sure".to_owned());
+            }
+        }
+        if !self.found.is_new {
+            notes.push(format!(
+                "no state of {stack} is known, so it may have this resource already"
+            ));
+        }
+        notes
+    }
+}

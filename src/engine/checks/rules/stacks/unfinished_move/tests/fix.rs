@@ -1,0 +1,252 @@
+use std::collections::BTreeSet;
+
+use crate::engine::checks::Severity;
+
+use super::*;
+
+/// Takes the fix that all findings offer, and returns the text of the edited files.
+#[track_caller]
+fn finish(text: &str) -> String {
+    let mut written = String::new();
+    for fixture in [Fixture::windows(text), Fixture::new(text)] {
+        let snapshot = fixture.snapshot();
+        let findings = checks::run(&snapshot, &Default::default());
+        let mut fixes = Vec::from_iter(findings.iter().map(|it| it.fixes(&snapshot)));
+        fixes.dedup();
+        let refusal = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0])
+            .finish()
+            .err();
+        assert!(
+            fixes.len() == 1 && fixes[0].len() == 1,
+            "{refusal:?} {:#?}",
+            summarise(&findings)
+        );
+        let fix = &fixes[0][0];
+        assert!(!fix.is_safe);
+        written.clear();
+        for path in BTreeSet::from_iter(fix.edits.iter().map(|it| &it.location.path)) {
+            let edits = fix.edits.iter().filter(|it| it.location.path == *path);
+            let new = crate::fixture::apply_edits(path, &Vec::from_iter(edits.cloned()));
+            std::fs::write(path, &new).unwrap();
+            written += &new;
+        }
+        let after = checks::run(&fixture.snapshot(), &Default::default());
+        let is_wait = |it: &Finding| {
+            it.severity == Severity::Information && it.title.contains("first: it imports")
+        };
+        assert!(
+            !after.is_empty() && after.iter().all(is_wait),
+            "{:#?}\n{written}",
+            summarise(&after)
+        );
+    }
+    written
+}
+
+#[track_caller]
+fn assert_refused(text: &str, cause: &str) {
+    let fixture = Fixture::new(text);
+    let snapshot = fixture.snapshot();
+    let result = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]).finish();
+    let refusal = result.err().expect("the move has a fix").to_string();
+    assert!(refusal.contains(cause), "{refusal}");
+    let findings = checks::run(&snapshot, &Default::default());
+    let mut moves = findings
+        .iter()
+        .filter(|it| it.code == "unfinished-move")
+        .peekable();
+    assert!(moves.peek().is_some() && moves.all(|it| it.fixes(&snapshot).is_empty()));
+}
+
+#[test]
+fn only_the_missing_blocks_are_written() {
+    let (removed, imported) = (
+        forget("aws_dynamodb_table.orders"),
+        import("aws_dynamodb_table.orders", "orders"),
+    );
+    for (in_a, in_b) in [("", ""), (&*removed, ""), (&*removed, &*imported)] {
+        let written = finish(
+            &(stack("a", &[in_a], &[TABLE_ROW, VPC_ROWS]) + &stack("b", &[TABLE, VPC, in_b], &[])),
+        );
+        for block in [
+            &removed,
+            &imported,
+            &forget("aws_vpc.main"),
+            &import("aws_route_table.main", "rtb-0123456789abcdef0"),
+        ] {
+            assert_eq!(written.matches(block).count(), 1, "{written}");
+        }
+    }
+}
+
+#[test]
+fn a_call_moves_as_a_whole_also_under_a_new_name() {
+    let rows = [TABLE_ROW, KEY_ROW]
+        .map(|row| format!("module.db.{row}"))
+        .join("\n");
+    let text = pasted(&[r#"module "orders" { source = "../m" }"#], &[&rows]);
+    let written = finish(&format!("{text}#- m/main.tf\n{TABLE}\n{KEY}\n"));
+    assert!(
+        written.contains(&forget("module.db"))
+            && written.contains("to = module.orders.aws_kms_key.main")
+    );
+    assert_refused(
+        &format!("{text}#- m/main.tf\n{TABLE}\n"),
+        "module.db.aws_kms_key.main: a would forget it too",
+    );
+    let text = pasted(&[r#"module "db" { source = "acme/db/aws" }"#], &[&rows]);
+    assert_refused(
+        &text,
+        "module.db is not installed; run `gantrycd-ls refresh --modules b`",
+    );
+    assert_findings(&text, &["warning in a", "warning in b"]);
+}
+
+#[test]
+fn one_instance_leaves_through_a_moved_block() {
+    let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name = each.key\n}";
+    let row = TABLE_ROW.replacen(".orders", ".all[\"orders\"]", 1);
+    let written = finish(
+        &(stack("a", &[rest], &[&row, &row.replace("orders", "sales")])
+            + &stack("b", &[TABLE], &[])),
+    );
+    assert!(
+        written.contains("to   = aws_dynamodb_table.moved_all_orders"),
+        "{written}"
+    );
+    assert!(written.contains(&forget("aws_dynamodb_table.moved_all_orders")));
+}
+
+#[test]
+fn each_workspace_imports_its_own_object() {
+    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
+    let row = |name| {
+        TABLE_ROW
+            .replace("=orders", &format!("={name}"))
+            .replace("/orders", &format!("/{name}"))
+    };
+    let text = pasted(&[&table], &[&row("default")])
+        + "#- a/terraform.tfstate.d/prod/terraform.tfstate\n"
+        + &row("prod");
+    let written = finish(&format!(
+        "{text}\n#- b/terraform.tfstate.d/prod/terraform.tfstate\noutput.x\n"
+    ));
+    assert!(written.contains(
+        r#"{ "default" = "default", "prod" = "prod" } : name => id if name == terraform.workspace"#
+    ));
+    assert_refused(&text, "a@prod would forget it too");
+}
+
+#[test]
+fn a_unit_gets_a_generate_block_and_its_module_stays() {
+    let unit = |name: &str, blocks: &str, rows: &str| {
+        format!(
+            r#"#- modules/{name}/main.tf
+{AWS}{blocks}
+#- {name}/terragrunt.hcl
+terraform {{
+  source = "../modules/{name}"
+}}
+remote_state {{
+  backend  = "local"
+  generate = {{ path = "backend.tf", if_exists = "overwrite" }}
+  config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+}}
+#- {name}/terraform.tfstate
+output.x
+{rows}
+"#
+        )
+    };
+    let written = finish(&(unit("a", "", TABLE_ROW) + &unit("b", TABLE, "")));
+    assert!(
+        written.contains("generate \"moved_out\"") && written.contains("generate \"moved_in\"")
+    );
+    assert!(!written.contains("provider"));
+}
+
+#[test]
+fn a_block_in_its_own_region_is_imported_there() {
+    let table = TABLE
+        .replace('{', "{\n")
+        .replace('}', "\nregion = \"us-east-1\"\n}");
+    let written = finish(&pasted(
+        &[&table],
+        &[&TABLE_ROW.replace("eu-west", "us-east")],
+    ));
+    assert!(written.contains("\"orders@us-east-1\""));
+}
+
+#[test]
+fn a_setting_follows_its_bucket_or_stops_the_fix() {
+    let bucket = r#"resource "aws_s3_bucket" "x" { bucket = "files" }"#;
+    let rows = [
+        "aws_s3_bucket.x arn=arn:aws:s3:::files .id=files .bucket=files",
+        "aws_s3_bucket_versioning.x .id=files .bucket=files",
+    ];
+    let versioning =
+        r#"resource "aws_s3_bucket_versioning" "renamed" { bucket = aws_s3_bucket.x.id }"#;
+    assert!(
+        finish(&pasted(&[bucket, versioning], &rows))
+            .contains(&import("aws_s3_bucket_versioning.renamed", "files"))
+    );
+    assert_refused(
+        &pasted(&[bucket], &rows),
+        "aws_s3_bucket_versioning.x: a moved object may need it",
+    );
+    let intended = forget("aws_s3_bucket_versioning.x").replace("false", "true");
+    finish(&(stack("a", &[&intended], &rows) + &stack("b", &[bucket], &[])));
+    let elsewhere = stack("b", &[bucket], &[]).replace("111122223333", "444455556666");
+    assert_refused(
+        &(stack("a", &[], &rows[..1]) + &elsewhere),
+        "b uses another account",
+    );
+}
+
+#[test]
+fn a_refusal_names_its_cause() {
+    let table = pasted(&[TABLE], &[TABLE_ROW]);
+    let encrypted = format!(
+        "{TABLE_ROW} .server_side_encryption.kms_key_arn={}",
+        KEY_ROW.split_once("arn=").unwrap().1
+    );
+    let unknown_name = TABLE.replace("= \"orders\"", "= var.name") + "\nvariable \"name\" {}";
+    for (text, cause) in [
+        (
+            pasted(
+                &[TABLE, r#"resource "aws_new_type" "x" {}"#],
+                &[TABLE_ROW, "aws_new_type.x"],
+            ),
+            "aws_new_type.x: no template",
+        ),
+        (
+            pasted(
+                &[TABLE, r#"resource "aws_key_pair" "x" {}"#],
+                &[TABLE_ROW, "aws_key_pair.x"],
+            ),
+            "aws_key_pair.x: ",
+        ),
+        (
+            pasted(&[TABLE], &[&encrypted, KEY_ROW]),
+            "aws_kms_key.main: a moved object may need it",
+        ),
+        (
+            pasted(&[&unknown_name], &[TABLE_ROW]),
+            "the name of aws_dynamodb_table.orders is unknown",
+        ),
+        (
+            pasted(&[KEY], &[KEY_ROW]) + &stack("c", &[KEY], &[]),
+            "c fits one of the resources equally well",
+        ),
+        (
+            format!("{table}#- a/.terraform-version\n1.6.0\n"),
+            "`removed` blocks",
+        ),
+        (
+            format!("{table}#- b/.terraform-version\n1.4.0\n"),
+            "`import` blocks",
+        ),
+    ] {
+        assert_refused(&text, cause);
+    }
+}

@@ -1,0 +1,69 @@
+//! An object that one stack gives up, and that another stack starts to declare.
+
+use std::sync::Arc;
+
+use crate::identity::{Address, OnConflict, ResourceType};
+use crate::inputs::project::RowId;
+
+use super::doubt::Doubt;
+
+#[derive(Clone, Debug)]
+pub(crate) struct MovedObject {
+    /// Its row in the old stack.
+    pub old_row: RowId,
+    /// Whether the old stack destroys it. Otherwise that stack only forgets it.
+    pub is_destroyed: bool,
+    pub new_address: Address,
+    pub arrival: Arrival,
+    pub evidence: MoveEvidence,
+    pub placement: PlacementMatch,
+    /// The region that its import id must name.
+    pub import_region: Option<Arc<str>>,
+    /// The reason why the new block may lack the instance, or give it another name.
+    pub doubt: Option<Doubt>,
+}
+
+/// The action of the new stack on a moved object.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Arrival {
+    /// Has the result of the creation while the old object exists, if that is known.
+    Created(Option<OnConflict>),
+    Imported,
+    /// The apply imports the object and replaces it. Has the cause, as a clause after "because".
+    Replaced(String),
+}
+
+/// The reason to take a new resource for an old object. The weakest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum MoveEvidence {
+    /// It fits the object, which belongs to another moved object. Alone, it shows no move.
+    Company,
+    /// It has the old address, and no recorded argument differs.
+    Address,
+    /// It has the recorded name.
+    Name,
+    /// It has the id of the object, or fills its slot. Only this is a proof.
+    Id,
+}
+
+/// How the account and the region of a new resource relate to those of an object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum PlacementMatch {
+    Same,
+    Unknown,
+    /// The state does not show them, and the default provider block of the old stack has others.
+    Unlikely,
+    Different,
+}
+
+impl MovedObject {
+    pub(crate) fn is_certain(&self) -> bool {
+        self.evidence == MoveEvidence::Id
+    }
+
+    /// Whether a new object lacks the data of this one, or cannot decrypt it.
+    pub(crate) fn is_irreplaceable(&self) -> bool {
+        let known = ResourceType::find(&self.new_address.resource_type);
+        known.holds_data || known.is_key
+    }
+}

@@ -1,0 +1,247 @@
+//! Pairs the objects that one stack gives up with the new resources of another stack.
+
+mod comparison;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::model::{Action, Doubt, MovedObject, Stack};
+use crate::engine::plan::move_signs::{MoveSign, first_unread_call};
+use crate::identity::Address;
+use crate::inputs::project::{NodeId, RowId};
+
+use super::Planner;
+use super::likeness::{Pairing, pair};
+
+/// The search between two stacks. Each planner belongs to the stack beside it.
+struct MoveSearch<'a, 'old, 'new> {
+    old: &'a Stack,
+    old_planner: Option<&'a Planner<'old>>,
+    new: &'a Stack,
+    new_planner: &'a Planner<'new>,
+    /// The new resources that have no partner yet, each with its row if it has one.
+    free: BTreeMap<Address, Option<RowId>>,
+    found: BTreeMap<RowId, MovedObject>,
+}
+
+impl Planner<'_> {
+    /// The objects that may move from `old` to `new`, which is the result of this planner. Sorted by
+    /// their old row.
+    pub(crate) fn find_moved_objects(
+        &self,
+        new: &Stack,
+        old: &Stack,
+        old_planner: Option<&Planner>,
+    ) -> Vec<MovedObject> {
+        let mut search = MoveSearch {
+            old,
+            old_planner,
+            new,
+            new_planner: self,
+            free: self.list_new_resources(new),
+            found: BTreeMap::new(),
+        };
+        search.pair_by_signs();
+        let refuted = search.pair_by_address();
+        search.drop_contents_of(refuted);
+        search.pair_in_renamed_calls();
+        search.pair_renamed_settings();
+        search.found.into_values().collect()
+    }
+
+    /// The resources that the next apply creates or imports, each with its row if it has one.
+    pub(crate) fn list_new_resources(&self, stack: &Stack) -> BTreeMap<Address, Option<RowId>> {
+        let instances = stack
+            .unidentified_blocks()
+            .flat_map(|block| self.instances(block).0);
+        let addresses = instances.map(|(address, _)| address);
+        let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
+        let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
+        for row in &stack.rows {
+            new.remove(row.planned_address());
+        }
+        new.extend(
+            stack
+                .arriving_rows()
+                .map(|row| (stack.address(row).clone(), Some(row))),
+        );
+        new
+    }
+
+    /// The reason why a new block may declare an address, although no such instance is known.
+    fn explain_unknown_instance(
+        &self,
+        stack: &Stack,
+        new_calls: &[(NodeId, &str)],
+        address: &Address,
+    ) -> Option<Doubt> {
+        if stack.plan.is_some() || self.is_module_excluded(address) {
+            return None;
+        }
+        if let Some(block) = self.find_resource(address) {
+            let is_new = stack
+                .rows_of_resource(block)
+                .all(|row| stack.record(row).is_none());
+            let is_unknown = self.presence_with_defaults(address, block).is_none();
+            let name = format!("{}.{}", address.resource_type, address.name);
+            return (is_new && is_unknown).then(|| Doubt::UnknownInstances(name.into()));
+        }
+        let (caller, call) =
+            first_unread_call(self.tree, address).filter(|it| new_calls.contains(it))?;
+        Some(Doubt::for_unread_call(stack, caller, call))
+    }
+}
+
+impl MoveSearch<'_, '_, '_> {
+    fn add(&mut self, object: MovedObject) {
+        self.free.remove(&object.new_address);
+        self.found.insert(object.old_row, object);
+    }
+
+    /// Returns whether the new resource is free, and can be the object.
+    fn try_pair(&mut self, row: RowId, address: &Address, sign: Option<MoveSign>) -> bool {
+        if !self.free.contains_key(address) {
+            return false;
+        }
+        let Some(object) = self.compare(row, address, sign) else {
+            return false;
+        };
+        self.add(object);
+        true
+    }
+
+    /// The rows without a partner whose address leaves the old stack.
+    fn unpaired_rows(&self) -> Vec<RowId> {
+        let mut rows = Vec::from_iter(self.old.leaving_rows());
+        rows.retain(|row| {
+            !self.found.contains_key(row) && self.old.rows[*row].change.action != Action::Replace
+        });
+        rows
+    }
+
+    fn pair_by_signs(&mut self) {
+        let (old, mut arriving) = (self.old, FxHashMap::<_, BTreeSet<_>>::default());
+        for (sign, address) in self.new.arriving_signs() {
+            arriving.entry(sign).or_default().insert(address);
+        }
+        let mut leaving = Vec::new();
+        for row in old.leaving_rows() {
+            leaving.extend(old.leaving_signs(row).into_iter().map(|sign| (sign, row)));
+        }
+        leaving.sort_unstable();
+        for (sign, row) in leaving {
+            let Some(addresses) = arriving.get(&sign) else {
+                continue;
+            };
+            // Objects in several regions can have one name, so the old address is tried first.
+            let same = addresses.get(old.rows[row].planned_address());
+            for address in same.into_iter().chain(addresses) {
+                if self.found.contains_key(&row) {
+                    break;
+                }
+                self.try_pair(row, address, Some(sign));
+            }
+        }
+    }
+
+    /// Returns the rows whose address stands for another object in the new stack.
+    fn pair_by_address(&mut self) -> Vec<RowId> {
+        let (mut refuted, new_calls) = (Vec::new(), self.new.new_unread_calls());
+        for row in self.unpaired_rows() {
+            let address = self.old.rows[row].planned_address();
+            let sign = Some(MoveSign::for_block(address));
+            if self.free.contains_key(address) {
+                if !self.try_pair(row, address, sign) {
+                    refuted.push(row);
+                }
+            } else if let Some(doubt) = self
+                .new_planner
+                .explain_unknown_instance(self.new, &new_calls, address)
+                && let Some(object) = self.compare(row, address, sign)
+            {
+                let doubt = Some(doubt);
+                self.add(MovedObject { doubt, ..object });
+            }
+        }
+        refuted
+    }
+
+    /// If the new VPC has another range, its route tables are new too, although nothing in their own
+    /// blocks shows that.
+    fn drop_contents_of(&mut self, mut refuted: Vec<RowId>) {
+        while !refuted.is_empty() {
+            let records = refuted.drain(..).filter_map(|row| self.old.record(row));
+            let ids = FxHashSet::from_iter(records.flat_map(|record| record.row.own_ids()));
+            self.found.retain(|row, object| {
+                let stays =
+                    object.is_certain() || !self.old.used_ids(*row).any(|id| ids.contains(&id));
+                if !stays {
+                    refuted.push(*row);
+                }
+                stays
+            });
+        }
+    }
+
+    /// If a table goes from `module.db` to `module.orders`, so does the key beside it.
+    fn pair_in_renamed_calls(&mut self) {
+        let modules = self.found.values().map(|object| {
+            let old = self.old.rows[object.old_row].planned_address();
+            (old.module.steps(), object.new_address.module.clone())
+        });
+        let modules = FxHashMap::from_iter(modules);
+        for row in self.unpaired_rows() {
+            let old = self.old.rows[row].planned_address();
+            let steps = old.module.steps();
+            for depth in (0..=steps.len()).rev() {
+                let Some(outer) = modules.get(&steps[..depth]) else {
+                    continue;
+                };
+                let module = outer
+                    .steps()
+                    .iter()
+                    .chain(&steps[depth..])
+                    .cloned()
+                    .collect();
+                self.try_pair(
+                    row,
+                    &Address {
+                        module,
+                        ..old.clone()
+                    },
+                    None,
+                );
+                break;
+            }
+        }
+    }
+
+    /// Pairs the remaining parts of the moved objects, which the user may have given new labels.
+    fn pair_renamed_settings(&mut self) {
+        let (old, mut by_type) = (self.old, BTreeMap::<&str, Vec<RowId>>::new());
+        for row in old.destroyed_parts(&self.found.keys().copied().collect()) {
+            by_type
+                .entry(&old.address(row).resource_type)
+                .or_default()
+                .push(row);
+        }
+        for (resource_type, rows) in by_type {
+            let free = self
+                .free
+                .keys()
+                .filter(|address| address.resource_type == resource_type);
+            let free = Vec::from_iter(free.cloned());
+            let pairings = pair(&rows, &free, |row, address| {
+                self.compare(*row, address, None)?;
+                self.new_planner
+                    .compare_arguments(&old.record(*row)?.row, address)
+            });
+            for (row, pairing) in rows.into_iter().zip(pairings) {
+                if let Pairing::One(address, _) = pairing {
+                    self.try_pair(row, address, None);
+                }
+            }
+        }
+    }
+}

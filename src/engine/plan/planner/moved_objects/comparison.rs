@@ -1,0 +1,250 @@
+//! Decides whether one new resource can be one object of another stack.
+
+use std::sync::Arc;
+
+use crate::engine::plan::model::{
+    Action, Arrival, Doubt, MoveEvidence, MovedObject, OverlapUse, PendingImport, PlacementMatch,
+    Stack, overlap_uses_of_row,
+};
+use crate::engine::plan::move_signs::MoveSign;
+use crate::engine::plan::planner::Planner;
+use crate::identity::overlap::{OverlapEffect, OverlapRole};
+use crate::identity::stand_in::has_stand_in;
+use crate::identity::{Address, IdOrigin, OnConflict, PlacementPart, ProviderRules, StateRow};
+use crate::inputs::project::RowId;
+
+use super::MoveSearch;
+
+impl MoveSearch<'_, '_, '_> {
+    /// `sign` is the one that both have. `None` if the new resource certainly is another object.
+    pub(super) fn compare(
+        &self,
+        row: RowId,
+        address: &Address,
+        sign: Option<MoveSign>,
+    ) -> Option<MovedObject> {
+        let (planner, recorded) = (self.new_planner, &self.old.record(row)?.row);
+        let new_row = self.free.get(address).copied().flatten();
+        let placement @ [scope, region] = [PlacementPart::Account, PlacementPart::Region]
+            .map(|part| self.compare_placement(recorded, address, part));
+        let has_id = matches!(sign, Some(MoveSign::Id(_)));
+        if self.is_other_object(row, new_row)
+            || !has_id && placement.contains(&PlacementMatch::Different)
+        {
+            return None;
+        }
+        let new_block = planner.find_resource(address);
+        let mut doubt = None;
+        let mut evidence = match sign {
+            Some(MoveSign::Id(_)) => MoveEvidence::Id,
+            Some(MoveSign::ImportId(_)) if scope == PlacementMatch::Same => MoveEvidence::Id,
+            Some(MoveSign::ImportId(_)) => MoveEvidence::Name,
+            _ if self.has_other_keys(row, new_row) => return None,
+            Some(MoveSign::Name(_) | MoveSign::Block(_)) | None => {
+                let likeness = planner.compare_arguments(recorded, address)?;
+                if likeness.has_unknown_name {
+                    doubt = Some(Doubt::UnknownName(address.to_string().into()));
+                }
+                match (sign, likeness.is_named) {
+                    (None, _) => MoveEvidence::Company,
+                    (Some(_), true) => MoveEvidence::Name,
+                    (Some(_), false) => MoveEvidence::Address,
+                }
+            }
+        };
+        if !has_id && placement.contains(&PlacementMatch::Unlikely)
+            || self.new.is_ignored(new_block)
+        {
+            evidence = MoveEvidence::Company;
+        }
+        Some(MovedObject {
+            old_row: row,
+            is_destroyed: self.old.rows[row].change.action != Action::Forget,
+            new_address: address.clone(),
+            arrival: self.find_arrival(recorded, address, new_row),
+            evidence,
+            placement: if region == PlacementMatch::Different {
+                region
+            } else {
+                scope
+            },
+            import_region: planner.find_import_region(address),
+            doubt,
+        })
+    }
+
+    /// Whether their servers or their ids are known, and differ.
+    fn is_other_object(&self, row: RowId, new_row: Option<RowId>) -> bool {
+        let Some(new_row) = new_row else {
+            return false;
+        };
+        if self
+            .old
+            .servers
+            .get(row)
+            .is_apart_from(self.new.servers.get(new_row))
+        {
+            return true;
+        }
+        let new = &self.new.rows[new_row];
+        if let Some((short_id, record)) = new.extras.short_id.zip(self.old.record(row)) {
+            return record.row.own_ids().all(|id| id != short_id);
+        }
+        let claims = self.old.rows[row]
+            .recorded_claim()
+            .zip(new.recorded_claim().or(new.planned_claim()));
+        claims.is_some_and(|(old, new)| {
+            let are_comparable = [old, new]
+                .iter()
+                .all(|it| it.origin == IdOrigin::Discovered && !has_stand_in(&it.id));
+            are_comparable && old.id != new.id
+        })
+    }
+
+    /// Whether the new resource is in another realm, or has another slot or parent.
+    fn has_other_keys(&self, row: RowId, new_row: Option<RowId>) -> bool {
+        let realm = self.old.rows[row]
+            .recorded_claim()
+            .and_then(|claim| claim.realm.as_ref());
+        if let Some(realm) = realm
+            && !self.new.realms.contains(realm)
+        {
+            let mut others = self.new.realms_without_row(self.new_planner.registry);
+            if others.all(|(other, _)| other != realm.as_str()) {
+                return true;
+            }
+        }
+        let Some(new_row) = new_row else {
+            return false;
+        };
+        if self.new.rows[new_row]
+            .planned_claim()
+            .is_some_and(|claim| claim.realm.as_ref() != realm)
+        {
+            return true;
+        }
+        let old = Vec::from_iter(known_keys(self.old, row));
+        known_keys(self.new, new_row).any(|new| {
+            old.iter().any(|old| old.rule == new.rule) && old.iter().all(|old| old.key != new.key)
+        })
+    }
+
+    fn compare_placement(
+        &self,
+        row: &StateRow,
+        address: &Address,
+        part: PlacementPart,
+    ) -> PlacementMatch {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let recorded = match part {
+            PlacementPart::Account => behavior.recorded_scope(row),
+            _ => behavior.recorded_placement(row, part),
+        };
+        let (old, mismatch) = match recorded.filter(|text| !has_stand_in(text)) {
+            Some(text) => (Some(text.into()), PlacementMatch::Different),
+            None => {
+                let usual = self
+                    .old_planner
+                    .and_then(|it| it.find_placement(&row.address, part));
+                (usual, PlacementMatch::Unlikely)
+            }
+        };
+        match old.zip(self.new_planner.find_placement(address, part)) {
+            Some((old, new)) if old == new => PlacementMatch::Same,
+            // A label may stand for any id.
+            Some((old, new)) if has_stand_in(&old) == has_stand_in(&new) => mismatch,
+            _ => PlacementMatch::Unknown,
+        }
+    }
+
+    fn find_arrival(
+        &self,
+        recorded: &StateRow,
+        address: &Address,
+        new_row: Option<RowId>,
+    ) -> Arrival {
+        let imports = &self.new.imports;
+        match imports.by_address.get(address) {
+            Some(PendingImport {
+                replacement: Some(cause),
+                ..
+            }) => Arrival::Replaced(cause.clone()),
+            Some(_) if self.new.plan.is_some() => Arrival::Imported,
+            Some(_) => {
+                let cause = self.new_planner.explain_replacement(recorded, address);
+                cause.map_or(Arrival::Imported, Arrival::Replaced)
+            }
+            None if imports.is_partial && !self.new.imports_of(address).is_empty() => {
+                Arrival::Imported
+            }
+            None => {
+                let of_row = new_row.and_then(|row| find_conflict(self.new, row));
+                Arrival::Created(of_row.or_else(|| self.new_planner.on_conflict(address)))
+            }
+        }
+    }
+}
+
+/// The slots and parents of a row whose keys have no stand-in.
+fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
+    let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
+    uses.filter(|used| {
+        matches!(used.role(), OverlapRole::Slot | OverlapRole::Content)
+            && !used.has_label()
+            && !used.has_lookup()
+    })
+}
+
+/// The result of creating a row whose id or slot is taken. `None` if it is unknown.
+fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
+    stack.rows[row].change.on_conflict.or_else(|| {
+        let mut uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
+        Some(
+            match uses.find(|used| used.role() == OverlapRole::Slot)?.effect {
+                OverlapEffect::Fails => OnConflict::Fails,
+                _ => OnConflict::Adopts,
+            },
+        )
+    })
+}
+
+impl Planner<'_> {
+    /// The account or the region of a resource, or the label of its scope. Without a block, the
+    /// default configuration of its provider counts.
+    fn find_placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
+        if let Some(own) = self.own_placement(address, part) {
+            return Some(own);
+        }
+        self.evaluations.prove(Option::is_some, |evaluation| {
+            let provider = evaluation.provider_at(address)?;
+            match evaluation.placement(&provider, part) {
+                None if part == PlacementPart::Account => {
+                    evaluation.label(&provider, &address.resource_type)
+                }
+                placement => placement,
+            }
+        })
+    }
+
+    /// The region that the import id of a block must name, because its provider has another one.
+    fn find_import_region(&self, address: &Address) -> Option<Arc<str>> {
+        let region = self.own_placement(address, PlacementPart::Region)?;
+        let provider = self.without_defaults.provider_at(address)?;
+        let is_usual = provider.configured.get(PlacementPart::Region) == Some(&region);
+        (provider.rules.behavior.imports_with_region() && !is_usual).then_some(region)
+    }
+
+    /// The account or the region that a block sets in place of that of its provider.
+    pub(in crate::engine::plan::planner) fn own_placement(
+        &self,
+        address: &Address,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let argument = behavior.placement_argument(part)?;
+        let resource = self.evaluation.resource_at(address)?;
+        self.evaluation
+            .argument(&resource, argument)
+            .to_visible_text()
+    }
+}

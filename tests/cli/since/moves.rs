@@ -1,0 +1,109 @@
+//! One change cuts a block from `shop`, and pastes it into `orders`.
+
+use super::*;
+
+const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" {
+  name = "orders"
+}
+"#;
+const KEY: &str = "resource \"aws_kms_key\" \"main\" {}\n";
+
+fn paste(blocks: &str) -> Repository {
+    let repository = Repository::new(&[("shop", blocks), ("orders", &format!("{BUCKET}{TOPIC}"))]);
+    repository.write("shop/main.tf", "");
+    repository.write("orders/pasted.tf", blocks);
+    repository
+}
+
+fn store_states(repository: &Repository, further: &[(&str, Value)]) {
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+    let table = (
+        "aws_dynamodb_table.orders",
+        json!({ "arn": arn, "id": "orders", "name": "orders" }),
+    );
+    repository.import_state("shop", &[&[table], further].concat());
+    repository.import_state("orders", &[]);
+}
+
+#[test]
+fn a_move_needs_no_state_but_its_fix_does() {
+    let expected = [
+        "warning unfinished-move orders",
+        "warning unfinished-move shop",
+    ];
+    for blocks in [TABLE, KEY] {
+        let repository = paste(blocks);
+        assert_eq!(repository.new_findings(), expected, "{blocks}");
+        let text = repository.run("check --since=main shop").out;
+        assert!(text.contains("need the state of shop"), "{text}");
+        repository.edit("orders/setup.tf", "111122223333", "444455556666");
+        assert_eq!(repository.new_findings(), NOTHING, "{blocks}");
+    }
+}
+
+#[test]
+fn a_block_that_the_other_stack_had_before_does_not_move() {
+    let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
+    repository.write("shop/main.tf", "");
+    repository.write("orders/more.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn the_gates_fail_until_the_command_has_written_the_blocks() {
+    let repository = paste(TABLE);
+    store_states(&repository, &[]);
+    let gates = [
+        "check --fix",
+        "check shop",
+        "check --since=main shop",
+        "affected --since=main --order",
+    ];
+    let codes = || gates.map(|gate| repository.run(gate).code);
+    let preview = repository.run("finish-move");
+    assert!(
+        preview.out.contains("+++ b/orders/pasted.tf\n") && preview.out.contains("+removed {"),
+        "{preview:?}"
+    );
+    assert_eq!(codes(), [Some(1); 4]);
+    assert_eq!(repository.read("orders/pasted.tf"), TABLE);
+
+    assert_eq!(repository.run("finish-move shop --write").out, preview.out);
+    assert_eq!(codes(), [Some(0); 4]);
+    assert_eq!(repository.run(gates[3]).out, "orders\nshop\n");
+    assert_eq!(repository.run("finish-move --write").out, "");
+}
+
+#[test]
+fn one_refused_move_keeps_all_files_as_they_are() {
+    let repository = paste(TABLE);
+    repository.add_stack("keys", r#"resource "aws_key_pair" "ci" {}"#);
+    repository.import_state("keys", &[]);
+    store_states(&repository, &[("aws_key_pair.ci", json!({ "id": "ci" }))]);
+    repository.commit();
+    let refused = repository.run("finish-move --write");
+    assert_eq!(refused.code, Some(1));
+    assert!(refused.err.contains("aws_key_pair.ci: "), "{refused:?}");
+    assert_eq!(repository.git("status --short"), "");
+    assert_eq!(repository.run("finish-move orders --write").code, Some(0));
+    assert!(repository.read("orders/pasted.tf").contains("import {"));
+}
+
+#[test]
+fn a_baseline_accepts_no_further_loss() {
+    let repository = paste(TABLE);
+    store_states(&repository, &[]);
+    repository.run("check --write-baseline known.json");
+    assert_eq!(repository.run("check --baseline known.json").code, Some(0));
+    store_states(
+        &repository,
+        &[(
+            "aws_s3_bucket.logs",
+            json!({ "arn": "arn:aws:s3:::shop-logs" }),
+        )],
+    );
+    assert_eq!(
+        repository.run("check --baseline known.json shop").code,
+        Some(1)
+    );
+}
