@@ -492,6 +492,10 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
         let findings = checks::run(&snapshot, &Settings::default());
         let actions = ide::actions(&snapshot, &findings, &path, Span::empty_at(cursor as usize));
         let fixes = actions.iter().map(|it| it.fix.clone());
+        // The plans must confirm each fix that has passed the trial without them.
+        for fix in fixes.clone() {
+            checks::try_edits(&snapshot, &fix.edits).expect(&fix.title);
+        }
         fixes.collect::<Vec<_>>()
     };
     let fixes = offered(&fixture, cursor);

@@ -21,11 +21,12 @@ use generate::saved_workspace::{Restored, SavedWorkspace};
 use options::Options;
 
 /// The runs of one round, each with its goal as a ratio to `cat`.
-const RUNS: [(&str, f64); 4] = [
+const RUNS: [(&str, f64); 5] = [
     ("without a cache", 3.0),
     ("first check", 3.0),
     ("second check, nothing changed", 0.7),
     ("second check, one stack edited", 0.7),
+    ("as text, without a cache", 3.0),
 ];
 
 const MEGABYTES_GOAL: f64 = 135.0;
@@ -68,6 +69,15 @@ fn main() -> io::Result<()> {
                 );
             }
         }
+        if let [own, other] = &rounds[..] {
+            for (run, (name, _)) in RUNS.into_iter().enumerate() {
+                let [own, other] = [own, other].map(|it| median_cost(it, run).time);
+                println!(
+                    "  {name}: {:.3} × the other build",
+                    own.div_duration_f64(other)
+                );
+            }
+        }
         let first = median_cost(&rounds[0], 1);
         let (fewer, cost) = *smallest.get_or_insert((stacks, first));
         if fewer != stacks {
@@ -84,7 +94,8 @@ fn main() -> io::Result<()> {
 /// Compares the findings with the known ones, and the cached output with the fresh one.
 fn verify(workspace: &SavedWorkspace, program: &Path) -> io::Result<()> {
     let cache = workspace.beside("cache")?;
-    let print = |cache| Ok::<_, io::Error>(check(workspace, program, cache).output()?.stdout);
+    let print =
+        |cache| Ok::<_, io::Error>(check(workspace, program, "json", cache).output()?.stdout);
     let fresh = print(None)?;
     answers::compare(&serde_json::from_slice(&fresh)?, &workspace.answers);
     for run in ["first", "second"] {
@@ -98,12 +109,18 @@ fn verify(workspace: &SavedWorkspace, program: &Path) -> io::Result<()> {
 }
 
 /// The costs of [`RUNS`].
-fn run_round(workspace: &SavedWorkspace, program: &Path) -> io::Result<[Cost; 4]> {
+fn run_round(workspace: &SavedWorkspace, program: &Path) -> io::Result<[Cost; 5]> {
     let cache = workspace.beside("cache")?;
-    let run = |cache| measure(check(workspace, program, cache));
+    let run = |cache| measure(check(workspace, program, "json", cache));
     let [uncached, first, second] = [run(None)?, run(Some(&cache))?, run(Some(&cache))?];
     let _restored = edit_one_stack(workspace)?;
-    Ok([uncached, first, second, run(Some(&cache))?])
+    Ok([
+        uncached,
+        first,
+        second,
+        run(Some(&cache))?,
+        measure(check(workspace, program, "text", None))?,
+    ])
 }
 
 /// Adds a resource above a duplicate.
@@ -115,9 +132,14 @@ fn edit_one_stack(workspace: &SavedWorkspace) -> io::Result<Restored> {
     Ok(restored)
 }
 
-fn check(workspace: &SavedWorkspace, program: &Path, cache: Option<&Path>) -> Command {
+fn check(
+    workspace: &SavedWorkspace,
+    program: &Path,
+    format: &str,
+    cache: Option<&Path>,
+) -> Command {
     let mut command = Command::new(program);
-    command.args(["check", "--format", "json", "--stats"]);
+    command.args(["check", "--format", format, "--stats"]);
     command.arg(workspace.root());
     match cache {
         Some(cache) => command.env("XDG_CACHE_HOME", cache),
@@ -140,7 +162,7 @@ fn measure(mut check: Command) -> io::Result<Cost> {
     })
 }
 
-fn median_cost(rounds: &[[Cost; 4]], run: usize) -> Cost {
+fn median_cost(rounds: &[[Cost; 5]], run: usize) -> Cost {
     let costs = rounds.iter().map(|round| round[run]);
     Cost {
         time: median(costs.clone().map(|cost| cost.time).collect()),

@@ -143,8 +143,7 @@ fn batches(
     for finding in findings.iter().filter(|it| {
         is_settings_fix(it) || !settings_first && is_in_paths(paths, &it.location.path)
     }) {
-        let mut fixes = lister.fixes(finding).into_iter();
-        let Some(fix) = fixes.find(|it| it.is_safe) else {
+        let Some(fix) = lister.safe_fix(finding) else {
             continue;
         };
         let files = fix.edits.iter().map(|edit| {

@@ -1,6 +1,7 @@
 //! The real plan after a quick fix destroys nothing that another stack manages.
 
 mod needed_objects;
+mod surrounding_code;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use crate::base::cache::Digest;
 use crate::base::text::{Span, TextChange};
 use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
@@ -25,6 +26,8 @@ pub(super) struct DeletedBlocks(OrdMap<Arc<Path>, Vec<DeletedBlock>>);
 struct DeletedBlock {
     /// The keyword and the labels.
     header: Arc<[Box<str>]>,
+    /// The text after the header.
+    body: Digest,
     /// Its position in the current text.
     offset: u32,
 }
@@ -39,6 +42,10 @@ fn header_words<'a>(block: &'a BlockHeader) -> impl Iterator<Item = &'a str> {
     [block.keyword]
         .into_iter()
         .chain(block.labels.iter().map(|label| label.text))
+}
+
+fn digest_body(file: &ConfigFile, block: &BlockHeader) -> Digest {
+    Digest::new(file.source().slice(block.header.end..block.span.end))
 }
 
 impl DeletedBlocks {
@@ -68,6 +75,7 @@ impl DeletedBlocks {
             .filter(|block| KEYWORDS.contains(&block.keyword) && new_start(*block).is_none());
         deleted.extend(gone.map(|block| DeletedBlock {
             header: header_words(block).map(Box::from).collect(),
+            body: digest_body(old, block),
             offset: block.span.start,
         }));
         for block in &mut deleted {
@@ -173,6 +181,17 @@ impl Snapshot {
             }
         }
         find(node, &["resource", &address.resource_type, &address.name])
+    }
+
+    /// Whether a block has the body of a deleted one in its file, so that only its header is new.
+    pub(crate) fn is_relabelled(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+        old_header: [&str; 2],
+    ) -> bool {
+        let mut deleted = self.deleted_blocks.0.get(&file.path).into_iter().flatten();
+        deleted.any(|old| old.has_header(old_header) && old.body == digest_body(file, block))
     }
 
     /// Whether the location of a finding can depend on earlier edits.

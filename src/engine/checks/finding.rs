@@ -108,6 +108,8 @@ pub(super) enum FixData {
     RealmKey(Box<str>),
     /// Another finding lists the fix for all readers, or for the whole file.
     WithoutSharedFix,
+    /// The realm reaches its resource through a reference.
+    PassedRealm,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -235,6 +237,12 @@ impl Finding {
 
     /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
     pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
+        let (mut fixes, mut trial) = (self.untried_fixes(snapshot), super::Trial::new(snapshot));
+        fixes.retain(|fix| trial.passes(fix));
+        fixes
+    }
+
+    pub(super) fn untried_fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
         if let Some(link) = &self.link {
             return self.fixes_through_link(snapshot, link);
         }

@@ -19,7 +19,7 @@ use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::Settings;
 
 use super::findings::enabled_checks;
-use super::{Check, CheckScope, Finding};
+use super::{Check, CheckScope, Finding, FixData};
 
 /// A key with more overlaps is not cached, because each of them would store all its victims.
 const MAX_OVERLAPS: usize = 64;
@@ -67,9 +67,9 @@ impl<'a> FindingCache<'a> {
                 .map(|it| snapshot.nodes_of_directory(&it.directory).len());
             let broken = Vec::from_iter(snapshot.claims.broken_reads_of(stack.id));
             let inputs = stack.digest.zip(snapshot.output_owners_digest(stack.id));
-            let digest = inputs
-                .zip(parts)
-                .map(|it| Digest::new((it, callers, broken)));
+            let digest = inputs.zip(parts).map(|it| {
+                Digest::new((it, callers, broken, snapshot.claims.is_searched(stack.id)))
+            });
             (stack.id, digest)
         });
         Some(Self {
@@ -143,6 +143,10 @@ impl<'a> FindingCache<'a> {
 /// neighbours.
 pub(super) fn has_local_fixes(finding: &Finding) -> bool {
     let Some(conflict) = &finding.conflict else {
+        // A realm that comes from elsewhere can be corrected in a module of further stacks.
+        if finding.fix_data == FixData::PassedRealm {
+            return false;
+        }
         let scope = Check::by_code(finding.code).map(|check| &check.scope);
         return match scope {
             Some(CheckScope::Stack(_) | CheckScope::StackOrFile(..)) => true,

@@ -37,6 +37,9 @@ pub(crate) use findings::Findings;
 pub use fixes::Fix;
 pub(crate) use fixes::move_fix::DirectoryMove;
 pub(crate) use fixes::scope_fix;
+pub(crate) use fixes::trial::Trial;
+#[cfg(test)]
+pub(crate) use fixes::trial::try_edits;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use joined::{OutputBlockKey, group_by_key, join_findings};
 pub(crate) use preview::preview_findings;

@@ -61,7 +61,7 @@ impl Finding {
             ..self.clone()
         };
         original.location.path = link.clone();
-        let mut fixes = original.fixes(snapshot);
+        let mut fixes = original.untried_fixes(snapshot);
         let edits = fixes.iter_mut().flat_map(|fix| &mut fix.edits);
         for edit in edits.filter(|edit| edit.location.path == *link) {
             edit.location.path = self.location.path.clone();

@@ -128,6 +128,11 @@ impl ClaimIndex {
         readers
     }
 
+    /// Whether a search of another stack may have found one of its objects.
+    pub(crate) fn is_searched(&self, stack: StackId) -> bool {
+        self.searched_stacks.all.contains(&stack)
+    }
+
     pub(crate) fn unexamined_searched_stacks(&self) -> Vec<StackId> {
         self.searched_stacks.unexamined.iter().copied().collect()
     }

@@ -3,6 +3,7 @@
 mod blocks;
 mod changes;
 mod expressions;
+mod likeness;
 mod readers;
 mod sources;
 mod trace;

@@ -52,15 +52,18 @@ impl OutputShapes {
         shapes.collect()
     }
 
+    pub(crate) fn get(&self, output: &str) -> Option<&OutputShape> {
+        let position = self.0.binary_search_by_key(&output, |(name, _)| name);
+        Some(&self.0[position.ok()?].1)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// The positions of the rows whose ids or names an output has.
     pub(crate) fn named_rows(&self, output: &str) -> BTreeSet<usize> {
-        let own = self.iter().filter(|(name, _)| **name == output);
-        let (mut rows, mut pending) =
-            (BTreeSet::new(), Vec::from_iter(own.map(|(_, shape)| shape)));
+        let (mut rows, mut pending) = (BTreeSet::new(), Vec::from_iter(self.get(output)));
         while let Some(shape) = pending.pop() {
             match shape {
                 OutputShape::Reference(reference) => _ = rows.insert(reference.row),

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::base::text::{Encoding, Span};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixLister, ignore_comment_fix};
+use crate::engine::checks::{Edit, Finding, Fix, FixLister, Trial, ignore_comment_fix};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::is_editable;
 use crate::views::report::ResourceReport;
@@ -53,7 +53,10 @@ pub(crate) fn actions<'a>(
             let has_identity =
                 rows.any(|row| ResourceReport::new(snapshot, row).identity().is_some());
             let fix = ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));
-            if let Some(fix) = fix.filter(|_| has_identity) {
+            if let Some(fix) = fix
+                && has_identity
+                && Trial::new(snapshot).passes(&fix)
+            {
                 offer(fix.with_stack_count(snapshot), None);
             }
         }
@@ -93,8 +96,7 @@ pub(crate) fn fix_all<'a>(
         .into_iter()
         .filter(|finding| *finding.location.path == *path);
     let mut lister = FixLister::new(snapshot);
-    let safe =
-        in_file.filter_map(|finding| lister.fixes(finding).into_iter().find(|it| it.is_safe));
+    let safe = in_file.filter_map(|finding| lister.safe_fix(finding));
     merge_fixes(safe, path)
 }
 

@@ -13,6 +13,7 @@ use crate::inputs::project::RowId;
 
 use super::Fix;
 use super::forget_fix::{RemovalEdits, add_to_stack};
+use super::outdated_blocks::prepare_move;
 
 /// Each finding of a group repeats the fix, so larger groups get no fix.
 const MAX_RELATED_ROWS: usize = 1000;
@@ -125,8 +126,13 @@ impl<'a> KeptObjects<'a> {
         self.moves.len() + self.removals.addresses.len()
     }
 
-    fn into_fix(self, snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+    fn into_fix(mut self, snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
         let title = self.title(at);
+        for moved in &self.moves {
+            for edit in prepare_move(snapshot, snapshot.stack(at).tree.as_ref()?, moved)? {
+                self.removals.add_edit(edit);
+            }
+        }
         let RemovalEdits {
             mut edits,
             new_blocks,

@@ -18,6 +18,11 @@ use crate::engine::checks::rules::tags::declaration_does_not_reach;
 use crate::language::eval::Location;
 
 use super::Fix;
+use super::trial::{Trial, are_contained};
+
+/// The number of fixes in one file for which a report plans stacks. Without a limit, its time would grow
+/// with the square of a stack's size.
+const MAX_PLANNED_FIXES: usize = 32;
 
 /// A larger fix is listed only for the first of its findings. Otherwise, the output would grow with
 /// the square of their number.
@@ -33,6 +38,7 @@ type FixSource = (&'static str, Location, Option<Arc<Path>>);
 pub(crate) struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
+    trial: Trial<'a>,
 }
 
 impl<'a> FixLister<'a> {
@@ -40,11 +46,24 @@ impl<'a> FixLister<'a> {
         Self {
             snapshot,
             repeated: HashMap::new(),
+            trial: Trial::new(snapshot),
         }
     }
 
     /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
     pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
+        let mut fixes = self.untried_fixes(finding);
+        fixes.retain(|fix| self.trial.passes(fix));
+        fixes
+    }
+
+    /// The first fix that can be applied without asking.
+    pub(crate) fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
+        let mut fixes = self.untried_fixes(finding).into_iter();
+        fixes.find(|fix| fix.is_safe && self.trial.passes(fix))
+    }
+
+    fn untried_fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         if is_further_reader(finding) {
             return self.own_fixes(finding);
         }
@@ -58,7 +77,7 @@ impl<'a> FixLister<'a> {
         // The fixes of a loss are specific to one object. Those of other duplicates depend only on
         // the block.
         if group.is_none_or(|group| group.is_loss()) {
-            return finding.fixes(self.snapshot);
+            return finding.untried_fixes(self.snapshot);
         }
         self.shared_fixes(finding, finding.location.clone(), 0)
     }
@@ -69,7 +88,7 @@ impl<'a> FixLister<'a> {
             fix_data,
             ..finding.clone()
         }
-        .fixes(self.snapshot)
+        .untried_fixes(self.snapshot)
     }
 
     /// The fixes that all findings at a location have after their `own_count` first ones.
@@ -83,7 +102,12 @@ impl<'a> FixLister<'a> {
         if let Some(known) = self.repeated.get(&source) {
             return known.clone();
         }
-        let fixes = Vec::from_iter(finding.fixes(self.snapshot).into_iter().skip(own_count));
+        let fixes = Vec::from_iter(
+            finding
+                .untried_fixes(self.snapshot)
+                .into_iter()
+                .skip(own_count),
+        );
         let small = fixes.iter().filter(|fix| size(fix) <= MAX_REPEATED_BYTES);
         self.repeated.insert(source, small.cloned().collect());
         fixes
@@ -101,7 +125,10 @@ pub(crate) fn list_fixes(
         let path = &findings[0].location.path;
         let list = |part: &[&Finding]| {
             let mut lister = FixLister::new(snapshot);
-            Vec::from_iter(part.iter().map(|finding| lister.fixes(finding)))
+            Vec::from_iter(
+                part.iter()
+                    .map(|it| mark_contained(snapshot, path, lister.untried_fixes(it))),
+            )
         };
         let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
         let mut local = cached(
@@ -118,11 +145,34 @@ pub(crate) fn list_fixes(
                 others.next()
             }
         });
-        let fixes = Vec::from_iter(fixes);
+        // Plans can involve any stack, so the cache cannot keep their verdict.
+        let mut trial = Trial::with_limit(snapshot, MAX_PLANNED_FIXES);
+        let fixes = Vec::from_iter(fixes.map(|mut fixes| {
+            fixes.retain(|(fix, is_contained)| *is_contained || trial.passes(fix));
+            Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
+        }));
         snapshot.file(path).inspect(|file| file.drop_bodies());
         fixes
     });
     fixes.collect()
+}
+
+/// Adds to each fix whether it passes the trial without a plan. The key in the cache covers that proof
+/// only for the file at `path`.
+fn mark_contained(snapshot: &Snapshot, path: &Arc<Path>, fixes: Vec<Fix>) -> Vec<(Fix, bool)> {
+    let mut marked: Vec<(Fix, bool)> = Vec::with_capacity(fixes.len());
+    for fix in fixes {
+        let is_contained = match marked.last() {
+            // The fixes for several owners differ only in their title.
+            Some((last, is_contained)) if last.edits == fix.edits => *is_contained,
+            _ => {
+                fix.edits.iter().all(|it| it.location.path == *path)
+                    && are_contained(snapshot, &fix.edits)
+            }
+        };
+        marked.push((fix, is_contained));
+    }
+    marked
 }
 
 /// Whether the finding is at one of many readers of an output, but not at the first.

@@ -37,44 +37,55 @@ pub(in crate::engine::checks) fn edit_location(
     Some(renamed.map_or(line, |block| block.header_location()))
 }
 
-/// The new name of an output that was probably renamed.
+/// The new name of an output that was renamed. That the state lacks an output is no evidence: it may be
+/// null, or unrelated.
 pub(in crate::engine::checks) fn find_new_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
     let owner = snapshot.stacks.get(output.owner)?;
-    // An output may be deleted with its object. Its readers must not get another value instead.
-    let destroys = (owner.rows.iter()).any(|row| row.change.action == Action::Destroy);
-    let unrecorded = owner.outputs.unrecorded.iter().map(|name| name.as_str());
-    let names = Vec::from_iter(unrecorded.filter(|it| !destroys || are_related(&output.name, it)));
-    let in_place = deletion_location(snapshot, output).and_then(|line| snapshot.block_at(&line));
-    let in_place = in_place.and_then(|block| {
-        let header = Some(block.block()).filter(|header| header.keyword == "output")?;
+    let mut names = Vec::from_iter(owner.outputs.unrecorded.iter().map(|name| name.as_str()));
+    if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
+        && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
+        && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
+        // The next block also takes the place of a deleted one. If it has readers, it is not new.
+        && (output.is_recorded || !snapshot.claims.output_readers(&output.state).contains_key(name))
+    {
+        return Some(name);
+    }
+    if !output.is_recorded {
+        return None;
+    }
+    let has_value = |name: &str| owner.has_output_value(&snapshot.registry, [&output.name, name]);
+    let equal = Vec::from_iter(
         names
             .iter()
             .copied()
-            .find(|name| header.label() == Some(name))
-    });
-    if !output.is_recorded {
-        // The next block also takes the place of a deleted one. If it has readers, it is not new.
-        return in_place.filter(|name| {
-            !snapshot
-                .claims
-                .output_readers(&output.state)
-                .contains_key(name)
-        });
+            .filter(|it| has_value(it) == Some(true)),
+    );
+    if let Some(first) = equal.first() {
+        return find_related_name(&output.name, &equal).or(Some(first));
     }
-    match names[..] {
+    names.retain(|name| has_value(name).is_none());
+    find_related_name(&output.name, &names)
+}
+
+fn find_related_name<'a>(old: &str, names: &[&'a str]) -> Option<&'a str> {
+    let related = names
+        .iter()
+        .filter(|new| extends(old, new) || extends(new, old));
+    match Vec::from_iter(related)[..] {
         [only] => Some(only),
-        _ => in_place.or_else(|| Some(nearest(&output.name, names)?.word)),
+        _ => Some(nearest(old, names.iter().copied())?.word),
     }
 }
 
-/// Whether two names have a common word, besides a short ending such as `id`.
-fn are_related(old: &str, new: &str) -> bool {
-    let words = |name| str::split(name, ['_', '-']);
-    let is_ending = |word: &str| word.len() <= 3 && old.ends_with(word) && new.ends_with(word);
-    words(old).any(|word| !is_ending(word) && words(new).any(|other| other == word))
+/// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One common
+/// word is too little: `vpc_cidr` does not replace `vpc_id`.
+fn extends(short: &str, long: &str) -> bool {
+    let (prefix, suffix) = (long.strip_suffix(short), long.strip_prefix(short));
+    prefix.is_some_and(|it| it.ends_with(['_', '-']))
+        || matches!(suffix, Some("_id" | "_arn" | "_name"))
 }
 
 /// The output that the readers probably mean.
@@ -82,8 +93,14 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
-    let planned = snapshot.stacks.get(output.owner)?.outputs.planned();
-    find_new_name(snapshot, output).or_else(|| Some(nearest(&output.name, planned)?.word))
+    let owner = snapshot.stacks.get(output.owner)?;
+    find_new_name(snapshot, output).or_else(|| {
+        let name = nearest(&output.name, owner.outputs.planned())?.word;
+        // The deleted `subnet_a` is no misspelling of `subnet_b`.
+        let is_replacement =
+            || owner.has_output_value(&snapshot.registry, [&output.name, name]) == Some(true);
+        (!output.is_recorded || is_replacement()).then_some(name)
+    })
 }
 
 /// The fixes of a finding about a broken reader.

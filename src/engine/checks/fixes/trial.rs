@@ -1,11 +1,12 @@
 //! The trial of a fix: applies its edits to a copy of the snapshot, and compares the changes of all
 //! stacks.
 
+mod contained_edits;
 mod new_harm;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -13,9 +14,48 @@ use crate::base::text::Source;
 use crate::engine::analysis::{EditedFiles, Snapshot};
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{Refusal, RowId, StackId};
+use crate::inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
 
-use super::Edit;
+use super::{Edit, Fix};
+
+pub(super) use contained_edits::are_contained;
+
+/// Decides which fixes of one snapshot are offered. It plans equal edits only once.
+pub(crate) struct Trial<'a> {
+    snapshot: &'a Snapshot,
+    verdicts: HashMap<Vec<Edit>, bool>,
+    max_planned: usize,
+}
+
+impl<'a> Trial<'a> {
+    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+        Self::with_limit(snapshot, usize::MAX)
+    }
+
+    /// After `max_planned` fixes that need plans, further ones fail.
+    pub(super) fn with_limit(snapshot: &'a Snapshot, max_planned: usize) -> Self {
+        Self {
+            snapshot,
+            verdicts: HashMap::new(),
+            max_planned,
+        }
+    }
+
+    pub(crate) fn passes(&mut self, fix: &Fix) -> bool {
+        if let Some(verdict) = self.verdicts.get(&fix.edits) {
+            return *verdict;
+        }
+        if are_contained(self.snapshot, &fix.edits) {
+            return true;
+        }
+        if self.verdicts.len() >= self.max_planned {
+            return false;
+        }
+        let verdict = try_edits(self.snapshot, &fix.edits).is_ok();
+        self.verdicts.insert(fix.edits.clone(), verdict);
+        verdict
+    }
+}
 
 /// The reason why some edits are not safe.
 #[derive(Debug, thiserror::Error)]
@@ -73,10 +113,17 @@ pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot,
     Ok(after)
 }
 
-/// A configuration file or a data file.
+/// A configuration file or a data file. A fix can create the workspace file, so a missing one is empty.
 fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
-    let parse = || Some(ConfigFile::parse(path.clone(), snapshot.source(path)?.clone()).into());
-    snapshot.file(path).cloned().or_else(parse)
+    if let Some(file) = snapshot.file(path) {
+        return Some(file.clone());
+    }
+    let source = match snapshot.source(path) {
+        Some(source) => source.clone(),
+        None if path.ends_with(WORKSPACE_FILE) => Source::new(""),
+        None => return None,
+    };
+    Some(ConfigFile::parse(path.clone(), source).into())
 }
 
 /// The new version of each edited file, under each of its names.
@@ -102,7 +149,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
         }
         let bytes = Edit::apply_all(old.source().text().as_bytes(), edits).ok_or_else(misfit)?;
         let source = Source::new(str::from_utf8(&bytes).map_err(|_| misfit())?);
-        for name in names.iter().filter(|it| snapshot.source(it).is_some()) {
+        for name in names.iter().filter(|it| read_file(snapshot, it).is_some()) {
             files.insert(
                 name.clone(),
                 ConfigFile::parse(name.clone(), source.clone()).into(),

@@ -3,6 +3,7 @@
 mod keep;
 mod opt_outs;
 mod restore;
+mod surrounding_code;
 
 use crate::engine::checks::{self, Finding, Fix};
 use crate::engine::claims::Harm;
@@ -54,19 +55,29 @@ fn fix_harm(text: &str) -> Option<String> {
 }
 
 #[test]
-fn the_readers_of_an_output_that_is_deleted_with_an_object_get_no_unrelated_output() {
+fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
     let reader = "#- b/main.tf\nterraform {\nbackend 'local' {}\n}\n\
                   data 'terraform_remote_state' 'a' {\nbackend = 'local'\n\
                   config = { path = '../a/terraform.tfstate' }\n}\n\
                   output 'x' { value = data.terraform_remote_state.a.outputs.files_id }\n";
-    for (name, row, has_fix) in [
-        ("shop", "", true),
-        ("shop", BUCKET, false),
-        ("shop_id", BUCKET, false),
-        ("shared_files_id", BUCKET, true),
+    let (bucket, text) = ("arn:aws:s3:::shop-files", "text");
+    for (recorded, name, value, has_fix) in [
+        (bucket, "shop", "aws_s3_bucket.b.arn", true),
+        (bucket, "shared_files_id", "'other'", false),
+        (text, "shared_files_id", "'other'", true),
+        (text, "shared_files_id", "null", false),
+        (text, "shared_files_id", "['a']", false),
+        (text, "shop_id", "'other'", false),
+        (text, "files_region", "'other'", false),
     ] {
-        let main = format!("output '{name}' {{ value = 1 }}");
-        let text = workspace(&main, &format!("output.files_id\n{row}"), reader);
+        let main = format!(
+            "resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}\noutput '{name}' {{ value = {value} }}"
+        );
+        let text = workspace(
+            &main,
+            &format!("output.files_id='{recorded}'\n{BUCKET}"),
+            reader,
+        );
         assert_eq!(fix_harm(&text).is_some(), has_fix, "{text}");
     }
 }

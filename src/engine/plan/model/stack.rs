@@ -8,7 +8,7 @@ use index_vec::IndexVec;
 
 use crate::identity::{Address, Realm, TagScheme};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
-use crate::language::eval::Location;
+use crate::language::eval::{Location, Value};
 
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
@@ -100,9 +100,10 @@ pub(crate) struct StackPlan {
 /// Each is built by the first search that needs it.
 #[derive(Default, Debug)]
 pub(in crate::engine::plan) struct LazyIndexes {
-    /// This field and `future_uses` also list the files that their evaluation read.
+    /// The first three fields also list the files that their evaluation read.
     pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
     pub future_uses: OnceLock<(FutureUses, FileStamps)>,
+    pub planned_outputs: OnceLock<Option<(Value, FileStamps)>>,
     unplanned_successors: OnceLock<Successors>,
     pub new_addresses: OnceLock<NewAddresses>,
     pub searchable_objects: OnceLock<SearchableObjects>,
@@ -181,6 +182,10 @@ impl Stack {
     /// The files that its plan has read, and those that later queries have read.
     pub(crate) fn read_files(&self) -> impl Iterator<Item = &FileStamps> {
         let later = [
+            self.indexes
+                .planned_outputs
+                .get()
+                .and_then(|it| Some(&it.as_ref()?.1)),
             self.indexes.id_arguments.get().map(|(_, files)| files),
             self.indexes.future_uses.get().map(|(_, files)| files),
             self.indexes.searchable_objects.get().map(|it| &it.files),

@@ -146,7 +146,7 @@ impl OutputChanges {
 }
 
 /// Makes a sensitive part unknown, and drops marks and origins.
-fn to_visible_part(value: Value) -> Value {
+pub(super) fn to_visible_part(value: Value) -> Value {
     if value.is_sensitive() {
         Value::unknown()
     } else if value.is_untyped_empty_sequence() {
@@ -165,15 +165,15 @@ fn to_typed_unknown(value: Value) -> Value {
     }
 }
 
-struct ShapeComparison<'a> {
-    rows: &'a [RecordedRow],
+pub(super) struct ShapeComparison<'a> {
+    pub(super) rows: &'a [RecordedRow],
     /// The first of the certain differences so far.
-    change: Option<ShapeChange>,
+    pub(super) change: Option<ShapeChange>,
 }
 
 impl ShapeComparison<'_> {
     /// The recorded shape, in which each part that may differ from the planned value is unknown.
-    fn lasting_parts(&mut self, shape: &OutputShape, planned: &Value) -> OutputShape {
+    pub(super) fn lasting_parts(&mut self, shape: &OutputShape, planned: &Value) -> OutputShape {
         use OutputShape as Shape;
         use ValueData::{List, Map, Null, Object, Partial, Set, Tuple, Unknown};
         let may_be = |ty: Type| match &planned.data {

@@ -147,7 +147,7 @@ impl ModuleTree {
     }
 
     /// Whether the block of a resource or a call exists. `None` if its module was not read.
-    fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
+    pub(crate) fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
         let (node, address) = self.relative_addresses(node, address).last()?;
         let node = &self.nodes()[node];
         if node.is_outdated {

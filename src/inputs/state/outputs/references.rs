@@ -18,7 +18,7 @@ pub(super) const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct RowReference {
     /// The position in the state.
-    pub(super) row: usize,
+    pub(crate) row: usize,
     pub(super) part: RowPart,
 }
 

@@ -196,3 +196,50 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
         "the next apply of b would destroy aws_s3_bucket.own"
     );
 }
+
+#[test]
+fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
+    let main = r#"
+#- main.tf
+# note
+resource "aws_sqs_queue" "a" {
+  name = <<EOF
+# name
+EOF
+  tags = { Team = "shop" }
+}
+resource "aws_sqs_queue" "read" { tags = { "gantrycd:resource-identity" = "old" } }
+resource "aws_sqs_queue" "unused" {}
+resource "aws_sqs_queue" "used" {}
+output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_sqs_queue.a.arn] }
+"#;
+    let fixture = Fixture::new(main);
+    let snapshot = fixture.snapshot();
+    let block = |keyword: &str, name: &str| format!(r#"{keyword} "aws_sqs_queue" "{name}" {{}}"#);
+    let read =
+        |name: &str| block("data", name) + "\n" + &removed_block(&format!("aws_sqs_queue.{name}"));
+    for (old, new, is_contained) in [
+        ("note", "other note", true),
+        ("# note\n", "# note", false),
+        ("# note", "locals {}", false),
+        ("# name", "# other name", false),
+        ("  tags", "  # note\n  tags", true),
+        (
+            "Team",
+            r#""gantrycd:resource-identity" = "null", Team"#,
+            true,
+        ),
+        ("shop", "web", false),
+        ("old", "new", false),
+        (&block("resource", "unused"), &read("unused"), true),
+        (
+            &block("resource", "unused"),
+            &block("data", "unused"),
+            false,
+        ),
+        (&block("resource", "used"), &read("used"), false),
+    ] {
+        let edits = [edit(&snapshot, ["main.tf", old, new])];
+        assert_eq!(are_contained(&snapshot, &edits), is_contained, "{new}");
+    }
+}

@@ -60,7 +60,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::engine::checks::fixes::realm_fix::realm_fix;
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
 use crate::engine::claims::RowRef;
 use crate::identity::Realm;
 use crate::inputs::project::{StackId, is_editable};
@@ -71,7 +72,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/lonely-realm.md"),
     severity: Severity::Hint,
     scope: CheckScope::Workspace(check),
-    fixes: no_fixes,
+    fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
 };
 
 /// Shorter realms, such as `eu` and `au`, are often one edit apart on purpose.
@@ -80,7 +81,7 @@ const MIN_LENGTH: usize = 3;
 /// The stacks that use a realm.
 type RealmUsage = BTreeSet<StackId>;
 
-fn check(snapshot: &Snapshot) -> Vec<Finding> {
+fn find_usages(snapshot: &Snapshot) -> BTreeMap<&str, RealmUsage> {
     let mut usages: BTreeMap<&str, RealmUsage> = BTreeMap::new();
     for stack in snapshot.stacks.iter_lazy() {
         let without_row = stack.outline.realms_without_row.iter().map(|it| &**it);
@@ -90,6 +91,11 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         }
     }
     usages.retain(|realm, _| realm.len() >= MIN_LENGTH);
+    usages
+}
+
+fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let usages = find_usages(snapshot);
     let mut findings = Vec::new();
     for (realm, usage) in &usages {
         if let Some(&stack) = usage.first()
@@ -145,12 +151,16 @@ fn finding(
         let message = format!("{similar:?} is used here");
         finding = finding.with_related(message, example);
     }
-    let source = snapshot.file(&location.path).map(|it| it.source());
-    if source.is_some_and(|source| source.slice(location.span) == realm) {
-        let fix = Fix::replacing(format!("Write {similar:?}"), location.clone(), similar);
-        finding = finding.with_fix(fix);
-    }
     finding
+}
+
+fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let (location, usages) = (&finding.location, find_usages(snapshot));
+    let written = snapshot.file(&location.path)?.source().slice(location.span);
+    // A computed realm is not written there.
+    let (realm, _) = usages.get_key_value(written)?;
+    let (similar, _) = similar_realm(&usages, realm)?;
+    realm_fix(snapshot, location, similar)
 }
 
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.

@@ -49,8 +49,9 @@ mod literals;
 use std::collections::HashMap;
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::realm_fix::realm_fix;
 use crate::engine::checks::fixes::tag_fix;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 use crate::engine::plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
 };
@@ -58,7 +59,6 @@ use crate::identity::{REALM_TAG, Realm, TagScheme};
 use crate::inputs::github::paths::{is_workflow, owning_directory};
 use crate::inputs::project::{StackId, is_editable};
 use crate::language::eval::{Location, ValueOrigin};
-use crate::language::syntax::string_literal;
 
 use super::tag_keys;
 
@@ -135,6 +135,9 @@ fn check_tag(
         findings.mark_harmless(origin.location.clone());
     }
     let mut finding = finding(scheme, realm, origin, realm_use)?;
+    if origin.references().next().is_some() {
+        finding.fix_data = FixData::PassedRealm;
+    }
     if owning_directory(&origin.location.path).is_some() {
         // A workflow passes the realm: show that line of the workflow, and the tag.
         let mut steps = origin.references().map(|step| &step.location);
@@ -283,12 +286,9 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let most_similar = similar.min_by_key(|realm| distance(realm));
     let mut realms: Vec<&Realm> = most_similar.into_iter().chain(&suggestion).collect();
     realms.dedup();
-    let fixes = realms.into_iter().map(|realm| {
-        let literal = string_literal(realm.as_str());
-        let new_text = if is_empty { &literal } else { realm.as_str() };
-        let title = format!("Write {:?}", realm.as_str());
-        Fix::replacing(title, location.clone(), new_text)
-    });
+    let fixes = realms
+        .into_iter()
+        .filter_map(|it| realm_fix(snapshot, location, it.as_str()));
     Some(fixes.collect())
 }
 

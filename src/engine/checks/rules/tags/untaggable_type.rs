@@ -4,6 +4,9 @@
 //! resource, use an ignore comment. If the resource has no identity anyway, the message says why,
 //! and you can remove the tag.
 //!
+//! If the type has no argument `tags` at all, Terraform refuses the block and the plan fails. The quick
+//! fixes then delete that argument.
+//!
 //! The message also names the evidence: a resource of this type in the state of the stack, or the
 //! schema of the provider with its version.
 //!
@@ -41,10 +44,14 @@
 use rustc_hash::FxHashMap;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
+use crate::engine::checks::{
+    Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings, fixes,
+};
 use crate::engine::claims::RowRef;
-use crate::identity::NoIdentity;
-use crate::inputs::project::{ResourceId, StackId, is_editable};
+use crate::engine::plan::missing_support;
+use crate::identity::{NoIdentity, TagScheme};
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::{ResourceId, StackId, TagSupport, is_editable};
 use crate::language::eval::Location;
 
 use super::tag_keys::{self, UnreadTags};
@@ -86,12 +93,22 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             });
             unused_ignore::refusal_of_all_rows(snapshot, rows)
         });
+        let argument = configured.scheme.own;
+        let fails = tagging == TagSupport::None && stack.resource(id).attribute(argument).is_some();
         let tagging = tagging.describe(resource_type);
         for (key, location) in keys {
-            let finding = CHECK
+            let mut finding = CHECK
                 .finding(location.clone(), format!("{key} has no effect"))
                 .with_label(format!("{resource_type} {tagging} ({evidence})"));
+            if fails {
+                finding = finding
+                    .with_note(format!(
+                        "the plan fails, because `{argument}` is an unsupported argument"
+                    ))
+                    .with_help(format!("delete `{argument}`"));
+            }
             let mut finding = match refusal {
+                None if fails => finding,
                 None => finding.with_help("to exclude this resource, use an ignore comment"),
                 Some(reason) => {
                     finding.with_note(format!("this resource has no identity anyway: {reason}"))
@@ -108,28 +125,65 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Offers an ignore comment for each block with the tag. Skips blocks whose resources all lack an
-/// identity.
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let ignore_block = |location: &Location| {
-        let block = snapshot.block_at(location)?;
-        let rows = snapshot.rows_of(&block.file, block.id());
-        let refusal = unused_ignore::refusal_of_all_rows(snapshot, rows);
-        fixes::ignore_comment_fix(snapshot, &block).filter(|_| refusal.is_none())
-    };
     let related = finding.related.iter().map(|related| &related.location);
-    [&finding.location]
-        .into_iter()
-        .chain(related)
-        .filter_map(ignore_block)
-        .collect()
+    let locations = [&finding.location].into_iter().chain(related);
+    let fixes = locations.filter_map(|it| block_fixes(snapshot, &snapshot.block_at(it)?));
+    fixes.flatten().collect()
+}
+
+/// Deletes an argument that Terraform refuses. Offers an ignore comment, unless all resources of the
+/// block lack an identity.
+fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
+    let (_, resource_type, name) = block.resource()?;
+    let rows = snapshot.rows_of(&block.file, block.id());
+    let mut ignore = match unused_ignore::refusal_of_all_rows(snapshot, rows) {
+        Some(_) => None,
+        None => fixes::ignore_comment_fix(snapshot, block),
+    };
+    let argument = TagScheme::for_type(resource_type).own;
+    if block.body().attribute(argument).is_none() || !lacks_tags(snapshot, block, resource_type) {
+        return Some(Vec::from_iter(ignore));
+    }
+    let deletion = delete_argument(block, argument)?;
+    if let Some(ignore) = &mut ignore {
+        ignore.title += &format!(", and delete its {argument}");
+        ignore.edits.push(deletion.clone());
+    }
+    let delete = Fix::new(
+        format!("Delete the {argument} of {resource_type}.{name}"),
+        vec![deletion],
+    );
+    Some([delete].into_iter().chain(ignore).collect())
+}
+
+/// Whether the type of a block has no tags in any stack. Stacks can have different versions of a provider.
+fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> bool {
+    let mut supports = snapshot.nodes_of_linked_file(&block.file).map(|at| {
+        let module = &snapshot.module_node(*at).module;
+        let (mode, _, name) = block.resource()?;
+        let provider = module.provider_of(module.resource(mode, resource_type, name)?)?;
+        missing_support(
+            &snapshot.stacks[at.stack],
+            resource_type,
+            &module.provider_source(&provider.name)?,
+        )
+    });
+    supports.all(|support| matches!(support, Some((TagSupport::None, _))))
+}
+
+/// Deletes an argument with the blank lines before it. `None` for JSON.
+fn delete_argument(block: &BlockRef, name: &str) -> Option<Edit> {
+    let (source, body) = (block.file.syntax()?.source(), block.body());
+    let argument = body.attributes.iter().find(|it| it.name.text == name)?;
+    let start = source.slice(0..argument.name.span.start).trim_end().len() as u32;
+    let location = Location::new(&block.file.path, (start..argument.value.span.end).into());
+    Some(Edit::new(location, ""))
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::fixture::{
-        TWO_STACKS, check, check_action, check_no_action, check_with_syntax_errors,
-    };
+    use crate::fixture::{TWO_STACKS, actions, check, check_action, check_with_syntax_errors};
 
     #[test]
     fn tag_without_effect() {
@@ -139,7 +193,7 @@ mod tests {
 resource "aws_kms_alias" "a" {
   tags = {
     "gantrycd:resource-identity"       = "null"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29). Help: to exclude this resource, use an ignore comment.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29). Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
     "gantrycd:resource-identity-realm" = var.realm
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity-realm has no effect
   }
@@ -274,15 +328,18 @@ resource "oracle_kms_alias" "x" {
         check_action(
             "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n",
             "Ignore ",
-            "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd:resource-identity\" = \"null\" }\n}\n",
+            "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {\n}\n",
         );
     }
 
     #[test]
-    fn no_fix_for_a_resource_without_identity() {
+    fn no_comment_for_a_resource_without_identity() {
         let block = "resource \"aws_lakeformation_resource\" \"v\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
         let state = "#- terraform.tfstate\naws_lakeformation_resource.v arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-abcdef untaggable\n";
-        check_no_action(&format!("#- main.tf\n{block}{state}"));
+        assert_eq!(
+            actions(&format!("#- main.tf\n{block}{state}")),
+            ["Delete the tags of aws_lakeformation_resource.v"]
+        );
         let block = block.replace("$0", "").replace(
             "null\" }",
             "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no identity anyway:",
@@ -295,7 +352,7 @@ resource "oracle_kms_alias" "x" {
 resource "aws_kms_alias" "a" {
   count = 2
   tags  = { "gantrycd:resource-identity" = "null" }
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: Help: to exclude this resource, use an ignore comment.
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument. Note: this affects 2 resources in 1 stack. Help: delete `tags`.
 }
 #- terraform.tfstate
 aws_kms_alias.a[0] untaggable
@@ -352,7 +409,7 @@ output "tags" {{
         check_action(
             &format!("#- main.tf\n{locals}{block}"),
             "Ignore ",
-            &after.replace("$0", ""),
+            &after.replace("$0", "").replace("  tags = local.tags\n", ""),
         );
     }
 }

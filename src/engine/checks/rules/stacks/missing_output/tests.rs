@@ -217,9 +217,9 @@ locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld
         (&both.replace(", \"other\"", ""), true),
         ("locals { a = local.net[lower(\"O$0LD\")] }", false),
     ] {
-        let actions = fixture::actions(&workspace(reader, STATE));
+        let actions = fixture::actions(&workspace(reader, STATE).replace("vpc_id", "old_id"));
         assert_eq!(
-            actions.iter().any(|title| title.contains("vpc_id")),
+            actions.iter().any(|title| title.contains("old_id")),
             has_fix,
             "{reader}"
         );

@@ -1,0 +1,67 @@
+//! Corrects the older `moved` and `import` blocks that Terraform would refuse beside a new `moved` block.
+
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::Move;
+use crate::identity::ModulePath;
+use crate::inputs::config::{MoveEndpoint, MovedBlock};
+use crate::inputs::project::{ModuleTree, NodeId};
+use crate::language::syntax::parse_expression;
+
+use super::Edit;
+use super::forget_fix::{delete_block, takes_blocks};
+
+/// `None` if such a block cannot be edited.
+pub(super) fn prepare_move(
+    snapshot: &Snapshot,
+    tree: &ModuleTree,
+    moved: &Move,
+) -> Option<Vec<Edit>> {
+    let parse = |text: &str| {
+        MoveEndpoint::from_expression(&parse_expression(
+            &Source::new(text),
+            Span::new(0, text.len()),
+        ))
+    };
+    let new = MovedBlock {
+        from: parse(&moved.from)?,
+        to: parse(&moved.to)?,
+    };
+    let mut edits = continue_chain(snapshot, tree, &new)?;
+    // The state has the object, so its import is done.
+    for (node, block) in tree.refactoring_blocks("import") {
+        let (root, target) = (ModulePath::default(), MoveEndpoint::from_target(block)?);
+        let address = target.instance_address(&root)?;
+        let is_gone = tree.declares(node, &target) == Some(false)
+            && new.from.matches_resource(&root, &address);
+        let is_moved = block.body().attribute("for_each").is_none() || !new.moves_instance();
+        if is_gone || is_moved && new.apply(&root, &address).is_some() {
+            edits.push(delete_block(snapshot, block)?);
+        }
+    }
+    Some(edits)
+}
+
+/// Search and replace also changes the `to` of an earlier move. That move must lead to the recorded
+/// address again, because two moves cannot have one target.
+fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> Option<Vec<Edit>> {
+    let mut edits = Vec::new();
+    for (node, block) in tree.refactoring_blocks("moved") {
+        let old = MovedBlock::from_block(block)?;
+        let [from, to] = [&new.from, &new.to].map(|address| {
+            let mut forms = tree.relative_addresses(NodeId::ROOT, address);
+            forms.find_map(|(at, form)| (at == node).then_some(form))
+        });
+        if old.from == old.to {
+            // The user has returned to the earlier name.
+            edits.push(delete_block(snapshot, block)?);
+        } else if to.as_ref() == Some(&old.to) && old.moves_instance() == new.moves_instance() {
+            if !takes_blocks(snapshot, &block.file) {
+                return None;
+            }
+            let span = block.body().attribute("to")?.span;
+            edits.push(Edit::in_file(&block.file, span, from?.to_string()));
+        }
+    }
+    Some(edits)
+}

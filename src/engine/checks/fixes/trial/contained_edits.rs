@@ -1,0 +1,214 @@
+//! Proves without a plan that some edits pass the trial, because they reach nothing beyond one block.
+//!
+//! Each duplicate has about three such fixes, and a plan for each would take far longer than the whole
+//! check. The proof reads only the edits and the stacks of their file. If it fails, the plans decide.
+
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::{ModuleNodeRef, Snapshot};
+use crate::engine::checks::Edit;
+use crate::engine::checks::fixes::forget_fix::removed_block;
+use crate::engine::checks::fixes::opt_out::may_opt_out;
+use crate::identity::{Mode, TagScheme};
+use crate::inputs::config::{BlockRef, ConfigFile, ReferencedPart};
+use crate::inputs::project::is_module_file;
+use crate::language::eval::Location;
+use crate::language::syntax::{Body, EntryExpression, Expression, ExpressionKind};
+
+/// Whether the edits change only comments, change the gantrycd tags of one resource, or forget one
+/// unused resource.
+pub(in crate::engine::checks) fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
+    let in_code = Vec::from_iter(edits.iter().filter(|it| !is_between_blocks(snapshot, it)));
+    if in_code.is_empty() {
+        return true;
+    }
+    EditedBlock::new(snapshot, &in_code)
+        .is_some_and(|block| block.is_only_forgotten() || block.keeps_arguments())
+}
+
+/// Whether an edit changes only comment lines at the top level of a module's file.
+fn is_between_blocks(snapshot: &Snapshot, edit: &Edit) -> bool {
+    let Location { path, span } = &edit.location;
+    let Some(file) = snapshot.file(path) else {
+        return false;
+    };
+    let source = file.source();
+    let start = source.line_start(span.start);
+    let is_in_block = file.block_at(start).is_some_and(|it| it.span.start < start);
+    if is_in_block || file.syntax().is_none() || !is_module_file(path) {
+        return false;
+    }
+    let before = source.slice(start..span.start);
+    let versions = [source.slice(*span), &edit.new_text].map(|it| format!("{before}{it}"));
+    let has_whole_lines = versions
+        .iter()
+        .all(|it| it.is_empty() || it.ends_with('\n'));
+    let rest = match source.text()[span.range().end..].lines().next() {
+        Some(rest) if !has_whole_lines => rest,
+        _ => "",
+    };
+    let is_comment = |line: &str| {
+        (line.is_empty() || line.starts_with('#') || line.starts_with("//")) && !line.contains("*/")
+    };
+    versions
+        .into_iter()
+        .all(|it| (it + rest).lines().map(str::trim).all(is_comment))
+}
+
+struct EditedBlock<'a> {
+    snapshot: &'a Snapshot,
+    old: BlockRef,
+    /// Only the new text of the block. It has no syntax error.
+    new: ConfigFile,
+}
+
+impl<'a> EditedBlock<'a> {
+    /// `None` unless all edits are in one block.
+    fn new(snapshot: &'a Snapshot, edits: &[&Edit]) -> Option<Self> {
+        let old = snapshot.block_at(&edits[0].location)?;
+        let (path, span) = (&old.file.path, old.block().span);
+        let is_inside =
+            |edit: &&Edit| edit.location.path == *path && span.contains(edit.location.span);
+        if !edits.iter().all(is_inside) || !is_module_file(path) || snapshot.has_other_names(path) {
+            return None;
+        }
+        let relative = Vec::from_iter(edits.iter().map(|edit| {
+            let Span { start, end } = edit.location.span;
+            Edit::in_file(
+                &old.file,
+                (start - span.start..end - span.start).into(),
+                &edit.new_text,
+            )
+        }));
+        let text = old.file.syntax()?.source().slice(span);
+        let bytes = Edit::apply_all(text.as_bytes(), relative.iter().collect())?;
+        let new = ConfigFile::parse(path.clone(), Source::new(str::from_utf8(&bytes).ok()?));
+        // The search for errors reuses this body.
+        new.body(new.block_ids().next()?);
+        new.syntax_errors()
+            .is_empty()
+            .then_some(Self { snapshot, old, new })
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = ModuleNodeRef> {
+        self.snapshot.nodes_of_file(&self.old.file).iter().copied()
+    }
+
+    /// Whether an unused resource without harm becomes a data source and a `removed` block.
+    fn is_only_forgotten(&self) -> bool {
+        let blocks = Vec::from_iter(self.new.blocks());
+        let (Some((Mode::Managed, resource_type, name)), [data, removed]) =
+            (self.old.resource(), &blocks[..])
+        else {
+            return false;
+        };
+        let is_unused = |at: ModuleNodeRef| {
+            let module = &self.snapshot.module_node(at).module;
+            let mut root = self.snapshot.stacks.lazy(at.stack).module().into_iter();
+            module
+                .references_to(&self.old)
+                .is_some_and(|it| it.is_empty())
+                && !module.has_data_source(resource_type, name)
+                && root.all(|root| {
+                    root.refactorings
+                        .iter()
+                        .all(|it| it.block().keyword != "import")
+                })
+        };
+        let expected = removed_block(&format!("{resource_type}.{name}"));
+        data.resource() == Some((Mode::Data, resource_type, name))
+            && self
+                .new
+                .source()
+                .slice(removed.span)
+                .lines()
+                .eq(expected.lines())
+            && self.nodes().all(is_unused)
+            && may_opt_out(self.snapshot, &self.old)
+    }
+
+    /// Whether the block keeps its code, except for gantrycd tags that no other block can read.
+    fn keeps_arguments(&self) -> bool {
+        let [new] = &Vec::from_iter(self.new.blocks())[..] else {
+            return false;
+        };
+        let tags = self.unread_tags();
+        let versions = [(&*self.old.file, &self.old.block()), (&self.new, new)];
+        let [old, new] = versions.map(|(file, block)| {
+            let mut code = vec![file.source().slice(block.header)];
+            list_code(file.source(), &file.body(block.id), tags, &mut code);
+            code
+        });
+        old == new
+    }
+
+    /// The argument with the tags of a resource, if no expression and no search reads them.
+    fn unread_tags(&self) -> Option<&'static str> {
+        let (Mode::Managed, resource_type, _) = self.old.resource()? else {
+            return None;
+        };
+        let argument = TagScheme::for_type(resource_type).own;
+        for at in self.nodes() {
+            let references = self
+                .snapshot
+                .module_node(at)
+                .module
+                .references_to(&self.old)?;
+            let is_read = references.iter().any(|reference| match &reference.part {
+                ReferencedPart::Nothing => false,
+                // Also `tags_all` and `effective_labels`.
+                ReferencedPart::Attribute(name) => name.contains(argument),
+                ReferencedPart::Everything => true,
+            });
+            if is_read || self.snapshot.claims.is_searched(at.stack) {
+                return None;
+            }
+        }
+        Some(argument)
+    }
+}
+
+/// Lists the texts of a body, without the comments between them, and without the gantrycd tags in the
+/// argument `tags`.
+fn list_code<'a>(source: &'a Source, body: &Body, tags: Option<&str>, code: &mut Vec<&'a str>) {
+    for attribute in &body.attributes {
+        let name = source.slice(attribute.name.span);
+        if tags == Some(name) {
+            list_other_tags(source, &attribute.value, code);
+        } else {
+            code.extend([name, "=", source.slice(attribute.value.span)]);
+        }
+    }
+    for block in &body.blocks {
+        code.extend([source.slice(block.header), "{"]);
+        list_code(source, &block.body, None, code);
+        code.push("}");
+    }
+}
+
+fn list_other_tags<'a>(source: &'a Source, tags: &Expression, code: &mut Vec<&'a str>) {
+    match &tags.kind {
+        ExpressionKind::Object(entries) => {
+            for entry in entries.iter().filter(|it| !is_literal_declaration(it)) {
+                code.extend([
+                    source.slice(entry.key.span()),
+                    ":",
+                    source.slice(entry.value.span),
+                ]);
+            }
+        }
+        ExpressionKind::Call(call) if call.name.text == "merge" && !call.expands_last => {
+            for argument in &call.arguments {
+                list_other_tags(source, argument, code);
+            }
+        }
+        _ => code.push(source.slice(tags.span)),
+    }
+}
+
+fn is_literal_declaration(entry: &EntryExpression) -> bool {
+    entry
+        .key
+        .literal()
+        .is_some_and(|(key, _)| key.starts_with("gantrycd"))
+        && (entry.value.literal().is_some() || matches!(entry.value.kind, ExpressionKind::Null))
+}

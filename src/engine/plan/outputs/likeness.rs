@@ -1,0 +1,124 @@
+//! Decides whether an output may be a recorded one under a new name.
+
+use crate::engine::plan::model::Stack;
+use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::planner::with_evaluations;
+use crate::identity::overlap::OverlapType;
+use crate::identity::{IdentityRegistry, Mode};
+use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
+use crate::inputs::state::{OutputShape, RecordedRow};
+use crate::language::eval::{Value, ValueEntry};
+use crate::language::syntax::{Expression, ExpressionKind};
+
+use super::changes::{ShapeComparison, to_visible_part};
+
+impl Stack {
+    /// Whether the output `new` gets the value that the state has for `old`. `None` if that is unknown:
+    /// of a recorded value, only its shape and the resources that it names are kept.
+    pub(crate) fn has_output_value(
+        &self,
+        registry: &IdentityRegistry,
+        [old, new]: [&str; 2],
+    ) -> Option<bool> {
+        let value = self.planned_output(registry, new)?;
+        if value.is_null() {
+            return Some(false);
+        }
+        let state = &self.state.as_ref()?.file;
+        let shape = state.output_shapes.get(old)?;
+        if let OutputShape::Reference(reference) = shape
+            && !value.is_known()
+            && let Some(is_same) =
+                self.names_row(new, RowId::new(reference.row), reference.text(&state.rows)?)
+        {
+            return Some(is_same);
+        }
+        let is_same = compare_value(shape, value, &state.rows)?;
+        (!is_same || !state.output_shapes.named_rows(old).is_empty()).then_some(is_same)
+    }
+
+    /// Whether an output is the attribute of a row that has a text. The evaluation knows few computed
+    /// attributes, so this follows the syntax. `None` unless it is a plain reference to a resource.
+    fn names_row(&self, output: &str, row: RowId, text: &str) -> Option<bool> {
+        let (resource, attribute) = find_attribute(self.tree.as_ref()?, NodeId::ROOT, output)?;
+        if self.rows[row].resource_id != Some(resource) {
+            return Some(false);
+        }
+        if self.rows_of_resource(resource).count() > 1 {
+            return None;
+        }
+        if let Some(recorded) =
+            OverlapType::recorded_reference(&self.record(row)?.row.attributes, &attribute)
+        {
+            return Some(recorded == text);
+        }
+        // Few rows keep their `id`, but a generated one such as `i-0a1b2c3d` shows what it is.
+        let (_, digits) = text.split_once('-')?;
+        let is_generated = digits.len() >= 8 && digits.bytes().all(|it| it.is_ascii_hexdigit());
+        is_generated.then_some(attribute == "id")
+    }
+
+    fn planned_output(&self, registry: &IdentityRegistry, name: &str) -> Option<&Value> {
+        let outputs = self.indexes.planned_outputs.get_or_init(|| {
+            with_evaluations(self, registry, |evaluations| {
+                let objects = StackConfiguration::new(self, &self.rows, evaluations, false);
+                let evaluation = evaluations
+                    .with_defaults
+                    .with_objects(objects.lasting_objects());
+                let entries = self.outputs.planned().filter_map(|name| {
+                    let value = evaluation.root_output(name)?;
+                    Some(ValueEntry::new(name, value.map_all(&mut to_visible_part)))
+                });
+                (
+                    Value::object(entries.collect()),
+                    evaluation.file_dependencies(),
+                )
+            })
+        });
+        outputs.as_ref()?.0.entry_value(name)
+    }
+}
+
+/// Whether a value has all parts of a recorded shape.
+fn compare_value(shape: &OutputShape, value: &Value, rows: &[RecordedRow]) -> Option<bool> {
+    match shape {
+        OutputShape::Reference(row) if value.as_text().is_some() => {
+            Some(row.text(rows)? == value.as_text()?)
+        }
+        // Terraform converts between these types.
+        OutputShape::Text | OutputShape::Number | OutputShape::Bool if value.is_primitive() => None,
+        _ => {
+            let mut comparison = ShapeComparison { rows, change: None };
+            if comparison.lasting_parts(shape, value) == *shape {
+                return Some(true);
+            }
+            comparison.change.is_some().then_some(false)
+        }
+    }
+}
+
+/// Follows an output through those of called modules, to the attribute of a managed resource.
+fn find_attribute(tree: &ModuleTree, node: NodeId, output: &str) -> Option<(ResourceId, String)> {
+    let module = &tree.nodes()[node].module;
+    let value = module.outputs.get(output)?.attribute("value")?.value;
+    match list_names(&value)?[..] {
+        ["module", call, output] => find_attribute(tree, tree.child(node, call)?, output),
+        [resource_type, name, attribute] => {
+            let position = module.resource_index(Mode::Managed, resource_type, name)?;
+            Some((ResourceId::new(node, position), attribute.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+/// The names in a reference. Modules often write it as `try(aws_vpc.this[0].arn, null)`.
+fn list_names(expression: &Expression) -> Option<Vec<&str>> {
+    match &expression.kind {
+        ExpressionKind::Variable(name) => Some(vec![name.as_str()]),
+        ExpressionKind::Attribute(source, name) => {
+            Some([list_names(source)?, vec![name.text.as_str()]].concat())
+        }
+        ExpressionKind::Index(source, _) => list_names(source),
+        _ => list_names(expression.call_of("try")?.arguments.first()?),
+    }
+}
