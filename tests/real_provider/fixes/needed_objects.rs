@@ -97,6 +97,9 @@ fn changes(plan: &Json) -> Changes {
 
 /// Applies the first fix of the first harm, until only the shared objects remain. Returns all files.
 fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
+    // No text of an output is kept, and the names are unrelated. So only the user knows of this rename.
+    let reader = workspace.read("b/main.tf");
+    workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
     for round in 0.. {
         let mut findings = check(workspace.root(), &[]);
         findings.retain(|finding| {
@@ -105,11 +108,7 @@ fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
                 .is_some_and(|harm| harm != "overwrites")
         });
         for fix in findings.iter().flat_map(|finding| items(&finding["fixes"])) {
-            let kinds = [
-                "Keep the object",
-                "Restore the recorded name",
-                "Update the readers",
-            ];
+            let kinds = ["Keep the object", "Restore the recorded name"];
             assert!(
                 kinds
                     .iter()
