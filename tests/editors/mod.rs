@@ -126,3 +126,10 @@ fn run_editor(
     assert!(status.success(), "{status}\n{stdout}\n{stderr}\n{log}");
     stdout
 }
+
+/// The example with `split/old`, which has a table and a key pair, and the empty stack `split/new`.
+fn with_stack_to_split() -> Example {
+    let example = Example::copy();
+    crate::support::terraform::write_files(example.root(), include_str!("move.txt"));
+    example
+}

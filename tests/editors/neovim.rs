@@ -150,6 +150,11 @@ fn accidents_are_reported_before_the_apply() {
 }
 
 #[test]
+fn a_move_is_finished_or_refused() {
+    run_without_plugin("move", &crate::editors::with_stack_to_split());
+}
+
+#[test]
 fn a_reader_in_another_repository_is_named_with_and_without_states() {
     let Some((neovim, (index, events, orders))) = neovim().zip(Index::with_two_repositories())
     else {

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::editors::with_stack_to_split;
 use crate::support::client::PATIENCE;
 use crate::support::example::Example;
 use crate::support::organization::{Index, Repository};
@@ -275,9 +276,12 @@ fn terragrunt_units_have_findings_after_a_refresh() {
 #[test]
 fn accidents_are_reported_before_the_apply() {
     let Some(index) = Index::new() else {
-        return run_suite("accidents", &Example::copy(), "");
+        return run_suite("accidents", &with_stack_to_split(), "");
     };
-    let (events, orders) = (Repository::events(Example::copy()), Repository::orders());
+    let (events, orders) = (
+        Repository::events(with_stack_to_split()),
+        Repository::orders(),
+    );
     index.publish(&events, &["live/alerts", "live/sales"]);
     index.publish(&orders, &[]);
     events.remove("live/alerts/terraform.tfstate");

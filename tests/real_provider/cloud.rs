@@ -13,6 +13,9 @@ use crate::support::tools;
 const PROVIDER: &str = "terraform-provider-aws";
 const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
 
+/// The start of the addresses of the modules in `GANTRYCD_MODULE_CLONES`.
+pub const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
+
 /// The provider sleeps after many requests, so all resources must sleep at the same time.
 const PARALLELISM: &str = "-parallelism=128";
 

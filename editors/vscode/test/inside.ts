@@ -10,6 +10,7 @@ import { elsewhere } from './suite/elsewhere';
 import { findings } from './suite/findings';
 import { folders } from './suite/folders';
 import { github } from './suite/github';
+import { moves } from './suite/moves';
 import { names } from './suite/names';
 import { server } from './suite/server';
 import { terragrunt } from './suite/terragrunt';
@@ -19,8 +20,8 @@ import { type Test, waitUntil } from './tools';
 const SUITES: Record<string, Test[]> = {
   one: [...findings, ...views, ...server],
   folders,
-  accidents,
-  accidentsWithIndex: [...accidents, ...elsewhere],
+  accidents: [...accidents, ...moves],
+  accidentsWithIndex: [...accidents, ...moves, ...elsewhere],
   across: [...across, ...names],
   backend,
   beside,

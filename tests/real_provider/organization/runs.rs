@@ -13,11 +13,10 @@ use super::checker::{Checker, is_error_or_warning};
 use super::edit::{self, Edit, Proof, StackEdit};
 use super::workspace::{self, STACKS, States};
 use super::{HARMFUL_INPUTS, HARMFUL_OTHERS, HISTORY, LEGITIMATE, trim};
-use crate::real_provider::cloud::{Cloud, errors};
+use crate::real_provider::cloud::{Cloud, PUBLIC_MODULES, errors};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 
-const MODULE_PREFIX: &str = "https://github.com/terraform-aws-modules/";
 const STATE_BUCKET: &str = r#"resource "aws_s3_bucket" "states" { bucket = "acme-states" }"#;
 
 /// Only these runs change the account, so a refresh would find nothing new.
@@ -89,7 +88,7 @@ pub fn record(clones: &Path) -> Recording {
 impl Run {
     fn start(clones: &Path) -> Self {
         let mut run = Self {
-            cloud: Cloud::start(Tool::Terraform).with_clones(MODULE_PREFIX, clones),
+            cloud: Cloud::start(Tool::Terraform).with_clones(PUBLIC_MODULES, clones),
             live: Checker::new(Example::empty()),
             states: States::new(),
         };

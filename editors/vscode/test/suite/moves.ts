@@ -1,0 +1,55 @@
+// Resources that are cut from one stack and pasted into another.
+
+import * as assert from 'node:assert/strict';
+
+import * as vscode from 'vscode';
+
+import { open, type Test, uri, waitUntil } from '../tools';
+
+const OLD = 'split/old/main.tf';
+const NEW = 'split/new/main.tf';
+
+function find(file: string, code = 'unfinished-move'): vscode.Diagnostic | undefined {
+  return vscode.languages.getDiagnostics(uri(file)).find(it => typeof it.code === 'object' && it.code.value === code);
+}
+
+async function cutAndPaste(type: string): Promise<void> {
+  const source = await open(OLD);
+  const line = source.document.lineAt(source.document.positionAt(source.document.getText().indexOf(`resource "${type}"`)));
+  assert.ok(await source.edit(text => text.delete(line.rangeIncludingLineBreak)));
+  const target = await open(NEW);
+  assert.ok(await target.edit(text => text.insert(new vscode.Position(4, 0), `${line.text}\n`)));
+  await waitUntil('a finding in each stack', () => [OLD, NEW].every(file => find(file)));
+}
+
+async function findFix(file: string): Promise<vscode.CodeAction | undefined> {
+  const command = 'vscode.executeCodeActionProvider';
+  const fixes = await vscode.commands.executeCommand<vscode.CodeAction[]>(command, uri(file), find(file)?.range, 'quickfix', 20);
+  return fixes.find(it => it.title.startsWith('Finish the move'));
+}
+
+export const moves: Test[] = [
+  [
+    'one fix finishes the move of a table in both stacks',
+    async () => {
+      await cutAndPaste('aws_dynamodb_table');
+      assert.ok(await findFix(NEW));
+      const fix = await findFix(OLD);
+      assert.ok(fix?.edit);
+      assert.ok(await vscode.workspace.applyEdit(fix.edit));
+      assert.match((await open(OLD)).document.getText(), /from = aws_dynamodb_table.carts\s+lifecycle {\s+destroy = false/);
+      assert.match((await open(NEW)).document.getText(), /to = aws_dynamodb_table.carts\s+id = "carts"/);
+      await waitUntil('only the order is left', () => !find(OLD) && !find(NEW) && find(OLD, 'apply-order') !== undefined);
+    },
+  ],
+  [
+    'the move of a key pair has no fix, and says why',
+    async () => {
+      await cutAndPaste('aws_key_pair');
+      for (const file of [OLD, NEW]) {
+        assert.match(find(file)?.message ?? '', /aws_key_pair.deploy.*replace/);
+        assert.equal(await findFix(file), undefined);
+      }
+    },
+  ],
+];
