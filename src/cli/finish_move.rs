@@ -8,9 +8,11 @@ use std::sync::Arc;
 
 use similar::{ChangeTag, TextDiff};
 
-use crate::base::text::{Span, join_briefly};
+use crate::base::text::{Span, join_briefly, with_unix_line_ends};
 use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::checks::{DirectoryMove, Edit};
+use crate::engine::plan::Action;
+use crate::identity::ResourceType;
 use crate::language::eval::Location;
 use crate::views::setup::{Advisor, CoverageReport};
 
@@ -45,6 +47,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         print_message("No file was changed.");
         return Ok(ExitCode::FAILURE);
     };
+    warn_of_remaining_losses(&after);
     if files.is_empty() {
         print_message("No unfinished move was found.");
         super::print_coverage(&CoverageReport::new(&Advisor::new(before)));
@@ -65,7 +68,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     if arguments.write {
         apply::write_edits(before, edits)?;
     }
-    super::print(&diff)?;
+    super::print(&with_unix_line_ends(&diff))?;
     if arguments.write {
         print_message(NEXT_STEPS);
     } else {
@@ -109,6 +112,27 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
         }
     }
     (!is_refused).then_some(FinishedMoves { after, files })
+}
+
+/// A block with a new name or a new address may be a move that nothing shows.
+fn warn_of_remaining_losses(snapshot: &Snapshot) {
+    for stack in snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.outline.removes_objects)
+    {
+        for row in &stack.force().rows {
+            let known = ResourceType::find(&row.address.resource_type);
+            if matches!(row.change.action, Action::Destroy | Action::Replace)
+                && known.is_irreplaceable()
+            {
+                print_message(format!(
+                    "warning: the next apply of {} still destroys {}",
+                    stack.id, row.address
+                ));
+            }
+        }
+    }
 }
 
 fn warn_if_likely(found: &StackMove) {

@@ -70,6 +70,12 @@ impl StateRow {
         self.import_id_for_block(&|_| unknown())
     }
 
+    /// The id by which an `import` block names this row, whatever its resource block sets. It serves
+    /// only for comparisons.
+    pub(crate) fn compared_import_id(&self) -> Option<String> {
+        self.import_id_for_block(&|_| KeyValues::new()).ok()
+    }
+
     /// Like [`Self::import_id`], with the values that the new block has for an argument or a path.
     /// They avoid refusals. An older inventory does not show whether a table was restored from a
     /// backup, which only matters if the block says so. And the block has the name behind a hash.

@@ -80,7 +80,8 @@ pub(crate) struct ResourceType {
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
     pub is_key: bool,
-    /// The arguments that tell two objects without a name apart. Only their hashes are kept.
+    /// The arguments that tell two objects without a name apart, because no update changes them. Only
+    /// their hashes are kept.
     traits: Vec<&'static str>,
     /// The attributes of users that make the cloud refuse a deletion, so that a replacement fails too.
     pub held_by: Vec<&'static str>,
@@ -226,6 +227,11 @@ impl ResourceType {
         let form = self.generated_id.as_ref()?;
         let id = form.fill(&|input| read_input(input, arguments, placement));
         Some(self.attributes_with_id(&id.ok()?))
+    }
+
+    /// Whether a new object lacks the data of an old one, or cannot decrypt it.
+    pub(crate) fn is_irreplaceable(&self) -> bool {
+        self.holds_data || self.is_key
     }
 
     /// Whether all regions have the same objects of this type.

@@ -155,14 +155,14 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
         affected("a/main.tf"),
         json!({
             "version": 1, "stacks": [stack], "unused_files": [],
-            "deleted_stacks": [], "order_cycles": [],
+            "deleted_stacks": [], "order_cycles": [], "is_order_safe": true,
         })
     );
     assert_eq!(
         affected("other/prod.tfvars"),
         json!({
             "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"],
-            "deleted_stacks": [], "order_cycles": [],
+            "deleted_stacks": [], "order_cycles": [], "is_order_safe": true,
         })
     );
 }

@@ -169,6 +169,15 @@ impl Snapshot {
         let mut objects = rows::moved_objects(old.force(), new.force(), &self.registry);
         let renamed = rows::new_addresses(old.force(), &self.registry);
         objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
+        objects.retain(|it| {
+            !self.stays_in_third_stack(
+                RowRef {
+                    stack: old.id,
+                    row: it.old_row,
+                },
+                new.id,
+            )
+        });
         if objects.iter().any(MovedObject::is_certain) {
             // The proven object shows that both stacks use one account.
             for object in objects
@@ -192,6 +201,14 @@ impl Snapshot {
             objects.clear();
         }
         objects
+    }
+
+    /// An import would then only add to a duplicate.
+    fn stays_in_third_stack(&self, old: RowRef, new: StackId) -> bool {
+        self.claims.duplicates_of_row(old).any(|(duplicate, _)| {
+            let mut owners = duplicate.recorded.rows.iter();
+            owners.any(|row| row.stack != new && duplicate.planned.rows.contains(row))
+        })
     }
 
     fn may_be_one_stack(&self, from: StackId, to: StackId) -> bool {

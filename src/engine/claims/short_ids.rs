@@ -141,7 +141,9 @@ mod tests {
             let findings = checks::run(&snapshot, &Default::default());
             findings.iter().for_each(|it| _ = it.fixes(&snapshot));
             assert_eq!(
-                findings.is_empty(),
+                findings
+                    .iter()
+                    .all(|it| it.severity < checks::Severity::Warning),
                 findings.iter().all(|it| it.harm().is_none())
             );
             findings.iter().filter_map(|it| it.harm()).max()

@@ -122,7 +122,7 @@ impl Stack {
             signs.extend(
                 record
                     .row
-                    .import_id()
+                    .compared_import_id()
                     .map(|id| MoveSign::for_import(address, &id)),
             );
         }

@@ -116,7 +116,10 @@ pub(super) fn resolve_rows(
 }
 
 fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
-    let id = entry.before.as_ref().and_then(|it| it.row.import_id().ok());
+    let id = entry
+        .before
+        .as_ref()
+        .and_then(|it| it.row.compared_import_id());
     let replacement = (change.action == Action::Replace).then(|| {
         let cause = change.evidence.describe_cause();
         cause.unwrap_or_else(|| "its block differs from the object".to_owned())

@@ -183,6 +183,11 @@ impl MoveEndpoint {
         })
     }
 
+    /// Whether one of its module calls has a key.
+    pub(crate) fn has_call_key(&self) -> bool {
+        self.module.iter().any(|(_, key)| key.is_some())
+    }
+
     /// Whether it has a key, and thus names one instance.
     fn has_key(&self) -> bool {
         match &self.resource {

@@ -90,6 +90,17 @@ fn one_refused_move_keeps_all_files_as_they_are() {
 }
 
 #[test]
+fn the_command_names_the_data_that_no_move_keeps() {
+    let repository = paste(&TABLE.replace("= \"orders", "= \"sales"));
+    store_states(&repository, &[]);
+    let messages = repository.run("finish-move").err;
+    assert!(
+        messages.contains("shop still destroys aws_dynamodb_table.orders"),
+        "{messages}"
+    );
+}
+
+#[test]
 fn a_baseline_accepts_no_further_loss() {
     let repository = paste(TABLE);
     store_states(&repository, &[]);

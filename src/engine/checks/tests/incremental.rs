@@ -13,12 +13,23 @@ use crate::fixture::Fixture;
 use crate::inputs::project::Workspace;
 use crate::inputs::settings::Settings;
 
-/// Seven stacks. Three share a module, two a state, and three depend on each other in a cycle. One
+/// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
 /// more is in another repository.
 const STACKS: &str = r#"
 #- gantrycd.hcl
 #- .github/settings.hcl
 variables = 1
+#- new-key/main.tf
+terraform {
+  backend "s3" {
+    bucket = "shop-states"
+    key    = "live/jobs"
+  }
+}
+#- .gantrycd/state/new-key.json
+{"version": 1, "name": "new-key",
+ "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
+ "resources": [{"address": "aws_sqs_queue.jobs", "provider": "aws", "attributes": {}}]}
 #- a/main.tf
 module "m" {
   source = "../m"

@@ -1,8 +1,6 @@
 //! An object that one stack gives up, and that another stack starts to declare.
 
-use std::sync::Arc;
-
-use crate::identity::{Address, OnConflict, ResourceType};
+use crate::identity::{Address, ImportRefusal, OnConflict, ResourceType};
 use crate::inputs::project::RowId;
 
 use super::doubt::Doubt;
@@ -17,8 +15,8 @@ pub(crate) struct MovedObject {
     pub arrival: Arrival,
     pub evidence: MoveEvidence,
     pub placement: PlacementMatch,
-    /// The region that its import id must name.
-    pub import_region: Option<Arc<str>>,
+    /// The `id` that an `import` block of the new resource needs.
+    pub import_id: Result<String, ImportRefusal>,
     /// The reason why the new block may lack the instance, or give it another name.
     pub doubt: Option<Doubt>,
 }
@@ -61,9 +59,7 @@ impl MovedObject {
         self.evidence == MoveEvidence::Id
     }
 
-    /// Whether a new object lacks the data of this one, or cannot decrypt it.
     pub(crate) fn is_irreplaceable(&self) -> bool {
-        let known = ResourceType::find(&self.new_address.resource_type);
-        known.holds_data || known.is_key
+        ResourceType::find(&self.new_address.resource_type).is_irreplaceable()
     }
 }

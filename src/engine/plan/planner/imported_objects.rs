@@ -161,7 +161,7 @@ impl Planner<'_> {
             row.attributes = object.expand(self.evaluation, address, Some(ANY_PLACEMENT))?;
             row.attributes.others.insert(argument, name);
             // Only the template proves that an import of this type takes the name.
-            if row.import_id().ok()? != name {
+            if row.compared_import_id()? != name {
                 return None;
             }
         }

@@ -106,7 +106,9 @@ impl ModuleTree {
         );
         let mut refusals = Vec::new();
         for (node, moved) in &moves {
-            if !moved.moves_instance() && self.declares(*node, &moved.from) == Some(true) {
+            // The block stays if only one instance of it, or of a call above it, is gone.
+            let is_whole_block = !moved.moves_instance() && !moved.from.has_call_key();
+            if is_whole_block && self.declares(*node, &moved.from) == Some(true) {
                 refusals.push(Refusal::MovedButDeclared(moved.from.to_string()));
             }
         }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::text::secrets::is_secret_name;
 use crate::engine::checks::Edit;
 use crate::engine::plan::{Arrival, Doubt, MovedObject, PlacementMatch, Stack};
-use crate::identity::{Address, ImportRefusal};
+use crate::identity::Address;
 use crate::inputs::project::StackId;
 use crate::language::syntax::string_literal;
 
@@ -28,7 +28,7 @@ pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -
             .iter()
             .filter(|it| it.arrival != Arrival::Imported)
         {
-            match find_id(&all.snapshot.stacks[found.from], found.to, object) {
+            match find_id(found.to, object) {
                 Ok(id) => {
                     _ = ids
                         .entry(&object.new_address)
@@ -42,7 +42,7 @@ pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -
     ids
 }
 
-fn find_id(old: &Stack, new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
+fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
     if let Arrival::Replaced(cause) = &object.arrival {
         return Err(MoveObstacle::Replaced(cause.clone()));
     }
@@ -55,14 +55,7 @@ fn find_id(old: &Stack, new: StackId, object: &MovedObject) -> Result<String, Mo
         Some(doubt) => return Err(MoveObstacle::Unknown(doubt.clone(), new)),
         None => {}
     }
-    let record = old.record(object.old_row).ok_or(ImportRefusal::NotRecorded);
-    let id = record
-        .and_then(|it| it.row.import_id())
-        .map_err(MoveObstacle::NoImportId)?;
-    Ok(match &object.import_region {
-        Some(region) => format!("{id}@{region}"),
-        None => id,
-    })
+    object.import_id.clone().map_err(MoveObstacle::NoImportId)
 }
 
 /// `None` if no block is missing.

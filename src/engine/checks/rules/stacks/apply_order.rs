@@ -58,7 +58,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
 use crate::engine::claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use crate::inputs::project::StackId;
@@ -85,7 +85,24 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let findings = findings.filter_map(|conflict| resources::finding(snapshot, conflict, &order));
     let mut findings = Vec::from_iter(findings);
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
+    let lossy = snapshot.stack_moves().iter();
+    for found in lossy.filter(|it| it.lost_objects().any(|object| object.is_destroyed)) {
+        findings.iter_mut().for_each(|it| warn_of_move(it, found));
+    }
     findings
+}
+
+/// The advised apply may also be the one that destroys a moved object.
+fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
+    if finding
+        .conflict
+        .as_ref()
+        .is_some_and(|it| it.victim_stacks().contains(from))
+    {
+        finding.help = Some(format!(
+            "first finish the move to {to}: until then, the apply of {from} destroys its objects"
+        ));
+    }
 }
 
 /// "Apply the old stack first" would destroy an object that the user wants to move. The findings of

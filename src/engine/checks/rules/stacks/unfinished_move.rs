@@ -105,7 +105,10 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
         findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
-        findings.extend(report.finding(found.to, worst));
+        let in_new = problems
+            .iter()
+            .min_by_key(|it| Reverse(it.severity_in(found.to)));
+        findings.extend(report.finding(found.to, in_new.unwrap_or(worst)));
     }
     findings
 }
@@ -198,17 +201,17 @@ impl MoveReport<'_> {
     }
 
     fn advise(&self, finding: Finding, main: &MoveProblem) -> Finding {
-        let StackMove { from, to, .. } = self.found;
-        if main.outcome == MoveOutcome::Replaced {
-            return finding.with_help(REPLACEMENT_HELP);
+        match &self.refusal {
+            _ if main.outcome == MoveOutcome::Replaced => finding.with_help(REPLACEMENT_HELP),
+            None => finding.with_help(FIX_HELP),
+            // An import that the user writes could do the harm that the fix refuses.
+            Some(refusal) => finding
+                .with_note(format!("no fix can finish the move: {refusal}"))
+                .with_help(format!(
+                    "mend that cause, or put the block back into {} before any apply",
+                    self.found.from
+                )),
         }
-        let Some(refusal) = &self.refusal else {
-            return finding.with_help(FIX_HELP);
-        };
-        finding.with_note(format!("no fix can finish the move: {refusal}")).with_help(format!(
-            "to keep the object, {from} needs a `removed` block with `destroy = false`, and {to} an \
-             `import` block; read both plans before you apply"
-        ))
     }
 
     /// Has each object with the harm of `main`, so that a baseline accepts no further one.

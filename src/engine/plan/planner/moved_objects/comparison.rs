@@ -10,7 +10,10 @@ use crate::engine::plan::move_signs::MoveSign;
 use crate::engine::plan::planner::Planner;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::stand_in::has_stand_in;
-use crate::identity::{Address, IdOrigin, OnConflict, PlacementPart, ProviderRules, StateRow};
+use crate::identity::template::{at_path, split_path, unknown};
+use crate::identity::{
+    Address, IdOrigin, ImportRefusal, OnConflict, PlacementPart, ProviderRules, StateRow,
+};
 use crate::inputs::project::RowId;
 
 use super::MoveSearch;
@@ -28,7 +31,7 @@ impl MoveSearch<'_, '_, '_> {
         let placement @ [scope, region] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
         let has_id = matches!(sign, Some(MoveSign::Id(_)));
-        if self.is_other_object(row, new_row)
+        if self.has_different_id(row, new_row)
             || !has_id && placement.contains(&PlacementMatch::Different)
         {
             return None;
@@ -68,13 +71,13 @@ impl MoveSearch<'_, '_, '_> {
             } else {
                 scope
             },
-            import_region: planner.find_import_region(address),
+            import_id: planner.find_import_id(recorded, address),
             doubt,
         })
     }
 
     /// Whether their servers or their ids are known, and differ.
-    fn is_other_object(&self, row: RowId, new_row: Option<RowId>) -> bool {
+    fn has_different_id(&self, row: RowId, new_row: Option<RowId>) -> bool {
         let Some(new_row) = new_row else {
             return false;
         };
@@ -87,6 +90,11 @@ impl MoveSearch<'_, '_, '_> {
             return true;
         }
         let new = &self.new.rows[new_row];
+        // If an import contradicts its own block, its id may be a typo. The block then decides.
+        let import = self.new.imports.by_address.get(&new.address);
+        if import.is_some_and(|it| it.replacement.is_some()) {
+            return false;
+        }
         if let Some((short_id, record)) = new.extras.short_id.zip(self.old.record(row)) {
             return record.row.own_ids().all(|id| id != short_id);
         }
@@ -223,6 +231,24 @@ impl Planner<'_> {
                 }
                 placement => placement,
             }
+        })
+    }
+
+    fn find_import_id(&self, row: &StateRow, address: &Address) -> Result<String, ImportRefusal> {
+        let (evaluation, block) = (
+            self.without_defaults,
+            self.without_defaults.resource_at(address),
+        );
+        let id = row.import_id_for_block(&|path| {
+            let (name, rest) = split_path(path);
+            let value = block
+                .as_ref()
+                .map(|it| evaluation.argument_or_blocks(it, name));
+            value.map_or_else(unknown, |value| at_path(&value, rest))
+        })?;
+        Ok(match self.find_import_region(address) {
+            Some(region) => format!("{id}@{region}"),
+            None => id,
         })
     }
 

@@ -131,7 +131,7 @@ fn a_list_waits_for_an_entry_that_is_deleted() {
         );
         stack("a", &block, "")
     };
-    let title = "a: Apply b first: it still manages a grant here";
+    let title = "a: Apply b first: it deletes a grant here";
     for members in ["'group:a@x.example'", "'group:b@x.example'"] {
         assert_order(&[list(members), stack("b", "", member)], &[title], "b | a");
     }
@@ -154,10 +154,14 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
         ),
     ] {
         let (a, b) = (
-            stack("a", &format!("{AWS}{block}"), ""),
+            stack(
+                "a",
+                &format!("{AWS}# gantrycd-ls: allow unfinished-move\n{block}"),
+                "",
+            ),
             stack("b", "", row),
         );
-        let title = format!("a: Apply b first: it still manages this {noun}");
+        let title = format!("a: Apply b first: it destroys the old {noun}");
         assert_order(&[a.clone(), b.clone()], &[&title], "b | a");
         // Without its state, the resource of `a` may not be new.
         let a = a.replace(

@@ -109,11 +109,16 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         "Keep the object",
         &format!("locals {{}}\n\n{REMOVED}"),
     );
-    check(&handed_over_bucket(REMOVED, import));
+    let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    assert_eq!(titles, ["Apply b first: it imports this bucket"]);
     // Without the import, b creates a new object after a has destroyed its own.
     let found = findings(&Fixture::new(&handed_over_bucket("", "")));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
-    assert_eq!(titles, ["Apply a first: it still manages this bucket"]);
+    assert_eq!(
+        titles,
+        ["a destroys this bucket, and b creates an empty one"; 2]
+    );
 }
 
 #[test]

@@ -233,3 +233,22 @@ fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
         ],
     );
 }
+
+#[test]
+fn a_typo_in_the_import_hides_no_destruction() {
+    let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
+    let found = summarise(&checks::run(
+        &Fixture::new(&text).snapshot(),
+        &Default::default(),
+    ));
+    assert!(
+        found[0].starts_with("warning in a: a destroys this table"),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn an_object_that_a_third_stack_keeps_does_not_move() {
+    let text = forgotten(&[TABLE]) + &stack("c", &[TABLE], &[TABLE_ROW]);
+    assert!(Fixture::new(&text).snapshot().stack_moves().is_empty());
+}

@@ -250,3 +250,14 @@ fn a_refusal_names_its_cause() {
         assert_refused(&text, cause);
     }
 }
+
+#[test]
+fn one_instance_of_a_call_leaves_through_a_moved_block() {
+    let rest = "module \"all\" {\n  source = \"../m\"\n  for_each = {}\n}";
+    let a = stack("a", &[rest], &[&format!("module.all[\"p\"].{TABLE_ROW}")]);
+    let written = finish(&format!(
+        "{a}{}#- m/main.tf\n{TABLE}\n",
+        stack("b", &[TABLE], &[])
+    ));
+    assert!(written.contains(&forget("aws_dynamodb_table.moved_all_p_orders")));
+}
