@@ -7,7 +7,7 @@
 //!   apply ends the use
 //! - writes a list, while another stack is about to delete its own entry there
 //! - creates an object or fills a slot that another stack is about to destroy. This needs the states
-//!   of both. If the object could move instead, the finding is [`unfinished-move`](unfinished-move.md).
+//!   of both. If the object could move instead, the finding is `unfinished-move`.
 //! - forgets an object that another stack is about to import
 //! - reads an output that the other stack declares, but its state lacks. A state also lacks each
 //!   output whose value is null.
