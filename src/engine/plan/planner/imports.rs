@@ -195,6 +195,12 @@ impl<'a> Planner<'a> {
         calls.collect()
     }
 
+    /// Whether a module call above an address chooses the provider configurations.
+    pub(super) fn passes_providers(&self, address: &Address) -> bool {
+        let mut calls = self.list_calls(address).into_iter();
+        calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
+    }
+
     fn may_opt_out(&self, configured: &ResourceConfig) -> bool {
         let sections = [&configured.own_tags, &*configured.provider.default_tags];
         self.stack.is_ignored(Some(configured.resource_id))
@@ -250,7 +256,7 @@ impl<'a> Planner<'a> {
             return self.declared_claim(address, configured, Some(imported));
         }
         let mut calls = self.list_calls(address).into_iter();
-        if calls.any(|(call, _)| call.is_none_or(|it| it.attribute("providers").is_some())) {
+        if calls.any(|(call, _)| call.is_none()) || self.passes_providers(address) {
             return None;
         }
         let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);

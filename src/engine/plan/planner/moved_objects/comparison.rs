@@ -218,10 +218,13 @@ fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
 
 impl Planner<'_> {
     /// The account or the region of a resource, or the label of its scope. Without a block, the
-    /// default configuration of its provider counts.
+    /// default configuration of its provider counts, unless a module call passes another.
     fn find_placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
         if let Some(own) = self.own_placement(address, part) {
             return Some(own);
+        }
+        if self.find_resource(address).is_none() && self.passes_providers(address) {
+            return None;
         }
         self.evaluations.prove(Option::is_some, |evaluation| {
             let provider = evaluation.provider_at(address)?;
