@@ -335,6 +335,9 @@ fn a_state_counts_again_when_the_edit_of_its_key_is_undone() {
         let status = json!({ "command": "gantrycd.status", "arguments": [] });
         let status = client.request(REFRESH, status);
         assert_eq!(status["stacks"][0]["state"].is_object(), key == "a");
+        let pushed = client.receive_diagnostics_of_version("a/main.tf", version);
+        let is_abandoned = pushed.to_string().contains("abandoned-state");
+        assert_eq!(is_abandoned, key != "a", "{pushed}");
     }
     client.finish();
 }

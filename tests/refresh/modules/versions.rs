@@ -31,7 +31,13 @@ fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
     shop.stack("a", "github.com/acme/m?ref=v1", "name = \"logs\"");
     shop.refresh("2 module packages downloaded");
     shop.workspace.write("a/terraform.tfstate", state(&buckets));
-    assert_eq!(shop.findings(), ["a/main.tf breaks-reader"]);
+    let mut findings = shop.findings();
+    // b follows the branch, so it declares the bucket that a loses.
+    assert_eq!(
+        findings.split_off(1),
+        ["a/main.tf unfinished-move", "b/main.tf unfinished-move"]
+    );
+    assert_eq!(findings, ["a/main.tf breaks-reader"]);
 
     shop.stack("a", "github.com/acme/m?ref=main", "name = \"logs\"");
     shop.outside.remove("git/m.git/extra.tf");
