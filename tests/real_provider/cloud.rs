@@ -69,8 +69,6 @@ impl Cloud {
             ("TF_REATTACH_PROVIDERS", &*address),
             ("TF_CLI_ARGS", "-no-color"),
             ("TF_CLI_ARGS_apply", PARALLELISM),
-            // Without this, most time goes into garbage collection while the schema loads.
-            ("GOGC", "800"),
             // An `s3` backend also uses moto.
             ("AWS_ENDPOINT_URL", &self.moto.address),
             ("HTTP_PROXY", &self.moto.address),

@@ -96,6 +96,8 @@ impl Tool {
             .env_clear()
             .env("HOME", env!("CARGO_TARGET_TMPDIR"))
             .env("TF_IN_AUTOMATION", "1")
+            // Without this, much of a short run goes into garbage collection.
+            .env("GOGC", "800")
             .env("CHECKPOINT_DISABLE", "1");
         command
     }
