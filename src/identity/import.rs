@@ -47,7 +47,9 @@ pub enum ImportRefusal {
     Unsupported,
     #[error("{0}")]
     Harmful(&'static str),
-    #[error("an import cannot read `{0}`, so the next apply would replace the object")]
+    #[error(
+        "an import cannot read `{0}`, so the next apply would replace the object unless `ignore_changes` has that argument"
+    )]
     ReplacedWith(&'static str),
     #[error("the import id would show a sensitive value")]
     Sensitive,
@@ -173,6 +175,13 @@ impl ImportRule {
 }
 
 impl ResourceType {
+    /// Whether an import cannot read this argument, so that setting it replaces the object.
+    pub(crate) fn is_import_replaced_with(&self, path: &str) -> bool {
+        self.import
+            .iter()
+            .any(|rule| rule.replaced_with.contains(&path))
+    }
+
     /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
     /// `kept`. `texts` and `is_set` look at the whole resource in its state.
     pub(crate) fn select_import_values<'a, T: Iterator<Item = &'a str>>(

@@ -80,6 +80,8 @@ pub(crate) struct ResourceType {
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
     pub is_key: bool,
+    /// Whether each new resource of this type has other values, which its first plan does not know.
+    pub generates_values: bool,
     /// The arguments that tell two objects without a name apart, because no update changes them. Only
     /// their hashes are kept.
     traits: Vec<&'static str>,

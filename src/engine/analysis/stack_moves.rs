@@ -35,6 +35,8 @@ pub(crate) struct StackMove {
     pub accepted: Vec<MovedObject>,
     /// Whether the resources of `to` count as not applied yet. Otherwise its state is unknown.
     pub is_new: bool,
+    /// Whether most new blocks of `to` leave `from`.
+    is_split_off: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
 }
@@ -57,7 +59,7 @@ impl StackMove {
         let is_same_place = object.placement == PlacementMatch::Same;
         match object.evidence {
             MoveEvidence::Id => true,
-            MoveEvidence::Name => self.is_new || is_same_place,
+            MoveEvidence::Name => self.is_new || self.is_split_off || is_same_place,
             MoveEvidence::Address | MoveEvidence::Company => self.is_new && is_same_place,
         }
     }
@@ -68,6 +70,12 @@ impl StackMove {
             (object.is_destroyed || matches!(object.arrival, Arrival::Replaced(_)))
                 && self.is_credible(object)
         })
+    }
+
+    /// True from `shop@dev` to `orders@dev`.
+    fn keeps_environment(&self) -> bool {
+        let [old, new] = [self.from, self.to].map(|it| it.name().rsplit_once('@'));
+        old.zip(new).is_some_and(|((_, old), (_, new))| old == new)
     }
 
     fn best_evidence(&self) -> MoveEvidence {
@@ -116,6 +124,9 @@ impl Snapshot {
         }
         leaving.retain(|_, stacks| stacks.len() <= MAX_STACKS_PER_SIGN);
         let mut common = BTreeMap::<_, Vec<_>>::new();
+        if leaving.is_empty() {
+            return common;
+        }
         for stack in self.stacks.iter_lazy() {
             for sign in &stack.outline.move_signs.arriving {
                 for from in leaving.get(sign).into_iter().flatten() {
@@ -160,6 +171,7 @@ impl Snapshot {
             objects,
             accepted: Vec::new(),
             is_new,
+            is_split_off,
             rival: None,
         };
         (found.best_evidence() >= needed).then_some(found)
@@ -273,7 +285,7 @@ fn keep_best<Key: Eq + Hash>(
     let ranks = Vec::from_iter(
         moves
             .iter()
-            .map(|it| (it.best_evidence(), it.objects.len())),
+            .map(|it| (it.best_evidence(), it.objects.len(), it.keeps_environment())),
     );
     let mut candidates = FxHashMap::<_, Vec<_>>::default();
     for (found, rank) in moves.iter().zip(&ranks) {

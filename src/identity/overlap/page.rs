@@ -33,7 +33,8 @@ replace the object. An empty cell means that no template is known.
 A ✓ after a rule means that two stacks were applied with the real provider and a real server, or \
 for AWS with the emulator moto. The other rules were only read: they follow from the schema and the known \
 behavior of the type. A ✓ after an import id means that the real provider imported the object from moto, \
-and planned no replacement. The other ids were only read.
+and planned no replacement. No import confirms the other ids: those of \
+Google and Azure were only read, and a model wrote the rest from its knowledge of the providers.
 ";
 
 #[test]

@@ -138,9 +138,7 @@ impl<'a> KeptObjects<'a> {
             new_blocks,
             ..
         } = self.removals;
-        let moved = self.moves.iter();
-        let moved =
-            moved.map(|Move { from, to }| format!("moved {{\n  from = {from}\n  to   = {to}\n}}"));
+        let moved = self.moves.iter().map(|it| it.to_block());
         let blocks = Vec::from_iter(moved.chain(new_blocks));
         // The blocks become one edit, because they go to one place.
         if !blocks.is_empty() {

@@ -82,10 +82,16 @@ impl<'a> DirectoryMove<'a> {
     pub(in crate::engine::checks) fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
         let mut obstacles = Obstacles::default();
         for found in &self.moves {
+            let old = &self.snapshot.stacks[found.from];
+            if self.snapshot.stacks[found.to].awaits_workspace_of(old) {
+                return Err(MoveRefusal::NoWorkspace(
+                    found.to,
+                    old.workspace.to_string(),
+                ));
+            }
             if let Some(rival) = found.rival {
                 return Err(MoveRefusal::Ambiguous(rival));
             }
-            let old = &self.snapshot.stacks[found.from];
             if old.assumed.is_some() || old.published.is_some() && old.plan.is_none() {
                 return Err(MoveRefusal::NoState(found.from));
             }

@@ -1,6 +1,6 @@
 //! Finds the object that an `import` block names, and whether its `resource` block replaces it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -10,7 +10,9 @@ use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::overlap::{OverlapRole, OverlapType};
 use crate::identity::search::SearchType;
 use crate::identity::template::at_path;
-use crate::identity::{Address, IdSource, PlacementPart, ResourceType, RowAttributes, StateRow};
+use crate::identity::{
+    Address, IdSource, PlacementPart, RecordedName, ResourceType, RowAttributes, StateRow,
+};
 use crate::language::eval::{Type, Value, ValueData};
 
 use super::Planner;
@@ -180,6 +182,40 @@ impl Planner<'_> {
             }
         });
         argument.map(|argument| format!("{argument} changes"))
+    }
+
+    /// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
+    /// unknown, but cannot be the old one if the same apply creates that block.
+    pub(super) fn explain_regenerated_name(
+        &self,
+        row: &StateRow,
+        address: &Address,
+        regenerated: &BTreeSet<String>,
+    ) -> Option<String> {
+        if regenerated.is_empty() {
+            return None;
+        }
+        // The values that the planner has computed so far lack the marks of their references.
+        let evaluation = self.evaluation.with_inputs(&self.stack.input_variables);
+        evaluation.collect_unknown_references();
+        let resource = evaluation.resource_at(address)?;
+        let known = ResourceType::find(&address.resource_type);
+        for RecordedName { argument, .. } in known.recorded_names(row) {
+            let value = evaluation.argument(&resource, argument);
+            if value.is_known()
+                || known.renames.contains(&argument)
+                || resource.block.may_ignore_path(argument)
+            {
+                continue;
+            }
+            for cause in evaluation.unknown_references(value.all_marks()) {
+                let block = Vec::from_iter(cause.reference.split(['.', '[']).take(2)).join(".");
+                if regenerated.contains(&block) {
+                    return Some(format!("{argument} gets a new value from {block}"));
+                }
+            }
+        }
+        None
     }
 }
 

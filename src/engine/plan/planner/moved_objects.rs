@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::model::{Action, Doubt, MovedObject, Stack};
 use crate::engine::plan::move_signs::{MoveSign, first_unread_call};
-use crate::identity::Address;
+use crate::identity::{Address, ResourceType};
 use crate::inputs::project::{NodeId, RowId};
 
 use super::Planner;
@@ -22,6 +22,8 @@ struct MoveSearch<'a, 'old, 'new> {
     new_planner: &'a Planner<'new>,
     /// The new resources that have no partner yet, each with its row if it has one.
     free: BTreeMap<Address, Option<RowId>>,
+    /// The blocks whose values the new stack generates again, such as `random_id.suffix`.
+    regenerated: BTreeSet<String>,
     found: BTreeMap<RowId, MovedObject>,
 }
 
@@ -34,12 +36,26 @@ impl Planner<'_> {
         old: &Stack,
         old_planner: Option<&Planner>,
     ) -> Vec<MovedObject> {
+        let free = self.list_new_resources(new);
+        let created = free
+            .keys()
+            .filter(|it| ResourceType::find(&it.resource_type).generates_values)
+            .filter(|it| new.imports_of(it).is_empty())
+            .map(block_name);
+        let mut regenerated = BTreeSet::from_iter(created);
+        // A reference shows no module instance, so it may also mean a recorded block with that name.
+        if !regenerated.is_empty() {
+            for (row, _) in new.records_enumerated() {
+                regenerated.remove(&block_name(new.rows[row].planned_address()));
+            }
+        }
         let mut search = MoveSearch {
             old,
             old_planner,
             new,
             new_planner: self,
-            free: self.list_new_resources(new),
+            free,
+            regenerated,
             found: BTreeMap::new(),
         };
         search.pair_by_signs();
@@ -84,13 +100,18 @@ impl Planner<'_> {
                 .rows_of_resource(block)
                 .all(|row| stack.record(row).is_none());
             let is_unknown = self.presence_with_defaults(address, block).is_none();
-            let name = format!("{}.{}", address.resource_type, address.name);
-            return (is_new && is_unknown).then(|| Doubt::UnknownInstances(name.into()));
+            return (is_new && is_unknown)
+                .then(|| Doubt::UnknownInstances(block_name(address).into()));
         }
         let (caller, call) =
             first_unread_call(self.tree, address).filter(|it| new_calls.contains(it))?;
         Some(Doubt::for_unread_call(stack, caller, call))
     }
+}
+
+/// `random_id.suffix`, without modules and keys.
+fn block_name(address: &Address) -> String {
+    format!("{}.{}", address.resource_type, address.name)
 }
 
 impl MoveSearch<'_, '_, '_> {

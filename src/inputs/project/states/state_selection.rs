@@ -99,6 +99,17 @@ impl StackInput {
         self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)
     }
 
+    /// Whether it stands for a directory that uses the name of its workspace and has no state yet,
+    /// while the other stack is in a named workspace.
+    pub(crate) fn awaits_workspace_of(&self, other: &Self) -> bool {
+        let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
+        *self.workspace == *DEFAULT_WORKSPACE
+            && other.workspace != self.workspace
+            && self.local_state().is_none()
+            && self.siblings != SiblingStacks::OtherWorkspaces
+            && nodes.any(|node| uses_workspace_name(&node.module))
+    }
+
     fn seems_to_use_workspaces(&self) -> bool {
         let mut arguments = self.backend.iter().flat_map(|it| it.arguments.keys());
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());

@@ -52,6 +52,7 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
     match &object.doubt {
         // At worst the apply replaces the object, as it would without the import.
         Some(Doubt::UnknownName(_)) if !object.is_irreplaceable() => {}
+        Some(Doubt::UnknownName(_)) => return Err(MoveObstacle::UnknownName(new)),
         Some(doubt) => return Err(MoveObstacle::Unknown(doubt.clone(), new)),
         None => {}
     }
@@ -73,7 +74,10 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
         }
     };
     if new.needs_tool_older_than(version) {
-        return Err(MoveRefusal::OldTool(new.id, "import"));
+        return Err(MoveRefusal::OldTool(
+            new.id,
+            "these `import` blocks; they need version 1.5, and 1.7 with `for_each`",
+        ));
     }
     let blocks = Vec::from_iter(ids.iter().map(|(address, by_stack)| match &selector {
         Some(selector) => selector.import_block(address, by_stack),

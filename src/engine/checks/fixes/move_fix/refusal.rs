@@ -17,7 +17,10 @@ pub(crate) enum MoveRefusal {
     Ambiguous(StackId),
     #[error("the import ids need the state of {0}; run `gantrycd-ls refresh {0}`")]
     NoState(StackId),
-    #[error("{0} asks for a version of its tool that lacks these `{1}` blocks")]
+    #[error("no workspace `{1}` of {0} is known; create it, and fetch its state")]
+    NoWorkspace(StackId, String),
+    /// Holds the blocks and the versions that have them.
+    #[error("{0} asks for a version of its tool that lacks {1}")]
     OldTool(StackId, &'static str),
     #[error("{0} has no file of its own that can take the blocks")]
     NoFile(StackId),
@@ -40,6 +43,10 @@ pub(super) enum MoveObstacle {
     Replaced(String),
     #[error("{0}{remedy}", remedy = .0.remedy(*.1).map_or(String::new(), |it| format!("; {it}")))]
     Unknown(Doubt, StackId),
+    #[error(
+        "its name is unknown, so the apply may replace it; write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
+    )]
+    UnknownName(StackId),
     #[error("{0} uses another account or region")]
     OtherPlacement(StackId),
     #[error(

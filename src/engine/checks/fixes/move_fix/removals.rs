@@ -22,7 +22,10 @@ pub(super) fn find_removals(
     for at in unprotected_rows(all) {
         let (old, row) = (all.snapshot.stack(at), all.snapshot.row(at));
         if !can_forget(old) {
-            return Err(MoveRefusal::OldTool(old.id, "removed"));
+            return Err(MoveRefusal::OldTool(
+                old.id,
+                "these `removed` blocks; they need Terraform 1.7 or OpenTofu 1.10",
+            ));
         }
         if is_excluded_instance(old, at.row) {
             instances.insert(&row.address);

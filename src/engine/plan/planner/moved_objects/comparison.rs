@@ -10,9 +10,10 @@ use crate::engine::plan::move_signs::MoveSign;
 use crate::engine::plan::planner::Planner;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::stand_in::has_stand_in;
-use crate::identity::template::{at_path, split_path, unknown};
+use crate::identity::template::{KeyValues, at_path, split_path, unknown};
 use crate::identity::{
-    Address, IdOrigin, ImportRefusal, OnConflict, PlacementPart, ProviderRules, StateRow,
+    Address, IdOrigin, ImportRefusal, OnConflict, PlacementPart, ProviderRules, ResourceType,
+    StateRow,
 };
 use crate::inputs::project::RowId;
 
@@ -31,7 +32,10 @@ impl MoveSearch<'_, '_, '_> {
         let placement @ [scope, region] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
         let has_id = matches!(sign, Some(MoveSign::Id(_)));
-        if self.has_different_id(row, new_row)
+        // The names in the workspace `default` refute no object of another workspace.
+        let is_name_open =
+            sign.is_some_and(|it| it.is_block()) && self.new.awaits_workspace_of(self.old);
+        if !is_name_open && self.has_different_id(row, new_row)
             || !has_id && placement.contains(&PlacementMatch::Different)
         {
             return None;
@@ -42,6 +46,7 @@ impl MoveSearch<'_, '_, '_> {
             Some(MoveSign::Id(_)) => MoveEvidence::Id,
             Some(MoveSign::ImportId(_)) if scope == PlacementMatch::Same => MoveEvidence::Id,
             Some(MoveSign::ImportId(_)) => MoveEvidence::Name,
+            _ if is_name_open => MoveEvidence::Address,
             _ if self.has_other_keys(row, new_row) => return None,
             Some(MoveSign::Name(_) | MoveSign::Block(_)) | None => {
                 let likeness = planner.compare_arguments(recorded, address)?;
@@ -179,7 +184,10 @@ impl MoveSearch<'_, '_, '_> {
             }) => Arrival::Replaced(cause.clone()),
             Some(_) if self.new.plan.is_some() => Arrival::Imported,
             Some(_) => {
-                let cause = self.new_planner.explain_replacement(recorded, address);
+                let planner = self.new_planner;
+                let cause = planner.explain_replacement(recorded, address).or_else(|| {
+                    planner.explain_regenerated_name(recorded, address, &self.regenerated)
+                });
                 cause.map_or(Arrival::Imported, Arrival::Replaced)
             }
             None if imports.is_partial && !self.new.imports_of(address).is_empty() => {
@@ -242,7 +250,14 @@ impl Planner<'_> {
             self.without_defaults,
             self.without_defaults.resource_at(address),
         );
+        let known = ResourceType::find(&address.resource_type);
         let id = row.import_id_for_block(&|path| {
+            let is_ignored = block
+                .as_ref()
+                .is_some_and(|it| it.block.may_ignore_path(path));
+            if is_ignored && known.is_import_replaced_with(path) {
+                return KeyValues::new();
+            }
             let (name, rest) = split_path(path);
             let value = block
                 .as_ref()

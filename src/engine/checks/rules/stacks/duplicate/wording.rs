@@ -123,6 +123,15 @@ impl DuplicateWording<'_> {
             }));
         if change.action == Action::Import {
             finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
+        } else if owner.is_some_and(|it| {
+            it.stack != cause.stack && self.snapshot.row(*it).change.action == Action::Unknown
+        }) {
+            // The owner may be giving the object up, and another name would then hide its loss.
+            finding.with_help(format!(
+                "to move the {noun}, import it, and give its old stack a `removed` block with \
+                 `destroy = false`; otherwise {}",
+                describe_collision_remedy(noun)
+            ))
         } else {
             finding.with_help(describe_collision_remedy(noun))
         }

@@ -191,6 +191,9 @@ fn an_unknown_account_or_state_is_a_doubt() {
         &["warning in a", "warning in b"],
     );
     assert!(messages.contains("no state of b is known"));
+    let split_off =
+        unfetched(pasted(&[TABLE], &[TABLE_ROW])).replace("allowed_account_ids", "# ids");
+    assert_findings(&split_off, &["warning in a", "warning in b"]);
     assert_findings(
         &unfetched(forgotten(&[TABLE])),
         &["information in a", "information in b"],
@@ -251,4 +254,77 @@ fn a_typo_in_the_import_hides_no_destruction() {
 fn an_object_that_a_third_stack_keeps_does_not_move() {
     let text = forgotten(&[TABLE]) + &stack("c", &[TABLE], &[TABLE_ROW]);
     assert!(Fixture::new(&text).snapshot().stack_moves().is_empty());
+}
+
+#[test]
+fn a_suffix_that_is_generated_again_replaces_the_import() {
+    let table = TABLE.replace("= \"orders\"", "= local.name");
+    let suffix = r#"resource "random_id" "s" {}
+locals { name = "or${random_id.s.hex}" }"#;
+    let text = forgotten(&[&table, &import(ORDERS, "orders"), suffix]);
+    let messages = assert_findings(
+        &text,
+        &[
+            "information in a",
+            "error in b: b imports this table from a, and then",
+        ],
+    );
+    assert!(
+        messages.contains("name gets a new value from random_id.s"),
+        "{messages}"
+    );
+    for harmless in [
+        text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals")),
+        text.replace("random_id.s.hex", "data.x.y.hex"),
+        format!("{text}random_id.s\n"),
+    ] {
+        assert_findings(&harmless, &["information in a: Apply b first"]);
+    }
+}
+
+#[test]
+fn a_volume_with_another_encryption_is_another_volume() {
+    let row = "aws_ebs_volume.x .id=vol-0123456789abcdef0 .encrypted=false \
+               arn=arn:aws:ec2:eu-west-1:111122223333:volume/vol-0123456789abcdef0";
+    let volume = r#"resource "aws_ebs_volume" "x" { encrypted = false }"#;
+    assert_findings(
+        &pasted(&[volume], &[row]),
+        &["warning in a", "warning in b"],
+    );
+    assert_findings(&pasted(&[&volume.replace("false", "true")], &[row]), &[]);
+}
+
+#[test]
+fn an_owner_that_may_give_up_the_object_gets_the_advice_for_a_move() {
+    let optional = TABLE
+        .replace('{', "{\ncount = var.n\n")
+        .replace('}', "\n}\nvariable \"n\" {}");
+    for (block, is_advised) in [(&*optional, true), (TABLE, false)] {
+        let text = stack("a", &[block], &[TABLE_ROW]) + &stack("b", &[TABLE], &[]);
+        let messages = assert_findings(&text, &["error in a", "error in b"]);
+        assert_eq!(
+            messages.contains("to move the table"),
+            is_advised,
+            "{messages}"
+        );
+    }
+}
+
+#[test]
+fn a_reader_is_not_sent_to_the_apply_that_destroys_the_object() {
+    let read = r#"data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
+    let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
+    let text =
+        stack("a", &[outputs], &[TABLE_ROW, "output.old"]) + &stack("b", &[TABLE, read], &[]);
+    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let wait = findings.iter().find(|it| it.code == "apply-order").unwrap();
+    assert!(
+        wait.message().contains("first finish the move to b"),
+        "{}",
+        wait.message()
+    );
 }

@@ -232,7 +232,7 @@ fn a_refusal_names_its_cause() {
         ),
         (
             pasted(&[&unknown_name], &[TABLE_ROW]),
-            "the name of aws_dynamodb_table.orders is unknown",
+            "aws_dynamodb_table.orders: its name is unknown",
         ),
         (
             pasted(&[KEY], &[KEY_ROW]) + &stack("c", &[KEY], &[]),
@@ -260,4 +260,52 @@ fn one_instance_of_a_call_leaves_through_a_moved_block() {
         stack("b", &[TABLE], &[])
     ));
     assert!(written.contains(&forget("aws_dynamodb_table.moved_all_p_orders")));
+}
+
+#[test]
+fn an_ignored_argument_replaces_no_import() {
+    let row = format!("{TABLE_ROW} .restore_source_name=backup");
+    let table = |more: &str| {
+        let arguments = format!("\nrestore_source_name = \"backup\"\n{more}\n}}");
+        TABLE.replace('{', "{\n").replace('}', &arguments)
+    };
+    let text = pasted(&[&table("")], &[&row]);
+    assert_refused(&text, "unless `ignore_changes` has that argument");
+    let messages = assert_findings(&text, &["error in a", "warning in b"]);
+    assert!(messages.contains("put the block back into a"), "{messages}");
+    finish(&pasted(
+        &[&table(
+            "lifecycle { ignore_changes = [restore_source_name] }",
+        )],
+        &[&row],
+    ));
+}
+
+#[test]
+fn a_new_directory_needs_the_workspace_of_the_old_stack() {
+    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
+    let text = format!(
+        "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/orders/terraform.tfstate\n{TABLE_ROW}\n\
+         #- b/.terraform.lock.hcl\n#- b/main.tf\n{AWS}{table}\n"
+    );
+    assert_findings(&text, &["warning in a@orders", "warning in b"]);
+    assert_refused(&text, "no workspace `orders` of b is known");
+    assert_findings(&text.replace("terraform.workspace", "\"sales\""), &[]);
+}
+
+#[test]
+fn a_key_stays_in_its_workspace() {
+    let mut text = format!("#- a/main.tf\n{AWS}#- b/main.tf\n{AWS}{KEY}\n");
+    for (name, id) in [("dev", "dddddddd"), ("prod", "ffffffff")] {
+        let (file, row) = (
+            format!("terraform.tfstate.d/{name}/terraform.tfstate"),
+            KEY_ROW.replace("1234abcd", id),
+        );
+        text += &format!("#- a/{file}\n{row}\n#- b/{file}\noutput.x\n");
+    }
+    let written = finish(&text);
+    assert!(
+        written.contains(r#""dev" = "dddddddd"#) && written.contains(r#""prod" = "ffffffff"#),
+        "{written}"
+    );
 }
