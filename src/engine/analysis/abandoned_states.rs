@@ -20,6 +20,8 @@ pub(crate) struct AbandonedState {
     pub(crate) resource_count: Option<usize>,
     /// The stacks that have its configuration now. Never empty. A split gives several.
     pub(crate) heirs: Vec<StackId>,
+    /// Whether it stands for the states of all named workspaces, none of which is stored.
+    pub(crate) is_for_workspaces: bool,
 }
 
 /// The content of the state at the present address of a stack.
@@ -143,6 +145,7 @@ impl Snapshot {
                     address: address.text.to_string(),
                     resource_count: Some(resource_count),
                     heirs,
+                    is_for_workspaces: false,
                 });
             }
         }

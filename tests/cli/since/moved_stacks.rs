@@ -178,3 +178,34 @@ fn changes_that_leave_no_resources_behind_are_quiet() {
         assert_eq!(repository.abandoned("--since=HEAD"), NOTHING, "{position}");
     }
 }
+
+#[test]
+fn a_new_prefix_counts_if_the_stack_uses_workspaces() {
+    let named = TOPIC.replace(r#"= "sales""#, "= terraform.workspace");
+    for (content, count) in [(&*named, 1), (TOPIC, 0)] {
+        let repository = Repository::new(&[("a", content)]);
+        repository.edit(
+            "a/setup.tf",
+            KEY,
+            &format!("{KEY}\nworkspace_key_prefix = \"new\""),
+        );
+        assert_eq!(repository.abandoned("--since=HEAD").len(), count);
+    }
+}
+
+#[test]
+fn a_unit_without_its_module_is_known_by_its_source_and_its_inputs() {
+    let unit = |version: &str, name: &str| {
+        let source = format!("git::https://example.com/m?ref={version}");
+        format!("{UNIT}terraform {{ source = {source:?} }}\ninputs = {{ name = {name:?} }}\n")
+    };
+    for (new, count) in [(unit("v2", "orders"), 1), (unit("v1", "billing"), 0)] {
+        let repository = Repository::new(&[]);
+        repository.write("root.hcl", ROOT);
+        repository.write("old/terragrunt.hcl", unit("v1", "orders"));
+        repository.commit();
+        repository.delete_directory("old");
+        repository.write("a/terragrunt.hcl", new);
+        assert_eq!(repository.abandoned("--since=HEAD").len(), count);
+    }
+}

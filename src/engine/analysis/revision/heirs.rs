@@ -20,11 +20,17 @@ pub(super) fn find_inherited_states(
     snapshots @ [older, current]: [&Snapshot; 2],
     changed: &BTreeSet<StackId>,
 ) -> Vec<AbandonedState> {
+    let mut states = Vec::from_iter(revision.successors.iter().filter_map(|(old, new)| {
+        find_abandoned_workspaces(
+            current,
+            older.stacks.lazy(*old),
+            current.stacks.lazy((*new)?),
+        )
+    }));
     if revision.abandoned_states.is_empty() {
-        return Vec::new();
+        return states;
     }
     let added = find_added_stacks(revision, current, changed);
-    let mut states = Vec::new();
     for (address, &former) in &revision.abandoned_states {
         let old = older.stacks.lazy(former);
         let resource_count = match StateContent::new(old) {
@@ -43,10 +49,32 @@ pub(super) fn find_inherited_states(
                 address: address.describe(&older.root),
                 resource_count,
                 heirs,
+                is_for_workspaces: false,
             });
         }
     }
     states
+}
+
+/// A new `workspace_key_prefix` moves the states of all workspaces but `default`.
+fn find_abandoned_workspaces(
+    current: &Snapshot,
+    old: &StackInput,
+    new: &StackInput,
+) -> Option<AbandonedState> {
+    let address = old.workspace_pattern()?;
+    let is_abandoned = address != new.workspace_pattern()?
+        && old.find_state_address() == new.find_state_address()
+        && old.seems_to_use_workspaces()
+        && may_have_remote_resources(old, &address)
+        && !has_applied_workspace(current, new);
+    is_abandoned.then(|| AbandonedState {
+        former: old.id,
+        address: address.describe_pattern(&current.root),
+        resource_count: None,
+        heirs: vec![new.id],
+        is_for_workspaces: true,
+    })
 }
 
 fn find_added_stacks<'a>(
@@ -79,7 +107,8 @@ fn find_heirs(
     if let Some(id) = successor {
         // A change can delete one caller of a module and add another. Only their names differ.
         let ids = current.managed_ids_of(id);
-        if id == old.id || may_be_same_objects(&old_ids, &ids) {
+        let is_unrelated = ids.is_empty() && is_unrelated_unit(old, current.stacks.lazy(id));
+        if id == old.id || may_be_same_objects(&old_ids, &ids) && !is_unrelated {
             heirs.push(id);
         }
     }
@@ -90,6 +119,19 @@ fn find_heirs(
         }
     }
     heirs
+}
+
+/// Without ids, another name together with other inputs shows another use of the module.
+fn is_unrelated_unit(old: &StackInput, new: &StackInput) -> bool {
+    let (Some(old_unit), Some(new_unit)) = (&old.unit, &new.unit) else {
+        return false;
+    };
+    old.directory.file_name() != new.directory.file_name()
+        && old_unit.inputs.entries().iter().any(|input| {
+            let other = new_unit.inputs.entry_value(&input.key);
+            let texts = input.value.as_text().zip(other.and_then(|it| it.as_text()));
+            texts.is_some_and(|(old, new)| old != new)
+        })
 }
 
 /// Compares only the names, because a predicted id may lack its account.

@@ -31,7 +31,7 @@ pub(super) fn find_successors(
     // Without its backend file, the stored state of `a@prod` looks like a Terraform workspace.
     older.retain(|old| {
         let new = snapshots[1].stacks.get_lazy(old.stack.id);
-        old.stack.foreign_state.is_none()
+        old.stack.foreign_state.is_none() && !old.stack.is_never_applied()
             || old.stack.origin.is_backend_file()
             || new.is_none_or(|new| !new.origin.is_backend_file())
     });
@@ -118,7 +118,9 @@ fn hash_content(stack: &StackInput) -> BTreeSet<u64> {
         parts.extend(names.map(|name| FxBuildHasher.hash_one(name)));
     }
     if let Some(unit) = stack.unit.as_ref().filter(|_| parts.is_empty()) {
-        parts.insert(FxBuildHasher.hash_one(&unit.source));
+        // The same change may select another `?ref=`.
+        let module = unit.source.as_ref().and_then(|it| it.split('?').next());
+        parts.insert(FxBuildHasher.hash_one(module));
     }
     parts
 }

@@ -72,6 +72,11 @@ impl StateAddress {
         patterns.collect()
     }
 
+    /// Like [`Self::describe`], with `*` for the workspace.
+    pub(crate) fn describe_pattern(&self, root: &Path) -> String {
+        self.describe(root).replace(ANY_WORKSPACE, "*")
+    }
+
     /// The address for users: a path, or the type of the backend and the names in it.
     pub(crate) fn describe(&self, root: &Path) -> String {
         match self {

@@ -110,7 +110,7 @@ impl StackInput {
             && nodes.any(|node| uses_workspace_name(&node.module))
     }
 
-    fn seems_to_use_workspaces(&self) -> bool {
+    pub(crate) fn seems_to_use_workspaces(&self) -> bool {
         let mut arguments = self.backend.iter().flat_map(|it| it.arguments.keys());
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         self.siblings == SiblingStacks::OtherWorkspaces

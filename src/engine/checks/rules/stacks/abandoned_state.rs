@@ -17,6 +17,8 @@
 //! - The old state is known to be empty, or another stack writes it.
 //! - One of the addresses is unknown, or has a placeholder.
 //! - A directory is deleted, and a similar one is added whose objects all have other names.
+//! - A directory is deleted, and its blocks go into a stack that has a state. Move them in a change
+//!   of its own first.
 //! - A directory gets one backend file, and its `backend` block alone still has the old address.
 //! - Without `--since`: a directory was moved, and none of its ids can be predicted.
 //! - Without a stored copy: only `backend_config` in `gantrycd.hcl` has changed.
@@ -102,10 +104,20 @@ fn describe(
     heirs: &[StackId],
 ) -> Finding {
     let stacks = heirs.iter().map(|id| snapshot.stacks.lazy(*id));
-    let addresses = stacks.clone().filter_map(|it| it.find_state_address());
-    let addresses = join_briefly(heirs.len(), addresses.map(|it| it.describe(&snapshot.root)));
+    let addresses = stacks.clone().filter_map(|it| {
+        if state.is_for_workspaces {
+            it.workspace_pattern()
+        } else {
+            it.find_state_address()
+        }
+    });
+    let addresses = join_briefly(
+        heirs.len(),
+        addresses.map(|it| it.describe_pattern(&snapshot.root)),
+    );
     let mut contents = stacks.map(|stack| StateContent::new(stack));
-    let (verb, new_state) = if contents.all(|content| content == StateContent::Empty) {
+    let is_empty = !state.is_for_workspaces && contents.all(|it| it == StateContent::Empty);
+    let (verb, new_state) = if is_empty {
         (
             "creates",
             format!("no resources are recorded at {addresses}"),
@@ -122,6 +134,9 @@ fn describe(
         )
         .with_label(format!("{former} had the state {address}, and {new_state}"))
         .with_help(HELP);
+    if state.is_for_workspaces {
+        finding = finding.with_note("`refresh --all-workspaces` finds the states that were moved");
+    }
     if addresses == *address {
         finding = finding.with_note("the backend names another server now");
     }
