@@ -255,8 +255,11 @@ fn replace_unused_block(
         return None;
     }
     let is_zero = has_zero_count(resource)
-        // In a called module, other callers may pass other values.
-        || id.module_node == NodeId::ROOT && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
+        // In a called module, other callers may pass other values. So may a workspace without a state.
+        || id.module_node == NodeId::ROOT
+            && snapshot.nodes_of_file(&block.file).len() == 1
+            && !stack.seems_to_use_workspaces()
+            && snapshot.instance_count(block)? == 0;
     if !is_zero {
         return None;
     }

@@ -2,6 +2,7 @@
 
 pub(super) mod forget_fix;
 pub(super) mod keep_fix;
+pub(super) mod key_uses;
 mod lister;
 pub(super) mod move_fix;
 pub(super) mod object_editor;

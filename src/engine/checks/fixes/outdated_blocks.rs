@@ -52,7 +52,9 @@ fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> O
             let mut forms = tree.relative_addresses(NodeId::ROOT, address);
             forms.find_map(|(at, form)| (at == node).then_some(form))
         });
-        if old.from == old.to {
+        let is_reversed =
+            to.as_ref() == Some(&old.from) && old.moves_instance() == new.moves_instance();
+        if old.from == old.to || is_reversed {
             // The user has returned to the earlier name.
             edits.push(delete_block(snapshot, block)?);
         } else if to.as_ref() == Some(&old.to) && old.moves_instance() == new.moves_instance() {

@@ -73,11 +73,23 @@ pub(in crate::engine::checks) fn find_new_name<'a>(
 fn find_related_name<'a>(old: &str, names: &[&'a str]) -> Option<&'a str> {
     let related = names
         .iter()
-        .filter(|new| extends(old, new) || extends(new, old));
+        .filter(|new| extends(old, new) || extends(new, old) || is_respelling(old, new));
     match Vec::from_iter(related)[..] {
         [only] => Some(only),
-        _ => Some(nearest(old, names.iter().copied())?.word),
+        _ => None,
     }
+}
+
+/// Whether two names differ only in their separators, their case, or a typing error. `zone_b` and
+/// `subnet2` are the neighbours of `zone_a` and `subnet1`, so one letter for another does not count.
+fn is_respelling(old: &str, new: &str) -> bool {
+    let [old, new] = [old, new].map(|name| name.to_lowercase().replace(['_', '-'], ""));
+    let has_same_digits = old
+        .matches(char::is_numeric)
+        .eq(new.matches(char::is_numeric));
+    has_same_digits
+        && strsim::damerau_levenshtein(&old, &new) <= 1
+        && strsim::hamming(&old, &new) != Ok(1)
 }
 
 /// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One common

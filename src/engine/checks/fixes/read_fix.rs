@@ -114,11 +114,12 @@ impl<'a> ReadableResource<'a> {
         if own_rows.any(|row| unreached_tag(snapshot, *row).is_some()) {
             return None;
         }
-        // A stack that wants to create an existing object does not manage it.
+        // A stack that wants to create an existing object does not manage it, nor does a deleted one.
         let manages = |row: &&RowRef| {
             row.stack.is_elsewhere()
-                || group.recorded.rows.is_empty()
-                || snapshot.row(**row).change.on_conflict.is_none()
+                || snapshot.stacks.lazy(row.stack).orphaned_copy().is_none()
+                    && (group.recorded.rows.is_empty()
+                        || snapshot.row(**row).change.on_conflict.is_none())
         };
         let owners =
             rows.filter(|row| !users.contains(&row.stack) && claims.compares(at.stack, row.stack));

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
@@ -14,6 +13,7 @@ use crate::inputs::config::ConfigFile;
 use crate::language::eval::Location;
 use crate::language::syntax::string_literal;
 
+use super::key_uses::{configuration_paths, is_key_used};
 use super::{Edit, Fix};
 
 /// Replaces the text of a literal. If more than realms depend on it, writes the realm into their tags.
@@ -23,6 +23,13 @@ pub(in crate::engine::checks) fn realm_fix(
     realm: &str,
 ) -> Option<Fix> {
     let file = snapshot.file(&literal.path)?;
+    let realm_keys = BTreeSet::from_iter(snapshot.registry.tag_schemes().map(|it| it.realm_key));
+    if realm_keys
+        .iter()
+        .any(|key| is_key_used(snapshot, &literal.path, key))
+    {
+        return None;
+    }
     let quoted = string_literal(realm);
     // The location of an empty text includes its quotes.
     let is_empty = file.source().slice(literal.span) == "\"\"";
@@ -133,19 +140,7 @@ fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool
         })
 }
 
-/// The files of all stacks that use a file.
-fn configuration_paths<'a>(snapshot: &'a Snapshot, path: &Path) -> BTreeSet<&'a Arc<Path>> {
-    let mut paths = BTreeSet::from_iter(snapshot.github().paths());
-    for id in snapshot.stacks_affected_by(path) {
-        let stack = snapshot.stacks.lazy(id);
-        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-        paths.extend(modules.flat_map(|it| &it.files).map(|file| &file.path));
-        paths.extend(stack.unit.iter().flat_map(|unit| unit.read_files()));
-    }
-    paths
-}
-
-/// Finds `ROOT.NAME` in the text, so also in JSON and in generated code. A validation is no use.
+/// Finds `ROOT.NAME` in the text, so also in JSON and in generated code.
 fn find_uses(file: &ConfigFile, root: &str, name: &str) -> Vec<Span> {
     let name = name.split(['.', '[']).next().unwrap_or(name);
     if !file.source().text().contains(name) {
@@ -158,11 +153,7 @@ fn find_uses(file: &ConfigFile, root: &str, name: &str) -> Vec<Span> {
             let span = Span::new(start, start + found.len());
             let is_longer =
                 code[span.range().end..].starts_with(|it: char| it.is_alphanumeric() || it == '_');
-            if !is_longer
-                && file
-                    .block_at(span.start)
-                    .is_none_or(|it| it.keyword != "variable")
-            {
+            if !is_longer {
                 uses.push(span);
             }
         }

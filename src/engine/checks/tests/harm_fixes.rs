@@ -67,6 +67,9 @@ fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
         (text, "shared_files_id", "'other'", true),
         (text, "shared_files_id", "null", false),
         (text, "shared_files_id", "['a']", false),
+        (text, "FileId", "'other'", true),
+        (text, "files_ip", "'other'", false),
+        (text, "files_id_prefix", "'other'", false),
         (text, "shop_id", "'other'", false),
         (text, "files_region", "'other'", false),
     ] {

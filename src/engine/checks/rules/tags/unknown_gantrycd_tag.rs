@@ -32,6 +32,7 @@
 //! ```
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::key_uses::is_key_used;
 use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
 use crate::engine::checks::fixes::opt_out::may_opt_out_at;
 use crate::engine::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
@@ -110,7 +111,8 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     if sections.any(|(_, other, _)| other.keys() != scheme.keys()) {
         return None;
     }
-    let intended = LookalikeKey::detect(found.entry().key.literal()?.0, scheme)?.intended?;
+    let (written, _) = found.entry().key.literal()?;
+    let intended = LookalikeKey::detect(written, scheme)?.intended?;
     let has_same_meaning = |entry: &&EntryExpression| {
         let key = entry.key.literal().map_or("", |(name, _)| name);
         key == intended
@@ -119,6 +121,9 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     };
     if found.entries().iter().filter(has_same_meaning).count() > 1
         || !is_unescaped(file, location.span)
+        || [written, intended]
+            .iter()
+            .any(|key| is_key_used(snapshot, &location.path, key))
         || !may_opt_out_at(snapshot, location)
     {
         return None;

@@ -53,6 +53,7 @@ use crate::identity::{NoIdentity, TagScheme};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::{ResourceId, StackId, TagSupport, is_editable};
 use crate::language::eval::Location;
+use crate::language::syntax::ExpressionKind;
 
 use super::tag_keys::{self, UnreadTags};
 use crate::engine::checks::rules::comments::unused_ignore;
@@ -145,14 +146,15 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     if block.body().attribute(argument).is_none() || !lacks_tags(snapshot, block, resource_type) {
         return Some(Vec::from_iter(ignore));
     }
-    let deletion = delete_argument(block, argument)?;
+    let mut deletions = vec![delete_argument(block, argument)?];
+    deletions.extend(stop_ignoring(block, argument));
     if let Some(ignore) = &mut ignore {
         ignore.title += &format!(", and delete its {argument}");
-        ignore.edits.push(deletion.clone());
+        ignore.edits.extend(deletions.clone());
     }
     let delete = Fix::new(
         format!("Delete the {argument} of {resource_type}.{name}"),
-        vec![deletion],
+        deletions,
     );
     Some([delete].into_iter().chain(ignore).collect())
 }
@@ -170,6 +172,27 @@ fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> boo
         )
     });
     supports.all(|support| matches!(support, Some((TagSupport::None, _))))
+}
+
+/// Deletes an argument from `ignore_changes`, where Terraform refuses it too.
+fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
+    let (source, body) = (block.file.source(), block.body());
+    let list = body
+        .blocks("lifecycle")
+        .next()?
+        .body
+        .attribute("ignore_changes")?;
+    let ExpressionKind::Tuple(entries) = &list.kind else {
+        return None;
+    };
+    let mut kept = Vec::from_iter(entries.iter().map(|entry| source.slice(entry.span)));
+    kept.retain(|entry| entry.split(['.', '[']).next() != Some(name));
+    (kept.len() < entries.len()).then(|| {
+        Edit::new(
+            Location::new(&block.file.path, list.span),
+            format!("[{}]", kept.join(", ")),
+        )
+    })
 }
 
 /// Deletes an argument with the blank lines before it. `None` for JSON.

@@ -18,6 +18,7 @@ fn keeping_an_object_corrects_older_blocks() {
             moved("a", "c") + renamed,
             format!("{earlier}{renamed}{new}"),
         ),
+        (moved("c", "b") + renamed, format!("{renamed}{new}")),
         (moved("c", "c") + renamed, format!("{renamed}{new}")),
         (format!("{renamed}{import}"), format!("{renamed}{new}")),
         (format!("{import}{earlier}"), format!("{earlier}{removed}")),
@@ -115,4 +116,51 @@ aws_cloudwatch_log_group.g arn=arn:aws:logs:eu-west-1:111122223333:log-group:sho
         actions(&text.replace("NAME", "values(local.tags)[0]")),
         [""; 0]
     );
+}
+
+#[test]
+fn a_tag_stays_if_other_code_selects_it() {
+    for (key, value) in [
+        ("gantrycd:resource-identity-realm", "shop$0/web"),
+        ("gantrycd:resource-identity-$0relm", "blue"),
+    ] {
+        let main = format!(
+            "#- main.tf\nlocals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}\n\
+             resource \"aws_sqs_queue\" \"q\" {{ tags = local.tags }}\n"
+        );
+        for (value, has_fix) in [
+            ("local.tags[KEY]", false),
+            ("lookup(local.tags, KEY, 1)", false),
+            ("1 /* local.tags[KEY] */", true),
+        ] {
+            let value = value.replace("KEY", &format!("{:?}", key.replace("$0", "")));
+            let titles = actions(&format!("{main}output \"x\" {{ value = {value} }}\n"));
+            assert_eq!(
+                titles.iter().any(|it| it.starts_with("Write")),
+                has_fix,
+                "{value}"
+            );
+        }
+    }
+}
+
+#[test]
+fn deleted_tags_are_no_longer_ignored() {
+    let before = r#"#- main.tf
+resource "aws_kms_alias" "a" {
+  tags = { "gantrycd:resource$0-identity" = "a" }
+  lifecycle { ignore_changes = [tags["x"], name] }
+}
+"#;
+    let after = r#"resource "aws_kms_alias" "a" {
+  lifecycle { ignore_changes = [name] }
+}
+"#;
+    check_action(before, "Delete the tags", after);
+}
+
+#[test]
+fn a_block_stays_if_another_workspace_may_need_it() {
+    let block = "resource 'aws_s3_bucket' 'b' { count = terraform.workspace == 'prod' ? 1 : 0 }\n";
+    assert_eq!(fix_harm(&workspace(block, BUCKET, SHARES_BUCKET)), None);
 }
