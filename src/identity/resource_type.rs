@@ -41,6 +41,8 @@ pub(crate) struct ResourceType {
     /// Why several objects can have one id. For AWS: the object that the `arn` belongs to. A type
     /// lacks this if only one resource can exist for each id, because two are then a real conflict.
     pub(super) foreign_id: Option<&'static str>,
+    /// Whether each of its objects is a scope, as a project is.
+    pub is_scope: bool,
     /// Whether its id can have another account than its provider.
     pub(super) has_foreign_account: bool,
 
@@ -80,8 +82,9 @@ pub(crate) struct ResourceType {
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
     pub is_key: bool,
-    /// Whether each new resource of this type has other values, which its first plan does not know.
-    pub generates_values: bool,
+    /// Only for a type whose new resources have new values, such as a random suffix: the arguments that
+    /// generate them again, each with the value that it has after an import.
+    pub generated_with: BTreeMap<&'static str, Option<&'static str>>,
     /// The arguments that tell two objects without a name apart, because no update changes them. Only
     /// their hashes are kept.
     traits: Vec<&'static str>,

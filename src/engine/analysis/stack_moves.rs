@@ -72,10 +72,15 @@ impl StackMove {
         })
     }
 
-    /// True from `shop@dev` to `orders@dev`.
-    fn keeps_environment(&self) -> bool {
+    /// Whether only addresses suggest a move such as from `shop@prod` to `orders@dev`.
+    pub(crate) fn may_mix_environments(&self) -> bool {
+        self.keeps_environment() == Some(false) && self.best_evidence() < MoveEvidence::Name
+    }
+
+    /// `None` unless the names of both stacks show their environment.
+    fn keeps_environment(&self) -> Option<bool> {
         let [old, new] = [self.from, self.to].map(|it| it.name().rsplit_once('@'));
-        old.zip(new).is_some_and(|((_, old), (_, new))| old == new)
+        Some(old?.1 == new?.1)
     }
 
     fn best_evidence(&self) -> MoveEvidence {
@@ -282,11 +287,13 @@ fn keep_best<Key: Eq + Hash>(
     other_end: fn(&StackMove) -> StackId,
 ) {
     // Two environments have the same addresses. An object goes where its neighbours go.
-    let ranks = Vec::from_iter(
-        moves
-            .iter()
-            .map(|it| (it.best_evidence(), it.objects.len(), it.keeps_environment())),
-    );
+    let ranks = Vec::from_iter(moves.iter().map(|it| {
+        (
+            it.best_evidence(),
+            it.objects.len(),
+            it.keeps_environment() == Some(true),
+        )
+    }));
     let mut candidates = FxHashMap::<_, Vec<_>>::default();
     for (found, rank) in moves.iter().zip(&ranks) {
         for object in &found.objects {

@@ -363,7 +363,8 @@ impl<'a> KeyUser<'a> {
         let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
         let contents = users.find_harmed(self, &users.staying, |other| {
             other.used.role() == OverlapRole::Content
-                && !other.used.is_new()
+                // An imported object exists already.
+                && (!other.used.is_new() || other.used.action == Action::Import)
                 && !managers.contains(&other.stack.id)
         });
         let has_content = |effect| {

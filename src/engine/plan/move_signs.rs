@@ -41,6 +41,14 @@ fn hash(value: impl Hash) -> u64 {
     FxBuildHasher.hash_one(value)
 }
 
+/// `kubernetes_namespace_v1` has the objects of `kubernetes_namespace`.
+fn unversioned_type(address: &Address) -> &str {
+    match address.resource_type.rsplit_once("_v") {
+        Some((name, version)) if version.parse::<u8>().is_ok() => name,
+        _ => &address.resource_type,
+    }
+}
+
 impl MoveSign {
     fn for_identity(address: &Address, identity: &Identity) -> Self {
         let realm = identity.realm.as_ref();
@@ -52,7 +60,7 @@ impl MoveSign {
     }
 
     fn for_import(address: &Address, id: &str) -> Self {
-        Self::ImportId(hash((&address.resource_type, id)))
+        Self::ImportId(hash((unversioned_type(address), id)))
     }
 
     /// `labels` are those of the module calls above the block, and then its own.
@@ -175,7 +183,7 @@ impl Stack {
     }
 
     fn slot_signs(&self, row: RowId, actions: &[Action]) -> impl Iterator<Item = MoveSign> {
-        let resource_type = &self.address(row).resource_type;
+        let resource_type = unversioned_type(self.address(row));
         let uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
         uses.filter(|used| used.role() == OverlapRole::Slot && actions.contains(&used.action))
             .map(move |used| MoveSign::Id(hash((resource_type, used.key))))

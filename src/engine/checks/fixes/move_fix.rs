@@ -89,6 +89,9 @@ impl<'a> DirectoryMove<'a> {
                     old.workspace.to_string(),
                 ));
             }
+            if found.may_mix_environments() {
+                return Err(MoveRefusal::OtherEnvironment(found.from, found.to));
+            }
             if let Some(rival) = found.rival {
                 return Err(MoveRefusal::Ambiguous(rival));
             }

@@ -11,7 +11,8 @@ use crate::identity::overlap::{OverlapRole, OverlapType};
 use crate::identity::search::SearchType;
 use crate::identity::template::at_path;
 use crate::identity::{
-    Address, IdSource, PlacementPart, RecordedName, ResourceType, RowAttributes, StateRow,
+    Address, IdSource, PlacementPart, ProviderRules, RecordedName, ResourceType, RowAttributes,
+    StateRow,
 };
 use crate::language::eval::{Type, Value, ValueData};
 
@@ -181,7 +182,42 @@ impl Planner<'_> {
                 Some(_) => None,
             }
         });
-        argument.map(|argument| format!("{argument} changes"))
+        let argument = argument.or_else(|| self.find_other_scope(row, address))?;
+        Some(format!("{argument} changes"))
+    }
+
+    /// The argument by which a block names another project than the object has.
+    fn find_other_scope(&self, row: &StateRow, address: &Address) -> Option<&'static str> {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let argument = behavior.placement_argument(PlacementPart::Account)?;
+        let resource = self.without_defaults.resource_at(address)?;
+        let scope = self
+            .without_defaults
+            .argument(&resource, argument)
+            .to_visible_text()?;
+        let differs = behavior.is_scope_id(&scope) && *scope != *behavior.recorded_scope(row)?;
+        (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
+    }
+
+    /// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
+    pub(super) fn generates_new_values(&self, address: &Address) -> bool {
+        let arguments = &ResourceType::find(&address.resource_type).generated_with;
+        if arguments.is_empty() {
+            return false;
+        }
+        if self.stack.imports_of(address).is_empty() {
+            return true;
+        }
+        let Some(resource) = self.evaluation.resource_at(address) else {
+            return false;
+        };
+        arguments.iter().any(|(name, imported)| {
+            let value = self.evaluation.argument(&resource, name);
+            value.is_known()
+                && !value.is_null()
+                && (imported.is_none() || value.to_visible_text().as_deref() != *imported)
+                && !resource.block.may_ignore_path(name)
+        })
     }
 
     /// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
@@ -230,7 +266,8 @@ fn find_other_slot(
     let resource = evaluation.resource_at(address)?;
     let rules = known.rules.iter().map(|id| id.rule());
     let slots = rules.filter(|rule| rule.role == OverlapRole::Slot && rule.replaces());
-    // Other arguments can have several spellings.
+    // In a cloud, other arguments can have several spellings.
+    let is_cloud = ProviderRules::for_type(&address.resource_type).has_identities();
     let searched = SearchType::find(&address.resource_type).into_iter();
     let exact = Vec::from_iter(searched.flat_map(SearchType::attributes));
     slots
@@ -239,7 +276,7 @@ fn find_other_slot(
             let old = OverlapType::recorded_values(&row.attributes, argument);
             let new = at_path(&evaluation.argument_at(&resource, argument), "");
             let [old, new] = [old, new].map(|values| known.normalize(argument, values));
-            exact.contains(argument)
+            (!is_cloud || exact.contains(argument))
                 && matches!((&old[..], &new[..]), ([Some(old)], [Some(new)]) if old != new)
                 && !resource.block.may_ignore_path(argument)
         })

@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::model::{Action, Doubt, MovedObject, Stack};
 use crate::engine::plan::move_signs::{MoveSign, first_unread_call};
-use crate::identity::{Address, ResourceType};
+use crate::identity::Address;
 use crate::inputs::project::{NodeId, RowId};
 
 use super::Planner;
@@ -39,8 +39,7 @@ impl Planner<'_> {
         let free = self.list_new_resources(new);
         let created = free
             .keys()
-            .filter(|it| ResourceType::find(&it.resource_type).generates_values)
-            .filter(|it| new.imports_of(it).is_empty())
+            .filter(|it| self.generates_new_values(it))
             .map(block_name);
         let mut regenerated = BTreeSet::from_iter(created);
         // A reference shows no module instance, so it may also mean a recorded block with that name.

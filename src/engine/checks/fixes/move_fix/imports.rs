@@ -6,7 +6,7 @@ use crate::base::text::secrets::is_secret_name;
 use crate::engine::checks::Edit;
 use crate::engine::plan::{Arrival, Doubt, MovedObject, PlacementMatch, Stack};
 use crate::identity::Address;
-use crate::inputs::project::StackId;
+use crate::inputs::project::{DEFAULT_WORKSPACE, StackId};
 use crate::language::syntax::string_literal;
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
@@ -67,7 +67,8 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     };
     let stacks = Vec::from_iter(all.stacks_in(&new.directory));
     let (selector, version) = match stacks[..] {
-        [_] => (None, FIRST_IMPORTING_VERSION),
+        // Beside a named workspace, there may be others whose states are not fetched.
+        [only] if *only.workspace == *DEFAULT_WORKSPACE => (None, FIRST_IMPORTING_VERSION),
         _ => {
             let selector = StackSelector::find(&stacks).ok_or(MoveRefusal::NoSelector(new.id))?;
             (Some(selector), FIRST_REPEATING_VERSION)

@@ -19,6 +19,8 @@ pub(crate) enum MoveRefusal {
     NoState(StackId),
     #[error("no workspace `{1}` of {0} is known; create it, and fetch its state")]
     NoWorkspace(StackId, String),
+    #[error("{0} and {1} seem to be different environments; fetch the states of all")]
+    OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
     #[error("{0} asks for a version of its tool that lacks {1}")]
     OldTool(StackId, &'static str),

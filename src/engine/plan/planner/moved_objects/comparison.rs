@@ -32,9 +32,8 @@ impl MoveSearch<'_, '_, '_> {
         let placement @ [scope, region] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
         let has_id = matches!(sign, Some(MoveSign::Id(_)));
-        // The names in the workspace `default` refute no object of another workspace.
         let is_name_open =
-            sign.is_some_and(|it| it.is_block()) && self.new.awaits_workspace_of(self.old);
+            sign.is_some_and(|it| it.is_block()) && self.is_name_open(recorded, address);
         if !is_name_open && self.has_different_id(row, new_row)
             || !has_id && placement.contains(&PlacementMatch::Different)
         {
@@ -79,6 +78,22 @@ impl MoveSearch<'_, '_, '_> {
             import_id: planner.find_import_id(recorded, address),
             doubt,
         })
+    }
+
+    /// Whether the new block can stand for the object, whatever name it gives: it ignores its name, or
+    /// is only known in the workspace `default`.
+    fn is_name_open(&self, recorded: &StateRow, address: &Address) -> bool {
+        if self.new.awaits_workspace_of(self.old) {
+            return true;
+        }
+        let Some(id) = self.new_planner.find_resource(address) else {
+            return false;
+        };
+        let names = ResourceType::find(&address.resource_type).recorded_names(recorded);
+        !names.is_empty()
+            && names
+                .iter()
+                .all(|it| self.new.resource(id).may_ignore_path(it.argument))
     }
 
     /// Whether their servers or their ids are known, and differ.
@@ -153,6 +168,10 @@ impl MoveSearch<'_, '_, '_> {
             PlacementPart::Account => behavior.recorded_scope(row),
             _ => behavior.recorded_placement(row, part),
         };
+        // A project is its own scope, whichever one its provider has.
+        if ResourceType::find(&address.resource_type).is_scope {
+            return PlacementMatch::Same;
+        }
         let (old, mismatch) = match recorded.filter(|text| !has_stand_in(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
             None => {

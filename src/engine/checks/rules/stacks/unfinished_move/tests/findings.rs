@@ -273,8 +273,13 @@ locals { name = "or${random_id.s.hex}" }"#;
         messages.contains("name gets a new value from random_id.s"),
         "{messages}"
     );
+    let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
+    assert_findings(
+        &imported.replace("{}", "{ keepers = { a = 1 } }"),
+        &["information in a", "error in b"],
+    );
     for harmless in [
-        text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals")),
+        imported,
         text.replace("random_id.s.hex", "data.x.y.hex"),
         format!("{text}random_id.s\n"),
     ] {
@@ -326,5 +331,40 @@ output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
         wait.message().contains("first finish the move to b"),
         "{}",
         wait.message()
+    );
+}
+
+const CLUSTER: &str = r#"provider "kubernetes" { host = "https://k.acme.example" }"#;
+const CLAIM: &str = "kubernetes_persistent_volume_claim.p";
+const CLAIM_BLOCK: &str = r#"resource "kubernetes_persistent_volume_claim" "p" {
+  metadata {
+    name      = "files"
+    namespace = "shop"
+  }
+}"#;
+
+#[test]
+fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
+    let row = format!("{CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
+    let versioned = CLAIM_BLOCK.replace("claim", "claim_v1");
+    let text = stack("a", &[CLUSTER], &[&row]) + &stack("b", &[CLUSTER, &versioned], &[]);
+    assert_findings(&text, &["error in a: a destroys", "warning in b"]);
+
+    let finished = stack(
+        "b",
+        &[CLUSTER, CLAIM_BLOCK, &import(CLAIM, "shop/files")],
+        &[],
+    ) + &stack("a", &[CLUSTER, &forget(CLAIM)], &[&row]);
+    assert_findings(&finished, &["information in a: Apply b first"]);
+    assert_findings(
+        &finished.replace(r#""files""#, r#""other""#),
+        &["information in a", "error in b: b imports"],
+    );
+    let with_parent = finished + "kubernetes_namespace.n .id=shop .metadata.name=shop\n";
+    let findings = checks::run(&Fixture::new(&with_parent).snapshot(), &Default::default());
+    assert!(
+        findings.iter().any(|it| it.code == "destroys-parent"),
+        "{:?}",
+        summarise(&findings)
     );
 }

@@ -309,3 +309,24 @@ fn a_key_stays_in_its_workspace() {
         "{written}"
     );
 }
+
+#[test]
+fn the_only_known_workspace_does_not_stand_for_all() {
+    let text = |new: &str| {
+        format!(
+            "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/dev/terraform.tfstate\n{KEY_ROW}\n\
+             #- b/main.tf\n{AWS}{KEY}\n#- b/terraform.tfstate.d/{new}/terraform.tfstate\noutput.x\n"
+        )
+    };
+    assert!(finish(&text("dev")).contains("if name == terraform.workspace"));
+    assert_refused(&text("prod"), "seem to be different environments");
+}
+
+#[test]
+fn a_block_that_ignores_its_name_moves_with_the_recorded_one() {
+    let table = r#"resource "aws_dynamodb_table" "orders" {
+  name = "new"
+  lifecycle { ignore_changes = [name] }
+}"#;
+    assert!(finish(&pasted(&[table], &[TABLE_ROW])).contains(r#"id = "orders""#));
+}
