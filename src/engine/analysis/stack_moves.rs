@@ -13,7 +13,7 @@ use crate::engine::plan::{
     Arrival, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress, PlacementMatch, rows,
 };
 use crate::identity::Address;
-use crate::inputs::project::{NodeId, OtherClaim, StackId, is_editable};
+use crate::inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use crate::language::eval::Location;
 
 use super::Snapshot;
@@ -35,6 +35,8 @@ pub(crate) struct StackMove {
     pub accepted: Vec<MovedObject>,
     /// Whether the resources of `to` count as not applied yet. Otherwise its state is unknown.
     pub is_new: bool,
+    /// Whether both stacks keep their state in a file, and only `from` has that file.
+    lacks_state_file: bool,
     /// Whether most new blocks of `to` leave `from`.
     is_split_off: bool,
     /// A third stack that fits one of the objects equally well.
@@ -52,6 +54,11 @@ impl StackMove {
     /// Whether the old stack forgets each object, and the new one imports it.
     pub(crate) fn is_finished(&self) -> bool {
         (self.objects.iter()).all(|it| !it.is_destroyed && it.arrival == Arrival::Imported)
+    }
+
+    /// Like [`Self::is_new`], but only certain enough for a warning.
+    pub(crate) fn seems_new(&self) -> bool {
+        self.is_new || self.lacks_state_file
     }
 
     /// Whether enough is known about the move of an object to stop a pipeline.
@@ -176,6 +183,7 @@ impl Snapshot {
             objects,
             accepted: Vec::new(),
             is_new,
+            lacks_state_file: [old, new].map(has_state_file) == [Some(true), Some(false)],
             is_split_off,
             rival: None,
         };
@@ -277,6 +285,12 @@ impl Snapshot {
         locations.retain(|location| is_editable(&location.path));
         locations
     }
+}
+
+/// `None` for a remote state.
+fn has_state_file(stack: &LazyStack) -> Option<bool> {
+    let is_local = matches!(stack.find_state_address()?, StateAddress::File(_));
+    is_local.then(|| stack.local_state().is_some())
 }
 
 /// Of the objects with one key, keeps those with the best evidence. If several are left, their moves

@@ -68,7 +68,7 @@ impl<'a> MoveProblem<'a> {
             MoveOutcome::Adopted => false,
             // If the unknown state has the object already, the `removed` block ends a duplicate.
             MoveOutcome::Abandoned | MoveOutcome::Blocked => {
-                is_new && (object.is_certain() || object.is_irreplaceable())
+                self.found.seems_new() && (object.is_certain() || object.is_irreplaceable())
             }
             MoveOutcome::Recreated => object.is_irreplaceable(),
             MoveOutcome::Destroyed | MoveOutcome::Replaced => true,
@@ -109,7 +109,7 @@ impl<'a> MoveProblem<'a> {
     pub(super) fn waiting_stack(&self) -> Option<StackId> {
         match self.outcome {
             // The id is taken until the old stack has destroyed the object.
-            MoveOutcome::Recreated if self.object.is_certain() && self.found.is_new => {
+            MoveOutcome::Recreated if self.object.is_certain() && self.found.seems_new() => {
                 Some(self.found.to)
             }
             // Once the old stack has forgotten the object, no state shows the problem.

@@ -368,3 +368,18 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
         summarise(&findings)
     );
 }
+
+#[test]
+fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
+    let text = forgotten(&[TABLE]).replace(
+        "#- b/terraform.tfstate\noutput.x",
+        "terraform {\n  backend \"local\" {}\n}",
+    );
+    assert_findings(
+        &text,
+        &[
+            "information in a",
+            "warning in b: The next apply of b fails",
+        ],
+    );
+}
