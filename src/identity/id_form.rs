@@ -20,6 +20,17 @@ use super::template::{
 
 const ARN_PREFIX: &str = "arn:";
 
+/// The arguments from which a provider generates the name, if the block has none.
+const PREFIX_ARGUMENTS: [&str; 4] = [
+    "bucket_prefix",
+    "cluster_identifier_prefix",
+    "identifier_prefix",
+    "name_prefix",
+];
+
+/// The number of hexadecimal digits that Terraform's SDK appends to such a prefix.
+const SUFFIX_LENGTH: usize = 26;
+
 pub(crate) type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
 
 /// The fixed text before a template, and that template.
@@ -45,7 +56,7 @@ pub(super) enum FormMiss {
 /// The value that an argument had in the last apply, as the id of the object spells it.
 pub(crate) struct RecordedName<'a> {
     pub argument: &'static str,
-    pub(super) text: &'a str,
+    pub text: &'a str,
     template: &'static ValueTemplate,
     forms: &'static [NormalForm],
     is_in_path: bool,
@@ -241,6 +252,10 @@ fn takes_id(template: &ValueTemplate) -> bool {
     inputs.any(|(_, forms)| matches!(forms, [NormalForm::Id(_), ..]))
 }
 
+fn is_id(text: &str, is_in_path: bool) -> bool {
+    text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/')
+}
+
 /// An id in place of a name is unknown, because providers shorten it in many ways.
 fn evaluate<'a>(
     template: &ValueTemplate,
@@ -248,8 +263,9 @@ fn evaluate<'a>(
     is_in_path: bool,
 ) -> KeyValues<'a> {
     template.evaluate(source, |text: Cow<str>, forms| {
-        let is_id = text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/');
-        if is_id && !matches!(forms, [NormalForm::Id(_) | NormalForm::FromArn, ..]) {
+        if is_id(&text, is_in_path)
+            && !matches!(forms, [NormalForm::Id(_) | NormalForm::FromArn, ..])
+        {
             return unknown();
         }
         normalize(text, forms)
@@ -286,6 +302,56 @@ impl<'a> RecordedName<'a> {
             _ => false,
         };
         (is_exact && path == self.argument).then_some(self.text)
+    }
+
+    /// Whether the object keeps this name if the argument has a value. `None` if that is unknown.
+    pub(crate) fn fits_value(&self, value: &Value) -> Option<bool> {
+        if value.as_text() == Some(self.text) {
+            return Some(true);
+        }
+        if self.differs_from(value) {
+            return Some(false);
+        }
+        // A secret and an id in place of the name prove no change, but they can confirm the name.
+        let is_other_id = value.as_text().is_some_and(|text| {
+            is_id(text, self.is_in_path) && !text.to_lowercase().contains(&self.text.to_lowercase())
+        });
+        let is_other_secret =
+            value.all_marks().is_sensitive() && self.differs_from(&value.to_nonsensitive());
+        (value.is_wholly_known() && !is_other_id && !is_other_secret).then_some(true)
+    }
+
+    /// The same for the known parts of a value.
+    pub(crate) fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
+        match pattern.as_whole_text() {
+            Some(text) if text == self.text => Some(true),
+            Some(text) => self.fits_value(&Value::text(text)),
+            None => self.is_excluded_by(pattern).then_some(false),
+        }
+    }
+
+    pub(crate) fn prefix_argument(&self) -> Option<&'static str> {
+        PREFIX_ARGUMENTS
+            .into_iter()
+            .find(|name| name.strip_suffix("_prefix") == Some(self.argument))
+    }
+
+    /// Whether the provider has generated the name from this prefix. `None` if that is unknown.
+    pub(crate) fn fits_prefix(&self, mut prefix: TextPattern) -> Option<bool> {
+        let Some(suffix) = prefix
+            .as_whole_text()
+            .and_then(|text| self.text.strip_prefix(text))
+        else {
+            prefix.push_gap();
+            return self.is_excluded_by(prefix).then_some(false);
+        };
+        match suffix.bytes().take_while(u8::is_ascii_hexdigit).count() {
+            SUFFIX_LENGTH => Some(true),
+            _ if !prefix.has_text() => Some(true),
+            0 => Some(false),
+            // Some types have shorter suffixes.
+            _ => None,
+        }
     }
 
     /// Whether a value of the argument certainly gives another name.

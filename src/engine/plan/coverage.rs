@@ -11,12 +11,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
 use crate::inputs::config::{ConfigFile, MissingFiles, Module};
-use crate::inputs::project::{
-    ModuleTree, NodeId, ResourceId, RowId, StackOrigin, is_editable, relative,
-};
+use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId, is_editable, relative};
 
 use super::model::{
-    GapReason, IdentityAfter, PlanReason, ResolvedRow, Stack, UnidentifiedInstances,
+    Doubt, GapReason, IdentityAfter, ResolvedRow, Stack, StackContext, UnidentifiedInstances,
     overlap_uses_of_row,
 };
 
@@ -141,8 +139,8 @@ impl StackCoverage {
         }
         for (id, node) in tree.current_nodes() {
             for call in node.module.calls.names().map(|name| (id, name)) {
-                if let Some(reason) = explain_unread_call(tree, call) {
-                    let gap = self.gap(reason);
+                if let Some(doubt) = Doubt::for_call(stack, id, call.1) {
+                    let gap = self.gap(doubt.gap());
                     gap.modules += 1;
                     gap.resources += usize::from(!calls_with_rows.contains(&call));
                 }
@@ -206,9 +204,12 @@ impl Stack {
                 },
             };
         }
-        let uncertain = row.is_uncertain.then_some(GapReason::UnknownValue);
-        let uncertain = uncertain.or_else(|| *self.key_gaps.by_row.get(&id)?);
-        let gap = self.find_configuration_gap(row).or(gap).or(uncertain);
+        let gap = match row.extras.doubt.as_ref().map(Doubt::gap) {
+            // A value would not help a resource that lacks an id or a key.
+            Some(GapReason::UnknownValue) => gap.or(Some(GapReason::UnknownValue)),
+            Some(unread) => Some(unread),
+            None => gap.or_else(|| *self.key_gaps.by_row.get(&id)?),
+        };
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
@@ -230,35 +231,6 @@ impl Stack {
             Support::Rules if self.resource(id).is_complete() => self.unidentified[position].reason,
             Support::Rules => GapReason::UnreadableFile,
         })
-    }
-
-    /// Why a module above an address was not read. `None` if all were read.
-    pub(crate) fn explain_unread_module(&self, address: &Address) -> Option<GapReason> {
-        let tree = self.tree.as_ref()?;
-        explain_unread_call(tree, find_unread_call(tree, address)?)
-    }
-
-    /// Why the configuration of a recorded row was not read completely.
-    fn find_configuration_gap(&self, row: &ResolvedRow) -> Option<GapReason> {
-        match row.change.reason()? {
-            PlanReason::NoConfiguration => {
-                let needs_none = matches!(
-                    self.origin,
-                    StackOrigin::External { .. } | StackOrigin::StateOnly(_)
-                );
-                (!needs_none).then_some(GapReason::NoConfiguration)
-            }
-            PlanReason::BlockNotFound(_)
-            | PlanReason::UnreadFiles(_)
-            | PlanReason::OutdatedModule => self
-                .explain_unread_module(row.planned_address())
-                .or_else(|| Some(self.unit.as_ref()?.gap?.into()))
-                .or(Some(GapReason::UnreadableFile)),
-            _ => {
-                let is_broken = !self.resource(row.resource_id?).is_complete();
-                is_broken.then_some(GapReason::UnreadableFile)
-            }
-        }
     }
 
     fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
@@ -329,11 +301,10 @@ fn find_unread_call<'a>(tree: &ModuleTree, address: &'a Address) -> Option<Modul
     None
 }
 
-/// `None` if the module of the call was read.
-fn explain_unread_call(tree: &ModuleTree, (caller, name): ModuleCall) -> Option<GapReason> {
-    match tree.child(caller, name) {
-        Some(child) if !tree.nodes()[child].is_outdated => None,
-        _ if tree.is_remote_call(caller, name) => Some(GapReason::ModuleNotInstalled),
-        _ => Some(GapReason::ModuleNotFound),
+impl StackContext {
+    /// Why a module above an address was not read. `None` if all were read.
+    pub(crate) fn explain_unread_module(&self, address: &Address) -> Option<Doubt> {
+        let (caller, call) = find_unread_call(self.tree.as_ref()?, address)?;
+        Doubt::for_call(self, caller, call)
     }
 }

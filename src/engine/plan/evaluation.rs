@@ -29,6 +29,7 @@ mod scopes;
 mod stack_limits;
 mod stored_paths;
 mod unknown_references;
+mod value_sources;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -65,6 +66,7 @@ pub(super) use placement::PlacedProvider;
 
 pub(super) use planned_object::PlannedObject;
 pub(crate) use read_files::find_read_files;
+pub(super) use value_sources::SourceAttribute;
 
 /// A block in a module instance: the instance, the address of the file, and the block.
 type BlockKey = (InstanceId, usize, BlockId);

@@ -32,14 +32,14 @@ use std::rc::Rc;
 
 use crate::identity::{IdentityRegistry, ModulePath};
 use crate::inputs::config::{MergedBlock, mentions_gantrycd_tag};
-use crate::inputs::project::{InputVariables, ModuleTree, ResourceId, StackInput};
+use crate::inputs::project::{InputVariables, ModuleTree, ResourceId, StackInput, StackOrigin};
 use crate::language::eval::Value;
 
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    FileStamps, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan,
-    TagMention,
+    Doubt, FileStamps, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs,
+    StackPlan, TagMention,
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
@@ -96,7 +96,15 @@ fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> Stac
         OverlapFinder::new(stack, registry, None),
     );
     for (id, record) in stack.records_enumerated() {
-        let row = ResolvedRow::recorded(registry, record, None, record.is_ignored_by_comment());
+        let mut row = ResolvedRow::recorded(registry, record, None, record.is_ignored_by_comment());
+        // Only a stack with a directory is expected to have a configuration.
+        if !matches!(
+            stack.origin,
+            StackOrigin::External { .. } | StackOrigin::StateOnly(_)
+        ) {
+            row.extras
+                .update(|it| it.doubt = Some(Doubt::NoConfiguration));
+        }
         finder.add_uses(&OverlapRow::new(stack, id, &row), &mut plan.overlap_uses);
         plan.rows.push(row);
     }
@@ -194,6 +202,10 @@ impl<'a> Planner<'a> {
         self.plan_imports(&mut plan);
         let without_identity = self.plan_new_instances(&mut plan);
         self.plan_overlaps(without_identity, &mut plan);
+        for row in plan.rows.iter_mut().skip(self.stack.record_count()) {
+            let doubt = self.find_unread_block(row);
+            row.extras.update(|it| it.doubt = doubt);
+        }
         self.drop_unassumed_removals(&mut plan);
         plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);
         plan

@@ -21,7 +21,7 @@ use crate::language::eval::{Type, Value, json_to_value};
 use super::evaluation::{Evaluation, Evaluations};
 use super::ignored_removals::find_ignored_removal;
 use super::model::{
-    Action, Change, ChangeEvidence, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
+    Action, Change, ChangeEvidence, Doubt, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
     StackContext, StackOutputs, StackPlan,
 };
 
@@ -99,7 +99,13 @@ pub(super) fn resolve_rows(
                 .by_address
                 .insert(entry.address.clone(), import);
         }
-        row.is_uncertain = row.change.action == Action::Unknown;
+        if row.change.action == Action::Unknown {
+            let doubt = match entry.action {
+                ResourceAction::Update => Doubt::UnknownName(entry.address.to_string().into()),
+                _ => Doubt::UnknownRemoval,
+            };
+            row.extras.update(|it| it.doubt = Some(doubt));
+        }
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
             let ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
             row.extras.update(|it| it.ignored_removal = ignored_removal);

@@ -9,7 +9,17 @@ use crate::base::limits::Limit;
 ///
 /// The message continues a sentence about the unit after "because".
 #[derive(
-    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, thiserror::Error,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Debug,
+    Serialize,
+    Deserialize,
+    thiserror::Error,
 )]
 pub(crate) enum UnitGap {
     #[error("the remote module is not downloaded; `gantrycd-ls refresh --modules` does it")]

@@ -12,7 +12,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{
-    Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig,
+    Doubt, Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig,
     ResourceCoverage, Tag, find_support, may_ignore_tag_changes,
 };
 use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
@@ -47,6 +47,8 @@ pub(crate) struct Explanation<'a> {
     pub plan_reason: Option<PlanReason>,
     /// Why it is not compared with other stacks.
     pub gap: Option<GapReason>,
+    /// Why its next apply is unknown.
+    pub doubt: Option<Doubt>,
     /// The configured tags of a managed resource. A data source uses tags as a filter.
     pub tags: Option<ConfiguredTags>,
     /// Whether its type has tags, and how that is known.
@@ -153,6 +155,9 @@ impl<'a> Explanation<'a> {
                 .map(|row| snapshot.registry.rule_input(&row, is_opted_out).trace()),
             plan_reason,
             gap: coverage.and_then(ResourceCoverage::gap),
+            doubt: target
+                .row
+                .and_then(|row| snapshot.row(row).extras.doubt.clone()),
             tags,
             tag_support,
             provider_source,

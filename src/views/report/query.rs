@@ -189,7 +189,7 @@ impl<'a> ResourceQuery<'a> {
             // A module call does not parse as an address, so append a placeholder resource.
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
-            let cause = describe_gap_reason(stack.explain_unread_module(&address)?);
+            let cause = describe_gap_reason(stack.explain_unread_module(&address)?.gap());
             Some(format!(
                 "{text} of {} was not read, because {cause}",
                 stack.name

@@ -183,6 +183,9 @@ impl ReportPrinter<'_> {
                 "compared",
                 &format!("no, because {}", describe_gap_reason(reason)),
             );
+            if let Some(doubt) = &explanation.doubt {
+                self.write_field("doubt", &doubt.to_string());
+            }
         }
         self.write_findings(explanation);
         self.write_related_rows(explanation);

@@ -1,3 +1,4 @@
+mod names;
 mod removed_inputs;
 
 use std::time::SystemTime;
@@ -49,7 +50,10 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
         (queue("name = \"jobs\""), "1/1"),
         (queue("name = \"other\""), "1/1"),
         ("locals {}".to_owned(), "1/1"),
-        (queue("name = random_id.r.hex") + random, "1/1"),
+        (
+            queue("name = random_id.r.hex") + random,
+            "0/1; unknown-value 1",
+        ),
         (
             queue("name = var.v") + &variable("default = \"jobs\""),
             "1/1",

@@ -70,7 +70,16 @@ impl<'a> Evaluation<'a> {
         self.named_provider(resource.module_instance, &self.provider_of(resource)?)
     }
 
-    /// The same for an address. Without a block, it is the default configuration of the root module.
+    /// Whether the provider of a resource has rules. Its configuration can be unknown.
+    pub(in crate::engine::plan) fn has_provider_rules(&self, resource: &BlockInstance) -> bool {
+        let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
+        let source = self
+            .provider_of(resource)
+            .and_then(|provider| module.provider_source(&provider.name));
+        source.is_some_and(|source| ProviderRules::in_any_registry(&source).is_some())
+    }
+
+    /// The configuration for an address. Without a block, it is the default configuration of the root module.
     pub(in crate::engine::plan) fn provider_at(
         &self,
         address: &Address,

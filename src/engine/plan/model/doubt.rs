@@ -7,8 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::inputs::config::{MissingFiles, Module};
 use crate::inputs::project::{NodeId, StackId, StackInput};
+use crate::inputs::terragrunt::UnitGap;
 
-/// The reason why it is unknown whether a stack uses or creates an object after its next apply.
+use super::gap::GapReason;
+
+/// The reason why it is unknown whether a stack keeps, uses or creates an object after its next apply.
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
@@ -20,9 +23,8 @@ pub(crate) enum Doubt {
     /// A local module is missing or excluded, or the source of the call is unknown.
     #[error("{0} was not read")]
     UnreadModule(ArcStr),
-    /// Holds the message of a [`UnitGap`](crate::inputs::terragrunt::UnitGap).
     #[error("{0}")]
-    UnreadUnit(ArcStr),
+    UnreadUnit(UnitGap),
     #[error("{0} has a syntax error")]
     SyntaxError(ArcStr),
     #[error("a file of its configuration cannot be read")]
@@ -50,6 +52,14 @@ pub(crate) enum Doubt {
     EmptyState,
     #[error("the copy of its state lacks the name that it has found")]
     UnrecordedName,
+    /// Holds an argument of the resource that has the doubt.
+    #[error("`{0}` may differ from its recorded value")]
+    UnconfirmedArgument(ArcStr),
+    #[error("its provider has another region or account than its object")]
+    OtherPlacement,
+    /// For example, Terraform destroys it and OpenTofu forgets it.
+    #[error("the tool or an unknown setting decides whether its object stays")]
+    UnknownRemoval,
 }
 
 impl Doubt {
@@ -59,6 +69,18 @@ impl Doubt {
         match &stack.tree {
             Some(tree) if tree.is_remote_call(caller, call) => Self::ModuleNotInstalled(path),
             _ => Self::UnreadModule(path),
+        }
+    }
+
+    /// The doubt about any call. `None` if the version of the module that it asks for was read.
+    pub(crate) fn for_call(stack: &StackInput, caller: NodeId, call: &str) -> Option<Self> {
+        let tree = stack.tree.as_ref()?;
+        match tree.child(caller, call) {
+            Some(child) if !tree.nodes()[child].is_outdated => None,
+            Some(child) if tree.is_remote_call(caller, call) => {
+                Some(Self::for_outdated_module(stack, child))
+            }
+            _ => Some(Self::for_unread_call(stack, caller, call)),
         }
     }
 
@@ -77,9 +99,21 @@ impl Doubt {
         let gap = gap.filter(|_| module.missing_files == Some(MissingFiles::Terragrunt));
         let mut files = module.files.iter();
         match (gap, files.find(|file| !file.syntax_errors().is_empty())) {
-            (Some(gap), _) => Self::UnreadUnit(gap.to_string().into()),
+            (Some(gap), _) => Self::UnreadUnit(gap),
             (None, Some(file)) => Self::for_syntax_error(stack, &file.path),
             (None, None) => Self::UnreadableFile,
+        }
+    }
+
+    /// The gap in the coverage for a resource with this doubt.
+    pub(crate) fn gap(&self) -> GapReason {
+        match self {
+            Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => GapReason::ModuleNotInstalled,
+            Self::UnreadModule(_) => GapReason::ModuleNotFound,
+            Self::UnreadUnit(gap) => (*gap).into(),
+            Self::SyntaxError(_) | Self::UnreadableFile => GapReason::UnreadableFile,
+            Self::NoConfiguration => GapReason::NoConfiguration,
+            _ => GapReason::UnknownValue,
         }
     }
 
@@ -92,18 +126,7 @@ impl Doubt {
             }
             Self::UnknownVariable(_) => Some(format!("set it for {stack} in gantrycd.hcl")),
             Self::UnrecordedName => Some(format!("run `gantrycd-ls refresh {stack}`")),
-            Self::UnreadModule(_)
-            | Self::UnreadUnit(_)
-            | Self::SyntaxError(_)
-            | Self::UnreadableFile
-            | Self::EmptyState
-            | Self::NoConfiguration
-            | Self::UnknownArgument(_)
-            | Self::UnknownName(_)
-            | Self::UnknownInstances(_)
-            | Self::UnknownState(_)
-            | Self::UnknownEnabled(_)
-            | Self::UnknownCondition => None,
+            _ => None,
         }
     }
 }

@@ -4,13 +4,14 @@ use crate::identity::StateRow;
 
 use super::change::{Action, Change, IdentityAfter};
 use super::configs::ResourceConfig;
+use super::doubt::Doubt;
 use super::reason::PlanReason;
 
 #[derive(Debug)]
 pub struct PlannedOutcome {
     pub change: Change,
-    /// See [`ResolvedRow::is_uncertain`](super::ResolvedRow::is_uncertain).
-    pub(crate) is_uncertain: bool,
+    /// See [`RowExtras::doubt`](super::row_extras::RowExtras::doubt).
+    pub(crate) doubt: Option<Doubt>,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity. Only an explanation has it if the
@@ -32,15 +33,18 @@ impl PlannedOutcome {
     }
 
     /// Without proof of a change, the recorded identity counts.
-    pub(crate) fn unknown(reason: PlanReason) -> Self {
-        Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
+    pub(crate) fn unknown(reason: PlanReason, doubt: Doubt) -> Self {
+        Self {
+            doubt: Some(doubt),
+            ..Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
+        }
     }
 }
 
 impl From<Change> for PlannedOutcome {
     fn from(change: Change) -> Self {
         Self {
-            is_uncertain: change.action == Action::Unknown,
+            doubt: None,
             change,
             config: None,
             planned_row: None,

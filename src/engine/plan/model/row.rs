@@ -18,8 +18,6 @@ pub struct ResolvedRow {
     /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
     pub claim: Option<Result<Identity, NoIdentity>>,
     pub change: Change,
-    /// Whether a value that is unknown here may make the next apply remove its object.
-    pub(crate) is_uncertain: bool,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
     /// The block that declares it.
@@ -68,7 +66,6 @@ impl ResolvedRow {
             address,
             claim: None,
             change,
-            is_uncertain: false,
             lookup: None,
             resource_id,
             config_index: None,

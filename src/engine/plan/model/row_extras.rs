@@ -6,11 +6,14 @@ use std::sync::Arc;
 use crate::identity::{Address, IdHash, Identity};
 use crate::inputs::config::BlockRef;
 
+use super::doubt::Doubt;
 use super::lookup_name::LookupName;
 
 /// What only a few rows have.
 #[derive(Clone, Debug)]
 pub struct RowExtras {
+    /// The reason why its change is not proven. Such a row does not count as compared.
+    pub(crate) doubt: Option<Doubt>,
     /// The identity that an ignore comment hides, if the next apply removes its object.
     pub(crate) ignored_removal: Option<Box<Identity>>,
     /// The id by which an import or a data source names an object whose identity is unknown here.
@@ -25,6 +28,7 @@ pub struct RowExtras {
 
 impl RowExtras {
     const EMPTY: Self = Self {
+        doubt: None,
         ignored_removal: None,
         short_id: None,
         lookup_name: None,
@@ -36,6 +40,7 @@ impl RowExtras {
         matches!(
             self,
             Self {
+                doubt: None,
                 ignored_removal: None,
                 short_id: None,
                 lookup_name: None,

@@ -1,7 +1,7 @@
 //! Compares the names in the keys of a row with its block. Without an id, only these show whether
 //! the defaults of variables are in use.
 
-use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::evaluation::{Evaluation, SourceAttribute};
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, Mode, ProviderRules, StateRow};
 
@@ -10,9 +10,9 @@ use super::values;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::engine::plan) enum KeyNames {
-    /// Also if they are attributes of other resources, which have their own prediction.
+    /// Also if they are the names of other resources, which have their own prediction.
     Equal,
-    /// One needs a variable whose value is unknown.
+    /// One needs another unknown value.
     Unknown,
     Different,
 }
@@ -45,12 +45,18 @@ impl KeyNames {
             let configured =
                 known.normalize(path, read_attribute(evaluation, &resource, address, path));
             if configured.contains(&None) {
-                let marks = evaluation.argument_at(&resource, path).all_marks();
-                return marks.has_unknown_input().then_some(Self::Unknown);
+                let sources = evaluation.find_sources(&resource, path);
+                let is_predicted =
+                    !sources.has_other_source && sources.attributes.iter().all(has_prediction);
+                return (!is_predicted).then_some(Self::Unknown);
             }
             (configured.len() == 1 && values::differs(&configured, &recorded))
                 .then_some(Self::Different)
         });
         results.max().unwrap_or(Self::Equal)
     }
+}
+
+fn has_prediction(source: &SourceAttribute) -> bool {
+    source.names_object() && OverlapType::find(&source.address.resource_type).is_some()
 }

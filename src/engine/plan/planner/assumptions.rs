@@ -18,7 +18,7 @@ use crate::identity::{
 };
 
 use super::Planner;
-use super::ids::{IdChange, NameProof, find_id_change, has_other_id};
+use super::ids::{IdComparison, NameProof, compare_id, has_other_id};
 use super::lookup_names::is_instantiated;
 
 impl Planner<'_> {
@@ -176,8 +176,8 @@ fn compare_row(
     }
     match record {
         Some(row) if !has_other_id(evaluation, row, false) => {
-            let change = find_id_change(evaluation, row, NameProof::KnownValues, || Some(instance));
-            (matches!(change, None | Some(IdChange::Equal))
+            let id = compare_id(evaluation, row, NameProof::KnownValues, || Some(instance));
+            (id == IdComparison::Same
                 && KeyNames::compare(evaluation, row, address) == KeyNames::Equal)
                 .then_some(true)
         }

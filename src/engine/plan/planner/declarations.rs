@@ -89,33 +89,35 @@ impl<'a> Planner<'a> {
     /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is
     /// gone.
     pub(super) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
-        let (stack, address) = (self.stack, row.planned_address());
-        if let Some(id) = row.resource_id {
-            if self.tree.nodes()[id.module_node].is_outdated {
-                return Some(Doubt::for_outdated_module(stack, id.module_node));
+        let address = row.planned_address();
+        let is_read = match row.resource_id {
+            Some(id) if self.tree.nodes()[id.module_node].is_outdated => false,
+            Some(id) if !self.resource(id).is_complete() => {
+                return Some(self.explain_broken_block(id));
             }
-            let is_broken = !self.resource(id).is_complete();
-            return is_broken.then(|| self.explain_broken_block(id));
-        }
-        if row.extras.refactoring_block.is_some() || self.is_undeclared(address) {
-            return None;
+            Some(_) => true,
+            None => row.extras.refactoring_block.is_some() || self.is_undeclared(address),
+        };
+        (!is_read).then(|| self.explain_unread_files(address))
+    }
+
+    /// The reason why the modules of an address were not read completely.
+    pub(super) fn explain_unread_files(&self, address: &Address) -> Doubt {
+        if let Some(doubt) = self.stack.explain_unread_module(address) {
+            return doubt;
         }
         let mut node = NodeId::ROOT;
         for (call, _) in address.module.steps() {
             match self.tree.child(node, call) {
                 Some(child) => node = child,
-                None if stack.node_module(node).calls.contains(call) => {
-                    return Some(Doubt::for_unread_call(stack, node, call));
-                }
                 None => break,
             }
         }
-        if self.tree.nodes()[node].is_outdated {
-            return Some(Doubt::for_outdated_module(stack, node));
-        }
         let mut modules = self.tree.with_callers(node).map(|node| &node.module);
-        let module = modules.find(|module| !module.is_complete() || module.has_invalid_blocks)?;
-        Some(Doubt::for_incomplete_module(stack, module))
+        match modules.find(|module| !module.is_complete() || module.has_invalid_blocks) {
+            Some(module) => Doubt::for_incomplete_module(self.stack, module),
+            None => Doubt::for_outdated_module(self.stack, node),
+        }
     }
 
     /// The doubt about a block with a syntax error.

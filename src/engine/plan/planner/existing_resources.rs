@@ -2,8 +2,8 @@
 
 use crate::engine::plan::evaluation::ServingBlock;
 use crate::engine::plan::model::{
-    Action, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags, ResolvedRow, ResourceConfig,
-    UpdatedObject, has_gantrycd_tag, may_ignore_tag_changes,
+    Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags, ResolvedRow,
+    ResourceConfig, UpdatedObject, has_gantrycd_tag, may_ignore_tag_changes,
 };
 use crate::identity::{Address, StateRow};
 use crate::inputs::project::{ResourceId, RowId};
@@ -11,7 +11,7 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
 use super::Planner;
-use super::ids::{IdChange, NameProof, find_id_change};
+use super::ids::{IdChange, IdComparison, NameProof, compare_id};
 
 /// A recorded row and its block.
 pub(super) struct ExistingResource<'a> {
@@ -26,39 +26,39 @@ pub(super) struct ExistingResource<'a> {
 impl Planner<'_> {
     pub(super) fn existing_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
         let row = &resource.record.row;
-        let id_change = find_id_change(self.without_defaults, row, NameProof::KnownParts, || {
+        let comparison = compare_id(self.without_defaults, row, NameProof::KnownParts, || {
             self.instance_without_defaults(resource.address, resource.resource_id)
         });
-        let new_id = match (id_change, row.is_tainted) {
+        let new_id = match (comparison.change(), row.is_tainted) {
             (Some(IdChange::Replaces(argument)), _) | (Some(IdChange::Renames(argument)), true) => {
                 Some((Action::Replace, PlanReason::Replaced(argument)))
             }
             (Some(IdChange::Renames(argument)), false) => {
                 Some((Action::Rename, PlanReason::Renamed(argument)))
             }
-            (None | Some(IdChange::Unknown | IdChange::Equal), true) => {
-                Some((Action::Replace, PlanReason::Tainted))
-            }
-            (None | Some(IdChange::Unknown | IdChange::Equal), false)
-            | (Some(IdChange::OtherPlacement), _) => None,
+            (None, true) => Some((Action::Replace, PlanReason::Tainted)),
+            (None, false) | (Some(IdChange::OtherPlacement), _) => None,
         };
         let mut outcome = self.tagged_outcome(resource, new_id);
-        let change = &mut outcome.change;
-        match id_change {
-            Some(IdChange::Replaces(_) | IdChange::Renames(_)) => {
-                change.on_conflict = self.on_conflict(resource.address)
-            }
-            Some(IdChange::OtherPlacement) if change.action == Action::Keep => {
-                *change = PlannedOutcome::unknown(PlanReason::OtherRegionOrAccount).change;
-                outcome.is_uncertain = true;
-            }
-            Some(IdChange::Unknown) => {
-                outcome.is_uncertain = self.may_get_other_name(row, resource.address);
-            }
-            Some(IdChange::Equal) if resource.row.extras.moved_to.is_none() => {
+        match comparison {
+            IdComparison::Same if resource.row.extras.moved_to.is_none() => {
                 self.evaluations.confirm_names(resource.at)
             }
-            Some(IdChange::OtherPlacement | IdChange::Equal) | None => {}
+            IdComparison::Same => {}
+            IdComparison::Differs(IdChange::OtherPlacement) => {
+                let unknown = PlannedOutcome::unknown(
+                    PlanReason::OtherRegionOrAccount,
+                    Doubt::OtherPlacement,
+                );
+                if outcome.change.action == Action::Keep {
+                    outcome.change = unknown.change;
+                }
+                outcome.doubt = unknown.doubt;
+            }
+            IdComparison::Differs(_) => {
+                outcome.change.on_conflict = self.on_conflict(resource.address)
+            }
+            IdComparison::Unknown(doubt) => outcome.doubt = Some(doubt),
         }
         outcome
     }

@@ -1,12 +1,21 @@
 //! Finds out why the planner cannot predict a resource.
 
+use std::cell::LazyCell;
+
+use index_vec::IndexSlice;
+use rustc_hash::FxHashMap;
+
 use crate::engine::plan::evaluation::{BlockInstance, PlannedObject};
-use crate::engine::plan::model::GapReason;
+use crate::engine::plan::model::{Action, Doubt, GapReason, ResolvedRow};
+use crate::identity::naming::id_has_name;
 use crate::identity::overlap::{OverlapRole, OverlapType};
-use crate::identity::{Address, ResourceType, StateRow};
+use crate::identity::stand_in::last_name;
+use crate::identity::{Address, Mode, ResourceType, StateRow};
+use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
 use super::Planner;
+use super::ids::{ComparedBlock, NameProof};
 
 impl Planner<'_> {
     /// Why the identity of a new resource is unknown.
@@ -55,20 +64,63 @@ impl Planner<'_> {
             })
     }
 
-    /// Whether a variable may give a recorded object another name. A default that repeats the
-    /// recorded name leaves no doubt. Neither does an attribute of another resource, because that
-    /// resource has its own prediction.
-    pub(super) fn may_get_other_name(&self, row: &StateRow, address: &Address) -> bool {
-        let Some(resource) = self.evaluation.resource_at(address) else {
-            return true;
-        };
-        let names = ResourceType::find(&row.address.resource_type).recorded_names(row);
-        names.iter().any(|name| {
-            let value = self.evaluation.argument_or_blocks(&resource, name.argument);
-            (needs_unknown_input(&value) || name.differs_from(&value))
-                && !(resource.block).may_ignore_changes(&|it, _| it == name.argument)
-        })
+    /// Drops the doubts about names that the state confirms. A default can repeat the recorded name.
+    /// So can the name of another object, as in `bucket = aws_s3_bucket.logs.id`.
+    pub(super) fn drop_settled_doubts(
+        &self,
+        rows: &IndexSlice<RowId, [ResolvedRow]>,
+        doubts: &mut Vec<(RowId, Doubt)>,
+    ) {
+        let lasting = LazyCell::new(|| {
+            let rows = rows.iter().zip(self.stack.records());
+            let lasting = rows.filter(|(row, _)| match row.address.mode {
+                Mode::Managed => row.keeps_object() && row.change.action != Action::Rename,
+                Mode::Data => row.has_certain_lookup(),
+            });
+            FxHashMap::from_iter(lasting.map(|(row, record)| (row.planned_address(), &record.row)))
+        });
+        doubts.retain(|(at, doubt)| {
+            let resource = self.evaluation.resource_at(rows[*at].planned_address());
+            let (Doubt::UnconfirmedArgument(_), Some(record), Some(resource)) =
+                (doubt, self.stack.record(*at), resource)
+            else {
+                return true;
+            };
+            let (evaluation, row) = (self.evaluation, &record.row);
+            let block = ComparedBlock {
+                evaluation,
+                row,
+                resource,
+                proof: NameProof::KnownValues,
+            };
+            let names = ResourceType::find(&row.address.resource_type).recorded_names(row);
+            block.changed_arguments(&names).any(|changed| {
+                let sources = evaluation.find_sources(&block.resource, changed.name);
+                let objects = sources.attributes.iter().map(|source| {
+                    source
+                        .names_object()
+                        .then(|| lasting.get(&source.address).copied())?
+                });
+                let objects: Vec<_> = objects.collect::<Option<_>>().unwrap_or_default();
+                let is_confirmed = objects
+                    .iter()
+                    .any(|object| has_supplied(object, changed.recorded, sources.is_transformed));
+                changed.is_certain || sources.has_other_source || !is_confirmed
+            })
+        });
     }
+}
+
+/// Whether a recorded name has come from an object. A template can have added text to it.
+fn has_supplied(object: &StateRow, name: &str, is_transformed: bool) -> bool {
+    let mut texts = ["arn", "id", "name", "self_link"]
+        .into_iter()
+        .filter_map(|attribute| object.attributes.text(attribute));
+    texts.any(|id| {
+        id_has_name(id, name)
+            || id_has_name(id, last_name(name))
+            || is_transformed && name.contains(last_name(id))
+    })
 }
 
 fn needs_unknown_input(value: &Value) -> bool {

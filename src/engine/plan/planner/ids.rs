@@ -2,15 +2,14 @@
 
 use std::cell::LazyCell;
 
-use smallvec::SmallVec;
-
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlannedObject};
+use crate::engine::plan::model::Doubt;
 use crate::engine::plan::overlaps::KeyNames;
 use crate::identity::{
-    Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
-    ResourceType, RowAttributes, StateRow,
+    Address, Mode, OnConflict, PlacementPart, ProviderRules, RecordedName, ResourceType,
+    RowAttributes, StateRow,
 };
-use crate::language::eval::{Type, Value};
+use crate::language::eval::Value;
 
 use super::Planner;
 
@@ -24,16 +23,23 @@ pub(super) enum IdChange {
     /// The provider has another placement. Depending on its version and on the type, it then keeps
     /// the object, loses it, or fails.
     OtherPlacement,
-    /// No difference is certain, but a name is unknown.
-    Unknown,
-    /// Each name is the recorded one, or the block ignores it.
-    Equal,
 }
 
-impl IdChange {
-    /// Whether the block certainly gives another id.
-    pub(super) fn is_difference(self) -> bool {
-        !matches!(self, Self::Unknown | Self::Equal)
+/// The result of comparing the id of a recorded object with its block.
+#[derive(PartialEq, Eq)]
+pub(super) enum IdComparison {
+    /// Each argument in the id has its recorded value, or the block ignores it.
+    Same,
+    Differs(IdChange),
+    Unknown(Doubt),
+}
+
+impl IdComparison {
+    pub(super) fn change(&self) -> Option<IdChange> {
+        match self {
+            Self::Differs(change) => Some(*change),
+            Self::Same | Self::Unknown(_) => None,
+        }
     }
 }
 
@@ -80,10 +86,11 @@ pub(super) fn has_other_id(
     } else {
         NameProof::KnownValues
     };
-    find_id_change(evaluation, row, proof, || {
+    compare_id(evaluation, row, proof, || {
         evaluation.resource_at(&row.address)
     })
-    .is_some_and(IdChange::is_difference)
+    .change()
+    .is_some()
         || contradicts_id(evaluation, row)
         || KeyNames::compare(evaluation, row, &row.address) == KeyNames::Different
 }
@@ -101,102 +108,137 @@ fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     ResourceType::find(&row.address.resource_type).contradicts_id(row, &argument, &placement)
 }
 
-/// Compares the id of a row with its block. `None` without names, a block or a provider.
-pub(super) fn find_id_change<'a>(
+/// Compares the id of a row with its block.
+pub(super) fn compare_id<'a>(
     evaluation: &Evaluation,
     row: &StateRow,
     proof: NameProof,
     resource: impl FnOnce() -> Option<BlockInstance<'a>>,
-) -> Option<IdChange> {
-    let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
+) -> IdComparison {
     let known = ResourceType::find(&row.address.resource_type);
-    let mut names = SmallVec::new();
-    if proof != NameProof::Confirmed {
-        names = known.recorded_names(row);
-        if names.is_empty() || row.address.mode == Mode::Data {
-            return None;
-        }
+    let mut names = known.recorded_names(row);
+    if names.is_empty() || row.address.mode == Mode::Data {
+        // No argument is a part of its id.
+        return IdComparison::Same;
     }
-    let comparison = IdComparison {
+    if proof == NameProof::Confirmed {
+        names.clear();
+    }
+    let Some(resource) = resource() else {
+        return IdComparison::Unknown(Doubt::UnknownInstances(row.address.to_string().into()));
+    };
+    let block = ComparedBlock {
         evaluation,
-        behavior,
         row,
-        resource: resource()?,
+        resource,
         proof,
     };
-    let provider = evaluation.placed_provider(&comparison.resource)?;
-    let other_part = behavior.find_other_placement(row, &provider.configured);
-    if other_part.is_some_and(|part| !comparison.overrides(part)) {
-        return Some(IdChange::OtherPlacement);
+    if block.has_other_placement() {
+        return IdComparison::Differs(IdChange::OtherPlacement);
     }
-    let moving = PlacementPart::ALL
-        .into_iter()
-        .filter_map(|part| comparison.moving_argument(part));
-    let mut has_unknown_name = false;
-    let changed = names.iter().filter(|name| {
-        let differs = comparison.has_other_name(name);
-        has_unknown_name |= differs.is_none();
-        differs == Some(true)
-    });
-    let mut rename = None;
-    for argument in moving.chain(changed.map(|name| name.argument)) {
-        if comparison
-            .resource
-            .block
-            .may_ignore_changes(&|name, _| name == argument)
-        {
-            continue;
+    let mut result = IdComparison::Same;
+    for changed in block.changed_arguments(&names) {
+        if changed.is_certain && evaluation.has_provider_rules(&block.resource) {
+            if !known.renames.contains(&changed.name) {
+                return IdComparison::Differs(IdChange::Replaces(changed.name));
+            }
+            result = IdComparison::Differs(IdChange::Renames(changed.name));
+        } else if result == IdComparison::Same {
+            result = IdComparison::Unknown(Doubt::UnconfirmedArgument(changed.name.into()));
         }
-        if !known.renames.contains(&argument) {
-            return Some(IdChange::Replaces(argument));
-        }
-        rename = Some(IdChange::Renames(argument));
     }
-    rename.or(Some(if has_unknown_name {
-        IdChange::Unknown
-    } else {
-        IdChange::Equal
-    }))
+    result
 }
 
 /// A recorded row and the instance of its block.
-struct IdComparison<'a> {
-    evaluation: &'a Evaluation<'a>,
-    behavior: &'static dyn ProviderBehavior,
-    row: &'a StateRow,
-    resource: BlockInstance<'a>,
-    proof: NameProof,
+pub(super) struct ComparedBlock<'a> {
+    pub evaluation: &'a Evaluation<'a>,
+    pub row: &'a StateRow,
+    pub resource: BlockInstance<'a>,
+    pub proof: NameProof,
 }
 
-impl IdComparison<'_> {
-    /// Whether the block may override a part of the placement of its provider.
-    fn overrides(&self, part: PlacementPart) -> bool {
-        let argument = self.behavior.placement_argument(part);
-        argument.is_some_and(|name| !self.evaluation.argument(&self.resource, name).is_null())
+/// An argument in an id that may no longer have its recorded value.
+pub(super) struct ChangedArgument<'a> {
+    pub name: &'static str,
+    pub recorded: &'a str,
+    pub is_certain: bool,
+}
+
+impl ComparedBlock<'_> {
+    /// Whether the provider has another placement than the object, and the block inherits it.
+    fn has_other_placement(&self) -> bool {
+        let behavior = ProviderRules::for_type(&self.row.address.resource_type).behavior;
+        let provider = self.evaluation.placed_provider(&self.resource);
+        let part = provider.and_then(|it| behavior.find_other_placement(self.row, &it.configured));
+        part.is_some_and(|part| {
+            let argument = behavior.placement_argument(part);
+            argument.is_none_or(|name| self.evaluation.argument(&self.resource, name).is_null())
+        })
     }
 
-    /// The argument that sets a part of the placement to another value than the recorded one.
-    fn moving_argument(&self, part: PlacementPart) -> Option<&'static str> {
-        let name = self.behavior.placement_argument(part)?;
-        self.resource.block.attribute(name)?;
-        let value = self.evaluation.argument(&self.resource, name);
-        (value.as_text()? != self.behavior.recorded_placement(self.row, part)?).then_some(name)
+    /// Compares the placement, and then `names`. Leaves out the arguments in `ignore_changes`.
+    pub fn changed_arguments<'s>(
+        &'s self,
+        names: &'s [RecordedName<'s>],
+    ) -> impl Iterator<Item = ChangedArgument<'s>> {
+        let behavior = ProviderRules::for_type(&self.row.address.resource_type).behavior;
+        let placement = PlacementPart::ALL.into_iter().filter_map(move |part| {
+            let name = behavior.placement_argument(part)?;
+            self.resource.block.attribute(name)?;
+            let recorded = behavior.recorded_placement(self.row, part)?;
+            let value = self.evaluation.argument(&self.resource, name);
+            let is_same = value.is_null() || value.as_text() == Some(recorded);
+            (!is_same).then_some(ChangedArgument {
+                name,
+                recorded,
+                is_certain: value.as_text().is_some(),
+            })
+        });
+        let names = names.iter().filter_map(|recorded| {
+            let (name, is_same) = self.compare_name(recorded);
+            (is_same != Some(true)).then_some(ChangedArgument {
+                name,
+                recorded: recorded.text,
+                is_certain: is_same.is_some(),
+            })
+        });
+        let block = self.resource.block;
+        placement
+            .chain(names)
+            .filter(move |changed| !block.may_ignore_changes(&|name, _| name == changed.name))
     }
 
-    /// `None` if it is unknown.
-    fn has_other_name(&self, name: &RecordedName) -> Option<bool> {
+    /// The argument that decides a name, and whether it keeps that name. `None` if that is unknown.
+    fn compare_name(&self, name: &RecordedName) -> (&'static str, Option<bool>) {
         let (evaluation, resource) = (self.evaluation, &self.resource);
         if self.proof == NameProof::KnownParts
             && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
-            // A pattern cannot show a null value, which stands for the default.
-            && (pattern.has_text() || !name.differs_from(&Value::null(Type::Unknown)))
+            // Without any text, the value may be null, which stands for the default.
+            && pattern.has_text()
         {
-            let is_known = pattern.as_whole_text().is_some();
-            let differs = name.is_excluded_by(pattern) && resource.block.is_complete();
-            return (differs || is_known).then_some(differs);
+            let is_same = name.fits_pattern(pattern);
+            return (
+                name.argument,
+                is_same.filter(|is_same| *is_same || resource.block.is_complete()),
+            );
         }
         let value = evaluation.argument_or_blocks(resource, name.argument);
-        let differs = name.differs_from(&value);
-        (differs || value.is_wholly_known()).then_some(differs)
+        if value.is_null()
+            && let Some(argument) = name.prefix_argument()
+            && let Some(prefix) = evaluation.argument_pattern(resource, argument)
+            && !evaluation.argument(resource, argument).is_null()
+        {
+            // A provider that can rename the object need not replace it.
+            let can_rename = ResourceType::find(&self.row.address.resource_type)
+                .renames
+                .contains(&name.argument);
+            return (
+                argument,
+                name.fits_prefix(prefix)
+                    .filter(|is_same| *is_same || !can_rename),
+            );
+        }
+        (name.argument, name.fits_value(&value))
     }
 }

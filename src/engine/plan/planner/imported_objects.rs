@@ -17,7 +17,7 @@ use crate::identity::{
 use crate::language::eval::{Type, Value, ValueData};
 
 use super::Planner;
-use super::ids::{IdChange, NameProof, find_id_change};
+use super::ids::{IdChange, NameProof, compare_id};
 
 /// Stands for an unknown account or region where only the names in an id are compared.
 const ANY_PLACEMENT: &str = "any";
@@ -174,12 +174,19 @@ impl Planner<'_> {
     /// Why the block at an address certainly replaces an imported object, as a clause after "because".
     pub(super) fn explain_replacement(&self, row: &StateRow, address: &Address) -> Option<String> {
         let argument = self.evaluations.prove(Option::is_some, |evaluation| {
-            match find_id_change(evaluation, row, NameProof::KnownParts, || {
+            if ResourceType::find(&row.address.resource_type)
+                .recorded_names(row)
+                .is_empty()
+            {
+                return find_other_slot(evaluation, row, address);
+            }
+            match compare_id(evaluation, row, NameProof::KnownParts, || {
                 evaluation.resource_at(address)
-            }) {
+            })
+            .change()
+            {
                 Some(IdChange::Replaces(argument)) => Some(argument),
-                None => find_other_slot(evaluation, row, address),
-                Some(_) => None,
+                _ => None,
             }
         });
         let argument = argument.or_else(|| self.find_other_scope(row, address))?;

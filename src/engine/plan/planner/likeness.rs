@@ -2,7 +2,7 @@
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
 use crate::engine::plan::planner::Planner;
-use crate::engine::plan::planner::ids::{IdChange, NameProof, find_id_change};
+use crate::engine::plan::planner::ids::{NameProof, compare_id};
 use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{SearchType, TextHash};
@@ -59,10 +59,8 @@ impl Planner<'_> {
             });
         };
         let resource = || Some(certain_block.clone());
-        let id_change = find_id_change(certain, row, NameProof::KnownParts, resource);
-        if id_change.is_some_and(IdChange::is_difference)
-            || has_other_property(certain, row, &certain_block)
-        {
+        let id_change = compare_id(certain, row, NameProof::KnownParts, resource).change();
+        if id_change.is_some() || has_other_property(certain, row, &certain_block) {
             return None;
         }
         let mut likeness = Likeness::default();

@@ -3,7 +3,8 @@
 use crate::engine::plan::data_sources::{configured_id, planned_identity};
 use crate::engine::plan::ignored_removals::find_ignored_removal;
 use crate::engine::plan::model::{
-    Action, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan,
+    Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow, ResourceConfig,
+    StackPlan,
 };
 use crate::engine::plan::moves::Moves;
 use crate::identity::{Address, Mode, ProviderRules};
@@ -21,10 +22,16 @@ impl Planner<'_> {
         let mut moved = Moves::new(self.tree, stack)
             .moved_addresses(old, &|it| self.is_declared(it))
             .into_iter();
+        let mut doubts = Vec::new();
         for (at, record) in stack.records_enumerated() {
-            let (row, config) = self.plan_recorded_row(at, record, moved.next().flatten());
+            let (row, config, doubt) = self.plan_recorded_row(at, record, moved.next().flatten());
             plan.rows.push(row);
             plan.resource_configs.extend(config);
+            doubts.extend(doubt.map(|doubt| (at, doubt)));
+        }
+        self.drop_settled_doubts(&plan.rows, &mut doubts);
+        for (at, doubt) in doubts {
+            plan.rows[at].extras.update(|it| it.doubt = Some(doubt));
         }
         plan
     }
@@ -34,7 +41,7 @@ impl Planner<'_> {
         at: RowId,
         record: &RecordedRow,
         moved_to: Option<Address>,
-    ) -> (ResolvedRow, Option<ResourceConfig>) {
+    ) -> (ResolvedRow, Option<ResourceConfig>, Option<Doubt>) {
         let resource_id = self.find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
         let mut row = ResolvedRow::recorded(
             self.registry,
@@ -49,7 +56,7 @@ impl Planner<'_> {
                 .update(|it| it.refactoring_block = refactoring_block);
         }
         let outcome = self.planned_outcome(at, record, &row);
-        (row.change, row.is_uncertain) = (outcome.change, outcome.is_uncertain);
+        row.change = outcome.change;
         let ignored_removal = find_ignored_removal(
             self.stack,
             self.registry,
@@ -61,7 +68,7 @@ impl Planner<'_> {
         row.extras.update(|it| it.lookup_name = lookup_name);
         let short_id = self.find_unrecorded_short_id(&row);
         row.extras.update(|it| it.short_id = short_id);
-        (row, outcome.config)
+        (row, outcome.config, outcome.doubt)
     }
 
     fn planned_outcome(
@@ -85,7 +92,10 @@ impl Planner<'_> {
             None if self.is_undeclared(address) => {
                 PlannedOutcome::destroyed(PlanReason::Undeclared)
             }
-            None => PlannedOutcome::unknown(PlanReason::BlockNotFound(self.missing_files())),
+            None => PlannedOutcome::unknown(
+                PlanReason::BlockNotFound(self.missing_files()),
+                self.explain_unread_files(address),
+            ),
         };
         if record.row.deposed.is_some() {
             outcome = PlannedOutcome {
@@ -95,7 +105,11 @@ impl Planner<'_> {
         }
         if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
             self.limit_removal(record, row, &mut outcome.change);
-            outcome.is_uncertain = outcome.change.action == Action::Unknown;
+            outcome.doubt =
+                (outcome.change.action == Action::Unknown).then_some(Doubt::UnknownRemoval);
+        }
+        if row.resource_id.is_some() {
+            outcome.doubt = self.find_unread_block(row).or(outcome.doubt);
         }
         outcome
     }
@@ -109,7 +123,10 @@ impl Planner<'_> {
             ..
         } = resource;
         if self.tree.nodes()[resource_id.module_node].is_outdated {
-            return PlannedOutcome::unknown(PlanReason::OutdatedModule);
+            return PlannedOutcome::unknown(
+                PlanReason::OutdatedModule,
+                self.explain_unread_files(address),
+            );
         }
         let presence = self.instance_presence(address, resource_id);
         if presence == Some(false) {
@@ -124,7 +141,9 @@ impl Planner<'_> {
         // An unknown `count` or `for_each` may exclude the instance.
         if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
             outcome.change.action = Action::Unknown;
-            outcome.is_uncertain |= !self.is_declared_with_defaults(address, resource_id);
+            if !self.is_declared_with_defaults(address, resource_id) {
+                outcome.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
+            }
         }
         outcome
     }
@@ -132,9 +151,12 @@ impl Planner<'_> {
     /// The outcome of a recorded instance that its block or a module call excludes.
     fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
         if self.tree.has_unread_files_above(resource_id.module_node) {
-            PlannedOutcome::unknown(PlanReason::UnreadFiles(self.missing_files()))
+            PlannedOutcome::unknown(
+                PlanReason::UnreadFiles(self.missing_files()),
+                self.explain_unread_files(address),
+            )
         } else if self.may_move_with_module(address) {
-            PlannedOutcome::unknown(PlanReason::UnknownTool)
+            PlannedOutcome::unknown(PlanReason::UnknownTool, Doubt::UnknownRemoval)
         } else {
             PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
                 self.find_exclusion(address, resource_id),

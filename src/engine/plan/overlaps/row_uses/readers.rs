@@ -26,10 +26,7 @@ impl RowReader<'_, '_> {
         let (keys, source, doubt): (_, KeySource, _) = match rule.keys(&configured) {
             _ if is_current => (old.clone(), &recorded, None),
             keys if keys.is_empty() => (old.clone(), &recorded, Some(Doubt::UnknownName(name()))),
-            keys if row.resolved.is_uncertain => {
-                (keys, &configured, Some(Doubt::UnknownInstances(name())))
-            }
-            keys => (keys, &configured, None),
+            keys => (keys, &configured, row.resolved.extras.doubt.clone()),
         };
         let details = Arc::new(UseDetails {
             scope: self.find_scope(rule, source),
