@@ -37,6 +37,7 @@ use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use crate::base::pool::run_in_pool;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::{GivenPlan, StackDefinition, find_root};
+use crate::inputs::state::LostRows;
 use crate::views::report::{OutputSyntax, escape_output};
 use crate::views::setup::CoverageReport;
 use loaded_workspace::{LoadedWorkspace, open_workspace};
@@ -202,6 +203,13 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         }
         Err(error) => error.exit(),
     };
+    LostRows::catch(|| run_command(arguments, run_server)).unwrap_or_else(|error| {
+        print_error(&error.to_string());
+        ExitCode::from(2)
+    })
+}
+
+fn run_command(arguments: CliArgs, run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
     let result = match arguments.command {
         Some(Command::Init(arguments)) => init::run(&arguments),
         Some(Command::Check(arguments)) => run_in_pool(|| check::run(&arguments)),

@@ -302,7 +302,7 @@ mod tests {
             let state = read(text.as_bytes()).unwrap();
             let (bytes, expected) = (encode(&state).unwrap(), format!("{state:?}"));
             assert_eq!(format!("{:?}", decode(&bytes).unwrap()), expected);
-            let loader = std::sync::Arc::new(move || state.rows.clone());
+            let loader = std::sync::Arc::new(move || Some(state.rows.clone()));
             let deferred = decode_without_rows(&bytes, loader).unwrap();
             assert_eq!(format!("{deferred:?}"), expected);
         }

@@ -51,7 +51,7 @@ pub(crate) use inventory_writer::{
 pub(crate) use objects::ObjectSet;
 pub(crate) use outputs::{OutputShape, OutputShapes, PlannedShape, SequenceKind};
 pub(crate) use recognise::may_be_show_output;
-pub(crate) use rows::RecordedRows;
+pub(crate) use rows::{LostRows, RecordedRows};
 pub use saved_plan::read_whole_plan;
 
 use crate::base::cache::Digest;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::ops::Deref;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, OnceLock};
 
 use super::RecordedRow;
@@ -23,8 +24,25 @@ impl ReadRows {
     }
 }
 
-/// Loads the rows of a cached state.
-pub(crate) type RowLoader = Arc<dyn Fn() -> RecordedRows + Send + Sync>;
+/// Loads the rows of a cached state. `None` if they can no longer be read.
+pub(crate) type RowLoader = Arc<dyn Fn() -> Option<RecordedRows> + Send + Sync>;
+
+/// Ends an analysis whose cached results refer to rows that are gone. Any access to a row can notice
+/// that, so it unwinds the stack. The server then starts again, and a command fails.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "a state changed or became unreadable during this run, so there is no result: run it again"
+)]
+pub(crate) struct LostRows;
+
+impl LostRows {
+    pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Self> {
+        catch_unwind(AssertUnwindSafe(work)).map_err(|payload| match payload.downcast() {
+            Ok(lost) => *lost,
+            Err(panic) => resume_unwind(panic),
+        })
+    }
+}
 
 /// The rows of a state. Those of a cached state are loaded when they are first used.
 #[derive(Clone)]
@@ -71,8 +89,11 @@ impl Deref for RecordedRows {
             let rows = self
                 .loader
                 .as_ref()
-                .and_then(|load| load().loaded.into_inner());
-            rows.unwrap_or_default()
+                .and_then(|load| load()?.loaded.into_inner());
+            match rows {
+                Some(rows) if rows.len() == self.count => rows,
+                _ => resume_unwind(Box::new(LostRows)),
+            }
         })
     }
 }
@@ -80,5 +101,20 @@ impl Deref for RecordedRows {
 impl fmt::Debug for RecordedRows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.deref().fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_that_cannot_be_loaded_are_no_empty_state() {
+        let load = |count, loader: RowLoader| {
+            LostRows::catch(|| RecordedRows::deferred(count, loader).to_vec().len()).ok()
+        };
+        assert_eq!(load(1, Arc::new(|| None)), None);
+        assert_eq!(load(1, Arc::new(|| Some(Vec::new().into()))), None);
+        assert_eq!(load(0, Arc::new(|| Some(Vec::new().into()))), Some(0));
     }
 }

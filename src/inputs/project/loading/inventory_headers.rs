@@ -30,8 +30,7 @@ impl Workspace {
 fn read_header(path: Arc<Path>) -> Option<StateFile> {
     let stamp = FileStamp::from_path(&path);
     let header = InventoryHeader::read(&files::read_stamped(&path, stamp).ok()?)?;
-    let load_rows =
-        move || read_state(&path).map_or_else(|_| Vec::new().into(), |state| state.rows);
+    let load_rows = move || Some(read_state(&path).ok()?.rows);
     let loaded = load_state(
         Ok(header.into_state(Arc::new(load_rows))),
         LoadedState::default(),

@@ -92,7 +92,7 @@ fn find_state(cache: &Arc<Cache>, key: Digest, path: &Path) -> Option<State> {
     let load_rows = move || {
         let cached = cache.get_bytes(key).and_then(|it| binary::decode(&it));
         let state = cached.or_else(|| read_state(&path).ok());
-        state.map_or_else(|| Vec::new().into(), |state| state.rows)
+        Some(state?.rows)
     };
     binary::decode_without_rows(&bytes, Arc::new(load_rows))
 }
