@@ -4,6 +4,7 @@
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
 
 mod assumptions;
+mod collisions;
 mod heirs;
 mod imports;
 mod missing_modules;
@@ -32,8 +33,8 @@ pub(crate) struct Revision {
     pub(crate) name: Box<str>,
     /// Today's id of each older stack that may differ. `None` if it was deleted.
     successors: BTreeMap<StackId, Option<StackId>>,
-    /// The stacks whose configuration or variables have changed, by today's id.
-    edited: BTreeSet<StackId>,
+    /// The older version of each stack whose configuration or variables have changed, by today's id.
+    pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
@@ -106,13 +107,14 @@ impl Revision {
         overlay: &Overlay,
     ) -> Self {
         let successors = find_successors([older, current], &diff.stacks);
-        let (mut edited, mut abandoned_states) = (BTreeSet::new(), BTreeMap::new());
+        let (mut edited, mut abandoned_states) = (BTreeMap::new(), BTreeMap::new());
         for (&id, &successor) in &successors {
             let old = older.stacks.lazy(id);
             let new = successor.map(|id| current.stacks.lazy(id));
             edited.extend(
                 new.filter(|it| is_edited([old, it], overlay))
-                    .map(|it| it.id),
+                    .map(|it| it.id)
+                    .zip(older.stacks.get_lazy(id).cloned()),
             );
             let is_given_up = |address: &StateAddress| {
                 new.is_none_or(|new| new.find_state_address().is_some_and(|it| it != *address))
@@ -163,10 +165,6 @@ impl Revision {
     /// Whether the change adds a resource with this sign to a stack.
     pub(super) fn adds(&self, stack: StackId, sign: &MoveSign) -> bool {
         self.added.get(sign).is_some_and(|it| it.contains(&stack))
-    }
-
-    pub(crate) fn is_edited(&self, stack: StackId) -> bool {
-        self.edited.contains(&stack)
     }
 
     /// The older stack that had a state address, and has certainly given it up.

@@ -94,9 +94,17 @@ impl Snapshot {
             };
             let is_gone = (self.stacks.get_lazy(row.stack))
                 .is_some_and(|stack| stack.orphaned_copy().is_some());
-            let is_edited = (self.revision.as_ref()).is_some_and(|it| it.is_edited(row.stack))
-                && self.stacks.lazy(row.stack).plan.is_none();
-            user.doubt = match self.find_future_use(row, used, &mut user) {
+            let (mut future, mut is_edited) = (self.find_future_use(row, used, &mut user), false);
+            if let FutureUse::DependsOnObject(content) = &future {
+                is_edited = self
+                    .find_older_use(row, used)
+                    .is_some_and(|before| content.has_lost_source(&before));
+                future = content.decide(
+                    &self.address(owner).resource_type,
+                    lost.full_id.as_deref().unwrap_or_default(),
+                );
+            }
+            user.doubt = match future {
                 FutureUse::Echo => continue,
                 FutureUse::Ends => {
                     if used.mention.kind == MentionKind::Use {
@@ -111,7 +119,7 @@ impl Snapshot {
                 FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
                 FutureUse::MayStay(_) if is_edited => Some(HarmDoubt::Weak(WeakUse::Edited)),
                 FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
-                FutureUse::Stays => None,
+                FutureUse::Stays | FutureUse::DependsOnObject(_) => None,
             };
             users.add_staying(user);
         }
@@ -119,6 +127,19 @@ impl Snapshot {
             .leaving
             .sort_by_key(|user| (user.party, user.part.clone()));
         users.leaving.dedup();
+    }
+
+    /// The future of a mention in the older revision. `None` if a real plan decides instead.
+    fn find_older_use(&self, row: RowRef, used: &RowMention) -> Option<FutureUse> {
+        let (old, new) = (
+            self.revision.as_ref()?.edited.get(&row.stack)?,
+            self.stacks.lazy(row.stack),
+        );
+        if new.plan.is_some() || !old.has_same_state(new) {
+            return None;
+        }
+        let (future, _) = rows::future_use(old.force(), &self.registry, used)?;
+        Some(future.clone())
     }
 
     /// Also locates the argument of the user.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{Conflict, Harm, RowOrStack};
 
 use super::rules::stacks::missing_stack;
 use super::{Finding, Severity};
@@ -25,8 +26,22 @@ impl Finding {
         let Some(revision) = revision.filter(|_| !assumed.is_empty()) else {
             return true;
         };
-        if self.conflict.is_none() {
+        let Some(conflict) = &self.conflict else {
             return self.code == missing_stack::CHECK.code || self.cycle.is_some();
+        };
+        if needs_second_creation(snapshot, conflict) {
+            self.severity = self.severity.min(Severity::Information);
+            self.title = format!(
+                "Several stacks create one object at {}, but only the first apply can succeed",
+                revision.name
+            );
+            (self.label, self.notes) = (None, Vec::new());
+            self.add_note(
+                "this change destroys the object only if the stack that drops it has created it"
+                    .to_owned(),
+            );
+            self.help = Some("run `gantrycd-ls refresh` to see which state has it".to_owned());
+            return true;
         }
         if !self.has_custom_severity {
             self.severity = self.severity.min(Severity::Warning);
@@ -41,4 +56,25 @@ impl Finding {
         }
         true
     }
+}
+
+/// Whether a conflict is about the removal of an object that one of its sides may never have got.
+fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    let has_collided = |party: RowOrStack| {
+        let assumed = snapshot
+            .stacks
+            .get_lazy(party.stack)
+            .and_then(|stack| stack.assumed.as_ref());
+        assumed
+            .zip(party.row())
+            .is_some_and(|(state, row)| state.collided.contains(snapshot.address(row)))
+    };
+    let is_removal = conflict.harm >= Some(Harm::Breaks)
+        || conflict.overlap_use().is_some_and(|used| used.is_removal());
+    is_removal
+        && (conflict.causes.iter().copied().all(has_collided)
+            || conflict
+                .victims
+                .iter()
+                .all(|victim| has_collided(victim.party)))
 }

@@ -264,7 +264,9 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
             format!("`ignore_changes` covers the argument in {stack}, so its state may be outdated")
         }
         WeakUse::Edited => {
-            format!("this change edits {stack} too, which may end the use: check its plan")
+            format!(
+                "this change gives the argument in {stack} another source, which may end the use: check its plan"
+            )
         }
         WeakUse::NoDirectory => return None,
     })

@@ -95,7 +95,7 @@ pub(crate) enum WeakUse {
     IgnoredChanges,
     /// Only a cached state is left of the stack.
     NoDirectory,
-    /// The argument is unknown, and the change under review edits its stack too.
+    /// The argument is unknown, and the change under review gives it another source.
     Edited,
 }
 

@@ -1,5 +1,6 @@
 //! The data types of a planned stack. They use no other part of `plan`, and evaluate nothing.
 
+mod argument_content;
 mod change;
 mod configs;
 mod context;
@@ -32,6 +33,7 @@ mod successor;
 mod tags;
 mod unknown_reference;
 
+pub(crate) use argument_content::{ArgumentContent, SuppliedObject};
 pub use change::{Action, IdentityAfter};
 pub(crate) use change::{Change, ChangeEvidence, PlanEvidence};
 pub(crate) use configs::{ProviderConfig, ResourceConfig, ServingProvider};

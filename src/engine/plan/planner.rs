@@ -1,5 +1,6 @@
 //! Plans each row of a stack.
 
+mod argument_contents;
 mod assumptions;
 mod declarations;
 mod existing_resources;

@@ -306,3 +306,40 @@ fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
         assert_eq!(repository.new_findings().len(), count, "{provider}");
     }
 }
+
+#[test]
+fn the_repair_of_a_collision_passes() {
+    let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
+    let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
+    let bucket = format!(
+        r#"{BUCKET}resource "aws_s3_bucket_policy" "p" {{ bucket = aws_s3_bucket.logs.id }}"#
+    );
+    for block in [policy, secret, &bucket] {
+        let repository = Repository::new(&[("a", block), ("b", block)]);
+        for repair in ["", &block.replace("shop-logs", "b-logs")] {
+            repository.write("b/main.tf", repair);
+            let checked = repository.run("check --since=HEAD");
+            assert_eq!(checked.code, Some(0), "{checked:?}");
+            assert!(checked.out.contains("only the first apply"), "{checked:?}");
+        }
+    }
+}
+
+#[test]
+fn an_object_that_a_stack_certainly_has_is_no_collision() {
+    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    let reader = BUCKET.replace("resource", "data");
+    for (b, c, emptied) in [
+        (import, "", &["b"][..]),
+        (import, "", &["a"]),
+        ("", &reader, &["a", "b"]),
+    ] {
+        let repository =
+            Repository::new(&[("a", BUCKET), ("b", &format!("{BUCKET}{b}")), ("c", c)]);
+        for stack in emptied {
+            repository.write(&format!("{stack}/main.tf"), "");
+        }
+        let checked = repository.run("check --since=HEAD");
+        assert_eq!(checked.code, Some(1), "{emptied:?} {checked:?}");
+    }
+}

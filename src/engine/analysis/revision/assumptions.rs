@@ -48,7 +48,7 @@ struct ConcernSearch<'a> {
 impl OlderSnapshot {
     pub(super) fn find_assumptions(&self) -> HashMap<StackId, Assumptions> {
         let mut search = ConcernSearch::new(self);
-        for &id in &self.revision.edited {
+        for &id in self.revision.edited.keys() {
             if let Some(stacks @ [old, new]) = search.find_versions(id) {
                 if needs_assumed_state(stacks, &self.current) {
                     search.add_stack_without_state(old.force(), id);
@@ -86,6 +86,7 @@ impl OlderSnapshot {
         let keys = uses.map(|used| used.key).collect();
         let mut state = AssumedState::new(records.collect(), keys, list_outputs(&old.outputs));
         state.has_assumed_scope = parts.has_assumed_scope;
+        state.collided = self.find_collided_resources(old);
         // The assumed rows agree with the defaults, unless the stack gets other values.
         let uses_defaults = stacks.iter().all(|it| !it.completeness.inputs.is_partial());
         let root = new.module().filter(|_| uses_defaults);

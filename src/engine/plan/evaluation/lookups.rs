@@ -1,4 +1,4 @@
-//! Names the object that a data source finds, in a stack without a state.
+//! Names the object that a data source finds, if no state has it.
 //!
 //! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
 //! arguments find the same object in one scope and region.
@@ -15,13 +15,16 @@ use super::{BlockInstance, Evaluation, PlannedObject};
 impl Evaluation<'_> {
     /// An attribute by which other blocks refer to the object of a data source.
     pub(super) fn looked_up_reference(&self, data: &BlockInstance, name: &str) -> Option<Value> {
-        let has_state = self.stack.state.is_some() && self.stack.assumed.is_none();
-        if has_state || !data.block.is_complete() {
+        if !data.block.is_complete() {
             return None;
         }
         let lookup = Lookup::new(self.object(data.clone()));
         if let Some(attributes) = lookup.predict_id() {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
+        }
+        if self.stack.state.is_some() && self.stack.assumed.is_none() {
+            // A stand-in equals no recorded id.
+            return None;
         }
         match name.rsplit('_').next()? {
             end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.stand_in()?)),

@@ -237,6 +237,8 @@ impl SourceSearch<'_> {
             ExpressionKind::Template(template) if template.parts.len() == 1 => {}
             _ => self.found.is_transformed = true,
         }
+        // The keys now select from a result, and no longer from a source.
+        self.found.is_transformed |= matches!(path, [InstanceKey::Name(_), ..]);
         let count = self.found.attributes.len();
         for child in expression.children() {
             self.add(context, child, &[])?;

@@ -10,6 +10,7 @@ use crate::identity::{Address, IdHash, Mention, Realm};
 use crate::inputs::project::RowId;
 use crate::language::eval::Location;
 
+use super::argument_content::ArgumentContent;
 use super::change::Action;
 use super::doubt::Doubt;
 
@@ -67,6 +68,8 @@ pub(crate) enum FutureUse {
     Stays,
     MayStay(Doubt),
     Ends,
+    /// The argument does not show the id, but may still name its object.
+    DependsOnObject(Box<ArgumentContent>),
     /// `ignore_changes` covers the argument, so the state can be outdated.
     Ignored,
     /// The attribute only repeats other resources.

@@ -11,6 +11,7 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
 use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
 use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+use crate::identity::stand_in::has_stand_in;
 use crate::identity::{Address, Mode, ModulePath, ResourceType};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::RowId;
@@ -74,6 +75,17 @@ impl<'a> StackConfiguration<'a> {
         };
         let resource = evaluation.block_instance(module, block, &address.key);
         read_attribute(evaluation, &resource, address, path)
+    }
+
+    /// The same with references to objects. `None` for a stand-in, which no state has.
+    pub(super) fn resolved_argument<'v>(
+        &self,
+        address: &Address,
+        path: &str,
+    ) -> Option<KeyValues<'v>> {
+        let [_, without_defaults] = self.resolving();
+        let values = read_argument(without_defaults, address, path);
+        (!values.iter().flatten().any(|text| has_stand_in(text))).then_some(values)
     }
 
     pub(in crate::engine::plan) fn argument<'v>(
@@ -159,12 +171,16 @@ impl<'a> StackConfiguration<'a> {
                 return evaluations.choose(likely, plain);
             }
         }
-        let resolving = self.resolving.get_or_init(|| {
+        evaluations.prove_in(self.resolving().each_ref(), is_complete, evaluate)
+    }
+
+    fn resolving(&self) -> &[Evaluation<'a>; 2] {
+        let evaluations = self.evaluations;
+        self.resolving.get_or_init(|| {
             let objects = self.lasting_objects();
             [evaluations.with_defaults, evaluations.without_defaults]
                 .map(|it| it.with_objects(objects.clone()))
-        });
-        evaluations.prove_in(resolving.each_ref(), is_complete, evaluate)
+        })
     }
 
     pub(in crate::engine::plan) fn lasting_objects(&self) -> LastingObjects<'a> {

@@ -38,6 +38,8 @@ pub(in crate::engine::plan) struct OverlapRow<'a> {
     pub resolved: &'a ResolvedRow,
     pub record: Option<&'a RecordedRow>,
     pub change: Option<PlannedChange<'a>>,
+    /// Whether a reference to an object can prove the edit of a key. Resolving it is slow.
+    pub resolves_references: bool,
 }
 
 impl<'a> OverlapRow<'a> {
@@ -48,6 +50,7 @@ impl<'a> OverlapRow<'a> {
             resolved,
             record: stack.record(position),
             change: None,
+            resolves_references: false,
         }
     }
 }
@@ -240,7 +243,7 @@ impl<'a> RowReader<'a, '_> {
         };
         let is_compared = |name| self.id_arguments.get_or_init(find).contains(&name);
         (rule.role != OverlapRole::Parent || !self.provider.has_identities())
-            && !rule.naming_arguments().all(is_compared)
+            && (self.row.resolves_references || !rule.naming_arguments().all(is_compared))
     }
 
     /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
@@ -399,6 +402,10 @@ impl<'a> RowReader<'a, '_> {
             KeyInput::Attribute(path) => self.evaluate_once(input, || {
                 let recorded = self.recorded(input);
                 let edited = self.edited_argument(path);
+                // A resolved reference can be the very value that the state hides.
+                if self.row.resolves_references && recorded.contains(&None) {
+                    return recorded;
+                }
                 edited
                     .filter(|it| values::differs(it, &recorded))
                     .unwrap_or(recorded)
@@ -435,7 +442,15 @@ impl<'a> RowReader<'a, '_> {
             return self.argument_in_plan(path);
         }
         let block = self.stack.resource(self.row.resolved.resource_id?);
-        (!block.may_ignore_path(path)).then(|| self.written_argument(path))?
+        if block.may_ignore_path(path) {
+            return None;
+        }
+        if self.row.resolves_references {
+            return self
+                .configuration?
+                .resolved_argument(self.row.address, path);
+        }
+        self.written_argument(path)
     }
 
     fn argument_in_plan(&self, path: &str) -> Option<KeyValues<'a>> {

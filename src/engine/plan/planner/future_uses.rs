@@ -2,20 +2,16 @@
 //!
 //! The state proves the use. So it lasts until the configuration or a real plan proves its end.
 
-use rustc_hash::FxHashMap;
-
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
+use crate::engine::plan::evaluation::Evaluation;
 use crate::engine::plan::model::{
     Action, Doubt, FutureUse, FutureUses, IdentityAfter, ResolvedRow, RowMention, Stack, StackIds,
 };
-use crate::identity::{IdHash, Mention, Mode, is_echo, is_kept_if_unset};
+use crate::identity::{Mention, is_echo, is_kept_if_unset};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
 use super::Planner;
 use super::id_arguments::{find_argument, find_ids_in};
-use super::lookup_names::searches;
-use super::object_names::name_argument;
 
 /// A recorded row that mentions an id.
 struct UsingRow<'a> {
@@ -26,7 +22,6 @@ struct UsingRow<'a> {
 
 impl Planner<'_> {
     pub(crate) fn find_future_uses(&self, stack: &Stack) -> FutureUses {
-        let found_ids = self.find_ids_of_data_sources(stack);
         let mut uses = FutureUses::default();
         for RowMention { row, mention, .. } in StackIds::new(stack).mentions {
             let Some(record) = stack.record(row) else {
@@ -38,15 +33,7 @@ impl Planner<'_> {
                 record,
                 mention: &mention,
             };
-            let future = match self.decide(stack, &used) {
-                // The unknown argument took the id from a data source that no longer asks for it.
-                FutureUse::MayStay(Doubt::UnknownArgument(_))
-                    if found_ids.get(&mention.id) == Some(&false) =>
-                {
-                    FutureUse::Ends
-                }
-                future => future,
-            };
+            let future = self.decide(stack, &used);
             let location = resolved.resource_id.and_then(|id| {
                 let location = find_argument(self.resource(id), &mention.attribute)?;
                 self.tree.editable_location(id.module_node, location)
@@ -69,7 +56,7 @@ impl Planner<'_> {
             return FutureUse::Echo;
         }
         if stack.saved_plan().is_some() {
-            return self.decide_by_plan(stack, used);
+            return self.decide_by_plan(stack, used, value);
         }
         match (self.find_unread_block(row), value) {
             (Some(_), _) if self.is_module_excluded(address) => FutureUse::Ends,
@@ -80,12 +67,12 @@ impl Planner<'_> {
             // A forgotten object goes on using the id.
             (None, None) => FutureUse::Stays,
             (None, Some(_)) if row.change.identity_after == IdentityAfter::Gone => FutureUse::Stays,
-            (None, Some(value)) => self.decide_by_argument(used, &value),
+            (None, Some(value)) => self.decide_by_argument(stack, used, &value),
         }
     }
 
     /// The plan has ended the mention already if its attribute is known and lacks the id.
-    fn decide_by_plan(&self, stack: &Stack, used: &UsingRow) -> FutureUse {
+    fn decide_by_plan(&self, stack: &Stack, used: &UsingRow, value: Option<Value>) -> FutureUse {
         let changes = || stack.saved_plan().into_iter().flat_map(|it| &it.changes);
         let is_changed = matches!(used.row.change.action, Action::Update | Action::Replace);
         let after = changes()
@@ -96,16 +83,15 @@ impl Planner<'_> {
             || self.has_id(self.evaluation, used, &used.mention.attribute)
         {
             FutureUse::Stays
-        } else if stack.rows.iter().any(creates_object) {
-            // The unknown value is the id of a new object.
-            FutureUse::Ends
+        } else if let Some(value) = value.filter(|value| !value.is_wholly_known()) {
+            self.decide_by_argument(stack, used, &value)
         } else {
             FutureUse::MayStay(used.unknown_argument())
         }
     }
 
     /// `value` is that of the argument, without the defaults of variables.
-    fn decide_by_argument(&self, used: &UsingRow, value: &Value) -> FutureUse {
+    fn decide_by_argument(&self, stack: &Stack, used: &UsingRow, value: &Value) -> FutureUse {
         let (address, mention) = (used.row.planned_address(), used.mention);
         let recorded = used.record.row.attributes.mentions.iter();
         // Providers repeat an argument in a second attribute.
@@ -117,15 +103,10 @@ impl Planner<'_> {
                 FutureUse::MayStay(Doubt::UnknownInstances(address.to_string().into()))
             };
         }
-        if !value.is_wholly_known() {
-            FutureUse::MayStay(used.unknown_argument())
-        } else if value.is_null() && is_kept_if_unset(&address.resource_type, &mention.attribute)
-            || has_only_names(value)
-        {
-            FutureUse::Stays
-        } else {
-            FutureUse::Ends
+        if value.is_null() && is_kept_if_unset(&address.resource_type, &mention.attribute) {
+            return FutureUse::Stays;
         }
+        FutureUse::DependsOnObject(self.read_content(stack, address, mention, value).into())
     }
 
     fn has_id(&self, evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
@@ -135,33 +116,6 @@ impl Planner<'_> {
             ids.iter().any(|(id, _)| *id == used.mention.id)
         })
     }
-
-    /// The ids that data sources have found. An id maps to true if a data source may still find it.
-    fn find_ids_of_data_sources(&self, stack: &Stack) -> FxHashMap<IdHash, bool> {
-        let mut ids = FxHashMap::default();
-        for (record, row) in stack.records().zip(&stack.rows) {
-            let found = &record.row.attributes.mentions;
-            if row.address.mode == Mode::Data && !found.is_empty() {
-                let may_ask = !self.asks_for_other_object(row);
-                for mention in found {
-                    *ids.entry(mention.id).or_default() |= may_ask;
-                }
-            }
-        }
-        ids
-    }
-
-    fn asks_for_other_object(&self, row: &ResolvedRow) -> bool {
-        let has_name = |instance: BlockInstance| {
-            !searches(self.evaluation, &instance)
-                && name_argument(self.evaluation, &instance).is_some()
-        };
-        let instance = || self.evaluation.resource_at(row.planned_address());
-        row.change.identity_after != IdentityAfter::Unchanged
-            || row.lookup.is_some()
-                && row.extras.lookup_name.is_none()
-                && instance().is_some_and(has_name)
-    }
 }
 
 impl UsingRow<'_> {
@@ -169,15 +123,4 @@ impl UsingRow<'_> {
         let (address, name) = (self.row.planned_address(), &self.mention.attribute);
         Doubt::UnknownArgument(format!("{address}.{name}").into())
     }
-}
-
-fn creates_object(row: &ResolvedRow) -> bool {
-    matches!(row.change.action, Action::Create | Action::Replace)
-}
-
-/// Whether a value is a plain name, or a list of them. The provider may record the id of that name.
-fn has_only_names(value: &Value) -> bool {
-    let mut texts = value.elements().iter().chain([value]);
-    let is_name = |text: &str| !text.is_empty() && !text.trim_start().starts_with(['{', '[']);
-    texts.any(|it| it.as_text().is_some_and(is_name)) && find_ids_in(value).is_empty()
 }

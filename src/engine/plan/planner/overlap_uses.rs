@@ -1,6 +1,6 @@
 //! Adds the slots, lists and parents of a stack to its predicted rows.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use index_vec::IndexVec;
@@ -64,6 +64,9 @@ impl Planner<'_> {
             next += usize::from(has_uses);
             has_uses
         });
+        if self.without_defaults.needs_objects() {
+            self.resolve_foreign_parents(&mut finder, &plan.rows, uses);
+        }
         let unknown = plan
             .unidentified
             .iter()
@@ -75,6 +78,44 @@ impl Planner<'_> {
             .extend(self.evaluations.find_shown_scopes());
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+    }
+
+    /// Finds the contents that leave a parent of another stack through a reference, such as
+    /// `topic_arn = data.aws_sns_topic.other.arn`. Most parents are in the same stack, and are skipped.
+    fn resolve_foreign_parents(
+        &self,
+        finder: &mut OverlapFinder,
+        rows: &IndexVec<RowId, ResolvedRow>,
+        uses: &mut Vec<OverlapUse>,
+    ) {
+        let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content;
+        let parents = uses
+            .iter()
+            .filter(|used| used.role() == OverlapRole::Parent);
+        let parents = FxHashSet::from_iter(parents.map(|used| used.key));
+        let foreign = uses.iter().filter(|used| {
+            matches!(used.action, Action::Keep | Action::Update)
+                && is_content(used)
+                && !parents.contains(&used.key)
+        });
+        let mut edited = BTreeMap::new();
+        for id in BTreeSet::from_iter(foreign.map(|used| used.row)) {
+            let row = OverlapRow {
+                resolves_references: true,
+                ..OverlapRow::new(self.stack, id, &rows[id])
+            };
+            let mut found = Vec::new();
+            finder.add_uses(&row, &mut found);
+            found.retain(is_content);
+            if !found.iter().all(OverlapUse::stays) {
+                edited.insert(id, found);
+            }
+        }
+        if !edited.is_empty() {
+            uses.retain(|used| !is_content(used) || !edited.contains_key(&used.row));
+            uses.extend(edited.into_values().flatten());
+            uses.sort_by_key(|used| used.row);
+        }
     }
 
     /// An unread module, or one of the `blocks` with unknown instances, may fill a destroyed slot again.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 
+use crate::identity::Address;
 use crate::identity::overlap::OverlapKey;
 use crate::inputs::project::{StackId, StackInput, StackState, Workspace};
 use crate::inputs::state::{RecordedRow, State, StateFormat};
@@ -27,6 +28,8 @@ pub(crate) struct AssumedState {
     pub(crate) keys: BTreeSet<OverlapKey>,
     /// Whether a data source has found its object only by its name, because a scope is unknown.
     pub(crate) has_assumed_scope: bool,
+    /// The resources that it lacks if another stack has created their object first.
+    pub(crate) collided: BTreeSet<Address>,
 }
 
 impl PartialEq for AssumedState {
@@ -50,6 +53,7 @@ impl AssumedState {
             file: file.into(),
             keys,
             has_assumed_scope: false,
+            collided: BTreeSet::new(),
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Objects whose id is in the state of another stack.
 
+mod edited_users;
+
 use crate::base::text::Source;
 use crate::engine::analysis::Analyzer;
 use crate::engine::checks::{self, Finding, Findings};

@@ -1,0 +1,53 @@
+//! Finds the resources of an older revision whose creation may have failed.
+//!
+//! If two stacks create one object and the cloud refuses the second, only one state has it. The
+//! change that repairs such a collision then destroys nothing.
+
+use std::collections::BTreeSet;
+
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
+use crate::engine::plan::{Action, Stack};
+use crate::identity::Address;
+
+use super::OlderSnapshot;
+
+impl OlderSnapshot {
+    /// The resources that may have failed, with their contents: Terraform creates no policy of a
+    /// bucket after the bucket has failed.
+    pub(super) fn find_collided_resources(&self, old: &Stack) -> BTreeSet<Address> {
+        let (claims, mut found) = (&self.snapshot.claims, BTreeSet::new());
+        for row in old.rows.indices().map(|row| RowRef { stack: old.id, row }) {
+            let duplicates = claims
+                .duplicates_of_row(row)
+                .filter_map(|(duplicate, _)| duplicate.caused_by(row));
+            let mut conflicts = duplicates.chain(claims.slot_overlaps(row));
+            if conflicts.any(|conflict| self.may_have_failed(row, conflict)) {
+                let rows = claims.own_contents(row).into_iter().chain([row]);
+                found.extend(rows.map(|it| old.address(it.row).clone()));
+            }
+        }
+        found
+    }
+
+    fn may_have_failed(&self, row: RowRef, conflict: &Conflict) -> bool {
+        let (older, claims) = (&self.snapshot, &self.current.claims);
+        let is_kept = match &conflict.subject {
+            ConflictSubject::Duplicate(key) => claims
+                .rows_with_object(key)
+                .iter()
+                .any(|it| self.current.row(*it).planned_claim().is_some()),
+            ConflictSubject::Overlap(used) => claims.rows_with_key(used.key).next().is_some(),
+            _ => false,
+        };
+        let mut others = conflict.parties().filter_map(|party| party.row());
+        let may_be_first = |other: RowRef| match older.row(other).change.action {
+            Action::Import => false,
+            Action::Create => !older.knows_all_rows(other.stack),
+            _ => true,
+        };
+        // If all stacks drop the object, then one of them destroys it.
+        conflict.harm == Some(Harm::Fails)
+            && is_kept
+            && others.any(|other| other.stack != row.stack && may_be_first(other))
+    }
+}

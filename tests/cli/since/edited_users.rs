@@ -1,0 +1,55 @@
+//! The change edits the user of a deleted object too.
+
+use super::*;
+
+const USER: &str = r#"data "aws_ssm_parameter" "topic" {
+  name = "/sales"
+}
+variable "unset" {}
+locals {
+  arn = data.aws_ssm_parameter.topic.value
+}
+resource "aws_cloudwatch_metric_alarm" "a" {
+  period        = 60
+  alarm_actions = [local.arn]
+}
+"#;
+
+#[test]
+fn only_another_source_of_the_argument_makes_the_warning_a_note() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", USER)]);
+    repository.import_state("a", &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))]);
+    repository.import_state(
+        "b",
+        &[(
+            "aws_cloudwatch_metric_alarm.a",
+            json!({ "alarm_actions": [TOPIC_ARN] }),
+        )],
+    );
+    repository.write("a/main.tf", "");
+    for (old, new, severity) in [
+        ("{\n", "{\n\n  # a comment\n", "warning"),
+        (
+            "locals {",
+            "locals {\n  unused = terraform.workspace",
+            "warning",
+        ),
+        ("60", "120", "warning"),
+        ("topic", "label", "warning"),
+        (
+            "local.arn",
+            "data.aws_ssm_parameter.topic.insecure_value",
+            "warning",
+        ),
+        ("local.arn", r#"local.arn, "more""#, "warning"),
+        ("local.arn", "var.unset", "warning"),
+        ("/sales", "/orders", "information"),
+    ] {
+        repository.write("b/main.tf", USER.replace(old, new));
+        assert_eq!(
+            repository.new_findings(),
+            [format!("{severity} breaks-reader a")],
+            "{new}"
+        );
+    }
+}
