@@ -113,6 +113,34 @@ impl IdForm {
         Ok(id)
     }
 
+    pub(super) fn has_random_suffix(&self) -> bool {
+        self.templates().any(|template| {
+            matches!(
+                template.terms().next(),
+                Some(TemplateTerm::Generated(Some(_)))
+            )
+        })
+    }
+
+    /// Like [`Self::fill`], with a fixed text for each part that a data source need not know.
+    pub(super) fn fill_lookup(&self, source: KeySource) -> Option<String> {
+        let parts = self.parts.iter().map(|(prefix, template)| {
+            let text = unasked_text(template)
+                .or_else(|| evaluate(template, source, self.is_path).pop()?)?;
+            Some([*prefix, &*text].concat())
+        });
+        Some(parts.collect::<Option<String>>()? + self.end)
+    }
+
+    /// Gives an id the same fixed texts.
+    pub(super) fn to_lookup(&self, id: &str) -> Option<String> {
+        let parts = self.parts.iter().zip(self.split(id)?);
+        let parts = parts.map(|((prefix, _), (template, text))| {
+            [*prefix, unasked_text(template).as_deref().unwrap_or(text)].concat()
+        });
+        Some(parts.collect::<String>() + self.end)
+    }
+
     /// Unlike [`Self::fill`], it takes any text as a value, and all elements of a list. `None` if a
     /// template has no value, or an unknown one.
     pub(super) fn concatenate(&self, source: KeySource) -> Option<String> {
@@ -198,6 +226,16 @@ impl IdForm {
             values.push((template, value));
         }
         rest.eq_ignore_ascii_case(self.end).then_some(values)
+    }
+}
+
+/// The text for a part of an id that a lookup by name ignores: the suffix of a secret, or the path of
+/// a role.
+fn unasked_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
+    match template.terms().next()? {
+        TemplateTerm::Generated(Some(length)) => Some("?".repeat(*length).into()),
+        TemplateTerm::Input(KeyInput::Attribute("path"), _) => Some("/".into()),
+        _ => None,
     }
 }
 

@@ -68,6 +68,9 @@ pub(crate) struct ResourceType {
     /// The type that this type is an alias for. A data source of that type can ask for its object
     /// by the name of the alias.
     pub alias_of: Option<&'static str>,
+    /// If its data source needs an object of another type: that type, and the argument with the
+    /// `name` or the id of that object.
+    pub reads: Option<(&'static str, &'static str)>,
 
     /// The prefix of its short id, such as `subnet`.
     pub(super) short_id: Option<&'static str>,
@@ -215,6 +218,46 @@ impl ResourceType {
         ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
     }
 
+    /// Whether the arguments of its data source and the placement select exactly one id.
+    pub(crate) fn is_read_by_name(&self) -> bool {
+        let has_lookup = self
+            .data_source
+            .as_ref()
+            .is_some_and(|data| !data.lookup.is_empty());
+        self.has_predictable_id()
+            || self.reads.is_some()
+            || has_lookup && self.id.iter().any(IdForm::has_random_suffix)
+    }
+
+    /// The argument of its data source for an argument of the object.
+    pub(crate) fn reading_argument<'a>(&'a self, name: &'a str) -> &'a str {
+        if let (Some((_, argument)), "name") = (self.reads, name) {
+            return argument;
+        }
+        let mut lookup = self.data_source.iter().flat_map(|data| &data.lookup);
+        lookup
+            .find(|(_, own)| *own == name)
+            .map_or(name, |(argument, _)| argument)
+    }
+
+    /// The id of an object with a random suffix, in the form of [`Self::to_lookup_id`].
+    pub(crate) fn fill_lookup_id(
+        &self,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> Option<String> {
+        let form = self.id.iter().find(|form| form.has_random_suffix())?;
+        form.fill_lookup(&|input| read_input(input, arguments, placement))
+    }
+
+    /// An id without the parts that a data source need not know.
+    pub(crate) fn to_lookup_id(&self, id: &str) -> String {
+        self.id
+            .iter()
+            .find_map(|form| form.to_lookup(id))
+            .unwrap_or_else(|| id.to_owned())
+    }
+
     /// The argument whose value an import takes in place of the full id.
     pub(crate) fn imported_name(&self) -> Option<&'static str> {
         match self.generated_id {
@@ -350,8 +393,13 @@ impl ResourceType {
         row: &'a StateRow,
         part: PlacementPart,
     ) -> Option<&'a str> {
+        self.find_placement(self.recorded_id(row)?, part)
+    }
+
+    /// The same for any id of this type.
+    pub(crate) fn find_placement<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
         match &self.id[..] {
-            [form] => form.placement_in(self.recorded_id(row)?, part),
+            [form] => form.placement_in(id, part),
             _ => None,
         }
     }

@@ -72,7 +72,10 @@ impl Snapshot {
         }
         Victims::update_all(with_blocks.into_iter(), |victim| {
             if victim.location.is_none() {
-                victim.location = self.target_location(victim.party);
+                victim.location = match self.claims.find_new_read(victim) {
+                    Some(read) => self.read_location(victim.party.stack, read),
+                    None => self.target_location(victim.party),
+                };
             }
         });
     }

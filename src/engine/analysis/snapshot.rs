@@ -14,7 +14,7 @@ use crate::engine::claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
 };
 use crate::engine::plan::{
-    DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
+    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
 };
 use crate::identity::{Address, Identity, IdentityRegistry, Trace};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
@@ -523,6 +523,16 @@ impl Snapshot {
     ) -> Option<Location> {
         let location = stack.resource(resource_id).base().header_location();
         self.shown_location(stack, resource_id.module_node, location)
+    }
+
+    /// The same for the block of a new read.
+    pub(crate) fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
+        let stack = &self.stacks[stack];
+        self.shown_location(
+            stack,
+            read.block.node(),
+            read.block.find(stack).base().header_location(),
+        )
     }
 
     /// The nearest text that the user can edit, for a location in the module of `node`.

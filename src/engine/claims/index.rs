@@ -34,6 +34,8 @@ pub(crate) struct ClaimIndex {
     pub(super) key_entries: ClaimTable,
     /// Like `entries`, for the ids that rows mention or lose.
     pub(super) id_entries: ClaimTable,
+    /// Like `entries`, for the objects that blocks ask for without a row.
+    pub(super) read_entries: ClaimTable,
     /// The stacks with a row that loses ids.
     pub(super) losing_stacks: OrdSet<StackId>,
     /// Like `entries`, for the ids that searches have found, and for their possible owners.
@@ -134,6 +136,9 @@ impl ClaimIndex {
         let mut diff = ClaimIndexDiff::default();
         let (mut changes, mut has_possible_reads) = (Vec::new(), false);
         diff.shared.extend(self.search_keys());
+        let ids = BTreeSet::from_iter(stacks.iter().map(|(stack, _)| *stack));
+        diff.shared
+            .extend(self.objects_of_new_reads(&ids).map(SharedKey::Object));
         for (stack, new) in stacks {
             self.searched_stacks.forget_rows(stack, new.is_none());
             let old = self.stacks.get(&stack).cloned();
@@ -155,6 +160,8 @@ impl ClaimIndex {
         }
         if !changes.is_empty() {
             self.apply_changes(&changes, &mut diff);
+            diff.shared
+                .extend(self.objects_of_new_reads(&ids).map(SharedKey::Object));
         }
         if has_possible_reads {
             let states = self.states_that_lose_outputs().cloned();
@@ -168,6 +175,7 @@ impl ClaimIndex {
         let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
         let before = self.clone();
         self.entries.replace(&old.entries, &new.entries);
+        self.update_new_reads(changes);
         let mut readers = BTreeSet::new();
         for change in changes {
             match &change.new {

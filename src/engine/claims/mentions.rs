@@ -284,7 +284,7 @@ impl StackFacts {
         }
     }
 
-    fn has_realm(&self, wanted: Option<&Realm>) -> bool {
+    pub(super) fn has_realm(&self, wanted: Option<&Realm>) -> bool {
         self.realms().any(|realm| realm == wanted)
     }
 

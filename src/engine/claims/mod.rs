@@ -15,6 +15,7 @@ mod harm;
 mod index;
 mod keys;
 mod mentions;
+mod new_readers;
 mod object_uses;
 mod order;
 mod outputs;

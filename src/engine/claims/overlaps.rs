@@ -361,10 +361,15 @@ impl<'a> KeyUser<'a> {
             .filter(|user| user.used.role() == OverlapRole::Parent);
         let managers = managers.filter(|user| user.used.stays() && user.has_identity_of(self));
         let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
+        // A new content can go into a successor of the parent.
+        let has_successor = users
+            .staying
+            .iter()
+            .any(|at| users.all[*at].used.role() == OverlapRole::Parent);
         let contents = users.find_harmed(self, &users.staying, |other| {
             other.used.role() == OverlapRole::Content
                 // An imported object exists already.
-                && (!other.used.is_new() || other.used.action == Action::Import)
+                && (other.used.action != Action::Create || !has_successor && !other.stack.has_empty_state)
                 && !managers.contains(&other.stack.id)
         });
         let has_content = |effect| {

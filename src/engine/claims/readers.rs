@@ -19,6 +19,7 @@ impl ClaimIndex {
             owner.role.action.removes_object() && !owner.has_equal_successor(&uses.managers)
         });
         let id = LookupName::certain(key.id.clone());
+        let new_readers = self.new_readers(key);
         let conflicts = owners.filter_map(|owner| {
             let readers = uses.readers.iter().filter_map(|reader| {
                 let victim = Victim::new(reader.row(), !reader.object.timing.is_recorded());
@@ -26,6 +27,11 @@ impl ClaimIndex {
             });
             let victims = readers
                 .chain(arguments.iter().map(|victim| (victim.clone(), &id)))
+                .chain(
+                    new_readers
+                        .iter()
+                        .map(|(victim, name)| (victim.clone(), name)),
+                )
                 .filter_map(|(reader, wanted)| self.as_victim(owner, reader, wanted));
             Conflict::with_readers(
                 ConflictSubject::ReadObject(key.clone()),

@@ -51,7 +51,7 @@ pub(crate) use mentioned_ids::{FutureUse, LostIds, OwnedIds, RowMention, StackId
 pub(super) use mentioned_ids::{FutureUses, IdArgument, RecordedIds};
 pub(crate) use moved_object::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
 pub(crate) use new_address::{Move, NewAddress, NewAddresses};
-pub(crate) use new_read::NewRead;
+pub(crate) use new_read::{NewRead, ReadingBlock};
 pub(crate) use outcome::PlannedOutcome;
 pub(crate) use outputs::{OutputRead, ReadTarget, RemoteState, StackOutputs};
 pub(super) use overlap_use::UseDetails;

@@ -14,6 +14,7 @@ mod imports;
 mod likeness;
 mod lookup_names;
 mod moved_objects;
+mod moved_readers;
 mod new_addresses;
 mod new_reads;
 mod new_resources;

@@ -96,6 +96,19 @@ impl BlockRef {
         }
     }
 
+    /// Like [`Self::resource`], but an `ephemeral` block counts as a data source.
+    pub(crate) fn resource_or_ephemeral(&self) -> Option<(Mode, &str, &str)> {
+        self.resource().or_else(|| {
+            let block = self.block();
+            match (block.keyword, &block.labels[..]) {
+                ("ephemeral", [resource_type, name]) => {
+                    Some((Mode::Data, resource_type.text, name.text))
+                }
+                _ => None,
+            }
+        })
+    }
+
     /// Whether a valid ignore comment opts the block out.
     pub(crate) fn is_opted_out(&self) -> bool {
         self.file.is_opted_out(self.id)

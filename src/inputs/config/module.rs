@@ -42,6 +42,8 @@ pub struct Module {
     pub(crate) has_endpoint_object: bool,
     /// Hashes of mode, type and name with the index of the resource, sorted.
     resource_hashes: Box<[(u32, u32)]>,
+    /// `ephemeral` blocks, in order. No state has a row for them.
+    pub(crate) ephemeral_blocks: Vec<MergedBlock>,
     /// `provider` blocks, in order.
     providers: Vec<MergedBlock>,
     /// `module` blocks by name.
@@ -141,6 +143,7 @@ impl Module {
             first_data_source: 0,
             has_endpoint_object: false,
             resource_hashes: Box::default(),
+            ephemeral_blocks: Vec::new(),
             providers: Vec::new(),
             calls: NamedBlocks::default(),
             variables: NamedBlocks::default(),
@@ -197,6 +200,9 @@ impl Module {
             ("terraform", []) => return self.settings.push(block_ref),
             ("locals", []) => return self.locals.push(block_ref),
             ("moved" | "removed" | "import", []) => return self.refactorings.push(block_ref),
+            ("ephemeral", [_, _]) => {
+                return self.ephemeral_blocks.push(MergedBlock::new(block_ref));
+            }
             ("check", _) => return self.checks.push(block_ref),
             ("module", [_]) => &mut unsorted.calls,
             ("variable", [_]) => &mut unsorted.variables,
@@ -238,6 +244,10 @@ impl Module {
             ("module", Some(name)) => self.calls.get_mut(name),
             ("variable", Some(name)) => self.variables.get_mut(name),
             ("output", Some(name)) => self.outputs.get_mut(name),
+            ("ephemeral", _) => self
+                .ephemeral_blocks
+                .iter_mut()
+                .find(|it| it.base().resource_or_ephemeral() == block_ref.resource_or_ephemeral()),
             _ => block.resource().and_then(|(mode, resource_type, name)| {
                 let index = self.resource_index(mode, resource_type, name)?;
                 self.resources.get_mut(index)
@@ -475,7 +485,7 @@ impl Module {
         if let Some(argument) = resource.attribute("provider") {
             return ProviderRef::from_expression(&argument.value);
         }
-        let (_, resource_type, _) = resource.base().resource()?;
+        let (_, resource_type, _) = resource.base().resource_or_ephemeral()?;
         let name = split_at_byte(resource_type, b'_').map_or(resource_type, |(name, _)| name);
         resource.is_complete().then(|| ProviderRef::from_name(name))
     }

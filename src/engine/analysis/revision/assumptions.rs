@@ -199,7 +199,11 @@ impl<'a> ConcernSearch<'a> {
         );
         let reads = self.readers.find(object, Some(owner));
         let key = LazyCell::new(|| find_assumed_key(&self.older.snapshot, object));
-        for found in &reads {
+        // No state has a row for an ephemeral resource.
+        for found in reads
+            .iter()
+            .filter(|found| found.read.block.data_source().is_some())
+        {
             let parts = self.parts.entry(found.stack).or_default();
             (parts.reads).extend((*key).clone().map(|key| (found.read.address.clone(), key)));
             parts.has_assumed_scope |= found.is_scope_assumed;

@@ -49,13 +49,13 @@ pub(super) fn find_orphaned_reads(
             ))
         });
         let new = search.find(&object, None).into_iter();
-        let new = new.map(|it| {
-            (
+        let new = new.filter_map(|it| {
+            Some((
                 it.stack,
-                it.read.block,
+                it.read.block.data_source()?,
                 &it.read.address,
                 it.is_scope_assumed,
-            )
+            ))
         });
         let reads = recorded.chain(new);
         found.extend(

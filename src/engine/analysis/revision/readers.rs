@@ -114,7 +114,7 @@ impl<'a> ReaderSearch<'a> {
             Some(*stack) != successor && is_in_realm(self.current.stacks.lazy(*stack), &object.key)
         });
         let reads = reads.filter_map(|&(stack, read)| {
-            let is_scope_assumed = read.id.as_ref() != Some(&object.key.id);
+            let is_scope_assumed = !read.asks_for(&object.key.resource_type, &object.key.id);
             let has_other_scope = read.id.is_some() && object.missing_scope.is_none();
             let is_only_match = || self.is_only_match((stack, read), object, successor);
             (!is_scope_assumed || !has_other_scope && is_only_match() == Some(true)).then_some(

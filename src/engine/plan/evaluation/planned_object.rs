@@ -79,7 +79,7 @@ impl Evaluation<'_> {
 
 impl PlannedObject for ConfiguredObject<'_> {
     fn resource_type(&self) -> &str {
-        let resource = self.resource.block.base().resource();
+        let resource = self.resource.block.base().resource_or_ephemeral();
         resource.map_or("", |(_, resource_type, _)| resource_type)
     }
 

@@ -1,19 +1,89 @@
-//! A data source that asks for an object which it has not read before.
+//! A block that asks for an object which no row of it records.
+
+use std::fmt;
 
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::Address;
-use crate::inputs::project::{ResourceId, RowId};
+use crate::identity::{Address, Mode, ModulePath, ResourceType};
+use crate::inputs::config::MergedBlock;
+use crate::inputs::project::{NodeId, ResourceId, RowId, StackInput};
 
-/// A new or edited data source that certainly asks for one object by its name or id.
+/// A new or edited data source, or an ephemeral resource. It certainly asks for one object by its name or id.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct NewRead {
+    /// An ephemeral resource has the mode of a data source here.
     pub address: Address,
-    pub block: ResourceId,
+    pub block: ReadingBlock,
     /// The row with the object that it has read before the edit.
     pub previous: Option<RowId>,
     pub name: ArcStr,
-    /// The id of an object with this name, if that is predictable.
+    /// The id of an object with this name, if its scope is known. A generated part is `?`.
     pub id: Option<ArcStr>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum ReadingBlock {
+    Data(ResourceId),
+    /// Has the position among the `ephemeral` blocks of the module.
+    Ephemeral(NodeId, usize),
+}
+
+impl NewRead {
+    pub(crate) fn object_type(&self) -> &str {
+        let own = self.address.resource_type.as_str();
+        ResourceType::find(own)
+            .reads
+            .map_or(own, |(object_type, _)| object_type)
+    }
+
+    pub(crate) fn asks_for(&self, resource_type: &str, id: &str) -> bool {
+        let known = ResourceType::find(resource_type);
+        let has_id = |wanted: &ArcStr| {
+            wanted == id
+                || *wanted != self.name && known.to_lookup_id(wanted) == known.to_lookup_id(id)
+        };
+        self.object_type() == resource_type && self.id.as_ref().is_some_and(has_id)
+    }
+}
+
+/// The address as Terraform prints it.
+impl fmt::Display for NewRead {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.block.data_source().is_some() {
+            return write!(f, "{}", self.address);
+        }
+        if !self.address.module.steps().is_empty() {
+            write!(f, "{}.", self.address.module)?;
+        }
+        let rest = Address {
+            module: ModulePath::default(),
+            mode: Mode::Managed,
+            ..self.address.clone()
+        };
+        write!(f, "ephemeral.{rest}")
+    }
+}
+
+impl ReadingBlock {
+    pub(crate) fn data_source(self) -> Option<ResourceId> {
+        match self {
+            Self::Data(id) => Some(id),
+            Self::Ephemeral(..) => None,
+        }
+    }
+
+    pub(crate) fn node(self) -> NodeId {
+        match self {
+            Self::Data(id) => id.module_node,
+            Self::Ephemeral(node, _) => node,
+        }
+    }
+
+    pub(crate) fn find(self, stack: &StackInput) -> &MergedBlock {
+        match self {
+            Self::Data(id) => stack.resource(id),
+            Self::Ephemeral(node, position) => &stack.node_module(node).ephemeral_blocks[position],
+        }
+    }
 }

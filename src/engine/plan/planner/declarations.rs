@@ -258,7 +258,7 @@ impl<'a> Planner<'a> {
 }
 
 /// Whether a block has an instance with this key. `None` if it is unknown.
-fn has_instance(
+pub(super) fn has_instance(
     evaluation: &Evaluation,
     instance: InstanceId,
     block: &MergedBlock,

@@ -1,92 +1,223 @@
-//! Finds the data sources that ask for an object which they have not read before.
+//! Finds the `data` and `ephemeral` blocks that ask for an object which no row of theirs records.
+
+use std::cell::LazyCell;
+use std::rc::Rc;
+use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rustc_hash::FxHashSet;
+use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
-use crate::engine::plan::model::{IdentityAfter, NewRead, StackPlan};
-use crate::identity::{Address, Mode, StateRow};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlacedProvider, PlannedObject};
+use crate::engine::plan::model::{IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan};
+use crate::identity::naming::id_prefixes;
+use crate::identity::{Address, Mode, PlacementPart, ResourceType, StateRow};
+use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
-use super::ids::has_predictable_id;
+use super::declarations::has_instance;
 use super::lookup_names::searches;
 use super::object_names::name_argument;
+
+/// Finds a part of the placement that neither a provider block nor its resources show.
+type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
 impl Planner<'_> {
     /// Sorted by address.
     pub(super) fn find_new_reads(&self, plan: &StackPlan) -> Vec<NewRead> {
+        let rows = plan
+            .rows
+            .iter_enumerated()
+            .filter(|(_, row)| row.address.mode == Mode::Data);
+        let rows = FxHashMap::from_iter(rows.map(|(id, row)| (row.planned_address(), (id, row))));
+        let placements = LazyCell::new(|| self.find_read_placements(plan));
+        let fallback = |provider: &PlacedProvider, part| {
+            let found = placements.iter().filter(|(other, it, _)| {
+                *it == part && other.key == provider.key && other.source == provider.source
+            });
+            let mut values = found.map(|(.., value)| value);
+            let first = values.next()?;
+            values.all(|value| value == first).then(|| first.clone())
+        };
         let mut reads = Vec::new();
-        let mut known = FxHashSet::default();
-        for (id, row) in plan.rows.iter_enumerated() {
-            let block = row.resource_id.filter(|_| row.address.mode == Mode::Data);
-            let Some(block) = block else {
-                continue;
-            };
-            known.insert(row.planned_address());
-            let may_ask_for_another = match row.change.identity_after {
-                IdentityAfter::Unchanged => {
-                    row.lookup.is_some() && row.extras.lookup_name.is_none()
-                }
-                IdentityAfter::Reads(_) => true,
-                _ => false,
-            };
-            if may_ask_for_another {
-                let previous = self.stack.record(id).map(|_| id);
-                reads.extend(self.new_read(row.planned_address(), block, previous));
+        for (id, row) in rows
+            .values()
+            .filter(|(_, row)| may_ask_for_unrecorded_object(row))
+        {
+            if let Some(block) = row.resource_id {
+                let previous = self.stack.record(*id).map(|_| *id);
+                reads.extend(self.new_read(
+                    row.planned_address(),
+                    ReadingBlock::Data(block),
+                    previous,
+                    &fallback,
+                ));
             }
         }
-        for block in self.predictable_data_sources() {
-            let (instances, _) = self.instances(block);
-            let new = instances.iter().filter(|(it, _)| !known.contains(it));
-            reads.extend(new.filter_map(|(address, _)| self.new_read(address, block, None)));
+        for block in self.list_reading_blocks() {
+            let modules = self.evaluation.module_instances(block.node());
+            for (address, _) in self.instances_in(block.find(self.stack), &modules).0 {
+                if block.data_source().is_none() || !rows.contains_key(&address) {
+                    reads.extend(self.new_read(&address, block, None, &fallback));
+                }
+            }
         }
-        reads.sort_unstable_by(|a, b| a.address.cmp(&b.address));
+        reads.sort_by(|a, b| a.address.cmp(&b.address));
         reads
     }
 
-    /// The `data` blocks of the types whose names give an id.
-    fn predictable_data_sources(&self) -> impl Iterator<Item = ResourceId> {
-        self.tree.current_nodes().flat_map(|(module_node, node)| {
-            let blocks = node.module.data_sources();
-            blocks.filter_map(move |(resource, block)| {
-                let (_, data_type, _) = block.base().resource()?;
-                has_predictable_id(data_type).then_some(ResourceId::new(module_node, resource))
-            })
+    /// The blocks of the types whose names show their object.
+    fn list_reading_blocks(&self) -> impl Iterator<Item = ReadingBlock> {
+        let blocks = self.tree.current_nodes().flat_map(|(id, node)| {
+            let data = node
+                .module
+                .data_sources()
+                .map(move |(at, _)| ReadingBlock::Data(ResourceId::new(id, at)));
+            data.chain(
+                (0..node.module.ephemeral_blocks.len())
+                    .map(move |at| ReadingBlock::Ephemeral(id, at)),
+            )
+        });
+        blocks.filter(|block| {
+            let header = block.find(self.stack).base().resource_or_ephemeral();
+            header.is_some_and(|(_, data_type, _)| ResourceType::find(data_type).is_read_by_name())
         })
     }
 
     fn new_read(
         &self,
         address: &Address,
-        block: ResourceId,
+        block: ReadingBlock,
         previous: Option<RowId>,
+        fallback: PlacementFallback,
     ) -> Option<NewRead> {
-        let instance = self.evaluation.resource_at(address)?;
-        if searches(self.evaluation, &instance)
-            || self.stack.is_ignored(Some(block))
-            || !self.resource(block).is_complete()
+        let declared = block.find(self.stack);
+        if !self.stack.completeness.is_deployed()
+            || searches(
+                self.evaluation,
+                &find_instance(self.evaluation, address, declared)?,
+            )
+            || self.stack.is_ignored(block.data_source())
+            || !declared.is_complete()
         {
             return None;
         }
         let name = self.evaluations.prove(Option::is_some, |evaluation| {
-            let (_, name) = name_argument(evaluation, &evaluation.resource_at(address)?)?;
-            name.to_visible_text()
+            let instance = find_instance(evaluation, address, declared)?;
+            match ResourceType::find(&address.resource_type).reads {
+                Some((_, argument)) => evaluation.argument(&instance, argument).to_visible_text(),
+                None => name_argument(evaluation, &instance)?.1.to_visible_text(),
+            }
         })?;
-        self.is_certainly_created(address).then(|| NewRead {
+        let module = self.without_defaults.find_instance(&address.module)?;
+        let is_declared = self.has_module_instance(&address.module)
+            && has_instance(self.without_defaults, module, declared, &address.key) == Some(true);
+        if !self.evaluations.accepts(is_declared) {
+            return None;
+        }
+        let id = self.evaluations.prove(Option::is_some, |evaluation| {
+            if id_prefixes().any(|prefix| name.starts_with(prefix)) {
+                return Some(ArcStr::from(&*name));
+            }
+            self.predict_read_id(evaluation, address, declared, fallback)
+        });
+        Some(NewRead {
             address: address.clone(),
             block,
             previous,
             name: ArcStr::from(&*name),
-            id: (self.evaluations).prove(Option::is_some, |it| self.predict_read_id(it, address)),
+            id,
         })
     }
 
-    fn predict_read_id(&self, evaluation: &Evaluation, address: &Address) -> Option<ArcStr> {
-        let object = evaluation.object_at(address)?;
-        let provider = evaluation.placed_provider(&object.resource)?;
-        let source = provider.source.as_str().into();
-        let row = StateRow::new(address.clone(), source, object.predict_id()?);
+    fn predict_read_id(
+        &self,
+        evaluation: &Evaluation,
+        address: &Address,
+        block: &MergedBlock,
+        fallback: PlacementFallback,
+    ) -> Option<ArcStr> {
+        let object = evaluation.object(find_instance(evaluation, address, block)?);
+        let (provider, behavior) = (
+            evaluation.placed_provider(&object.resource)?,
+            object.id_provider()?,
+        );
+        let known = ResourceType::find(&address.resource_type);
+        let argument = |name: &str| object.argument(known.reading_argument(name));
+        let placement = |part| {
+            let label = || (part == PlacementPart::Account).then(|| object.label())?;
+            object
+                .placement(part)
+                .or_else(|| fallback(&provider, part))
+                .or_else(label)
+        };
+        if !known.has_predictable_id() {
+            let read = known
+                .reads
+                .map_or(known, |(object_type, _)| ResourceType::find(object_type));
+            return read.fill_lookup_id(&argument, &placement).map(ArcStr::from);
+        }
+        let attributes = behavior.predict_id(&address.resource_type, &argument, &placement)?;
+        let row = StateRow::new(address.clone(), provider.source.as_str().into(), attributes);
         Some(self.registry.look_up(&row, false).ok()?.id)
     }
+
+    /// The placements in which data sources have found an object by nothing but its name. A stack
+    /// that only reads has no other evidence of its account.
+    fn find_read_placements(
+        &self,
+        plan: &StackPlan,
+    ) -> Vec<(Rc<PlacedProvider>, PlacementPart, Arc<str>)> {
+        let (evaluation, mut found) = (self.evaluation, Vec::new());
+        for (row, record) in plan.rows.iter().zip(self.stack.records()) {
+            if let Some(object) = &row.lookup
+                && record.inventory_verdict().is_none()
+                && let Some(data) = evaluation.resource_at(row.planned_address())
+                && data.block.provider_arguments().len() == 1
+                && name_argument(evaluation, &data)
+                    .is_some_and(|(_, name)| name.as_text().is_some_and(|text| !text.contains(':')))
+                && let Some(provider) = evaluation.placed_provider(&data)
+                && !provider.is_turned_off()
+            {
+                let known = ResourceType::find(&row.address.resource_type);
+                let [account, region] = [PlacementPart::Account, PlacementPart::Region]
+                    .map(|part| Some((part, known.find_placement(&object.id, part)?)));
+                // The policies and parameters of AWS itself belong to no account.
+                let account = account.filter(|(_, id)| provider.rules.behavior.is_scope_id(id));
+                found.extend(
+                    account
+                        .into_iter()
+                        .chain(region)
+                        .map(|(part, value)| (provider.clone(), part, value.into())),
+                );
+            }
+        }
+        found
+    }
+}
+
+fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
+    match row.change.identity_after {
+        IdentityAfter::Unchanged if row.lookup.is_some() => row.extras.lookup_name.is_none(),
+        IdentityAfter::Unchanged => {
+            row.extras.doubt.is_none()
+                && ResourceType::find(&row.address.resource_type)
+                    .reads
+                    .is_some()
+        }
+        IdentityAfter::Reads(_) => true,
+        _ => false,
+    }
+}
+
+fn find_instance<'b>(
+    evaluation: &Evaluation,
+    address: &Address,
+    block: &'b MergedBlock,
+) -> Option<BlockInstance<'b>> {
+    Some(evaluation.block_instance(
+        evaluation.find_instance(&address.module)?,
+        block,
+        &address.key,
+    ))
 }

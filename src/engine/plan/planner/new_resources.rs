@@ -163,7 +163,7 @@ impl<'a> Planner<'a> {
         modules: &Option<InstancePaths>,
     ) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
         let (mut instances, mut are_all_known) = (Vec::new(), modules.is_some());
-        let Some((mode, resource_type, name)) = block.base().resource() else {
+        let Some((mode, resource_type, name)) = block.base().resource_or_ephemeral() else {
             return (instances, are_all_known);
         };
         for &(module_instance, ref path) in modules.iter().flatten() {

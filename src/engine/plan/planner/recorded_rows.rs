@@ -19,9 +19,10 @@ impl Planner<'_> {
         let (stack, mut plan) = (self.stack, StackPlan::default());
         plan.rows.reserve(stack.records().len());
         let old = stack.records().map(|record| &record.row.address);
-        let mut moved = Moves::new(self.tree, stack)
-            .moved_addresses(old, &|it| self.is_declared(it))
-            .into_iter();
+        let mut moved =
+            Moves::new(self.tree, stack).moved_addresses(old, &|it| self.is_declared(it));
+        self.add_moved_readers(&mut moved);
+        let mut moved = moved.into_iter();
         let mut doubts = Vec::new();
         for (at, record) in stack.records_enumerated() {
             let (row, config, doubt) = self.plan_recorded_row(at, record, moved.next().flatten());

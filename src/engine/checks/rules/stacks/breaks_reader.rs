@@ -43,8 +43,8 @@
 //!   state counts only for their types.
 //!
 //! A reader whose state exists and is empty was destroyed, so the finding is only information. A stack
-//! that was never applied has no state, and its reads of outputs count. A new data source counts
-//! only if it has the ARN or the short id.
+//! that was never applied has no state, and its reads of outputs count. A new data source and an
+//! `ephemeral` block count if [their arguments show the object](../prediction.md#new-readers).
 //!
 //! A `terraform_remote_state` inside a module that is not installed gives no finding, because
 //! gantrycd-ls does not store which state it has read.

@@ -2,7 +2,8 @@
 //!
 //! Azure deletes a resource group with everything in it, and AWS deletes a security group with its
 //! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
-//! the apply fails halfway. The message says which, or names both.
+//! the apply fails halfway. The message says which, or names both. If no state has the contents yet,
+//! the finding is a warning.
 //!
 //! [Keep the parent](../next-apply.md#the-fix-keep-the-object), or delete the contents first. If you
 //! give them another parent, read the plan: most types are then replaced, and lose their data.
@@ -43,8 +44,10 @@
 use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
+use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
+use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -60,6 +63,22 @@ pub(crate) const CHECK: Check = Check {
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (used, noun) = (wording.used, wording.noun());
     let (_, stacks) = wording.stack_names();
+    let is_imported = |row| wording.snapshot.row(row).change.action == Action::Import;
+    if !wording.has_recorded_victim() && !wording.conflict.victim_rows().any(is_imported) {
+        let title = format!(
+            "The next apply destroys {} that a new resource of {stacks} needs",
+            with_article(noun)
+        );
+        let finding = wording
+            .finding(&CHECK, title, &format!("needs the {noun}"))
+            .with_severity(Severity::Warning)
+            .with_note(format!(
+                "{} cannot be created without it",
+                wording.row_names()
+            ))
+            .with_help(format!("keep the {noun}, or change {stacks}"));
+        return Some(wording.with_removal(finding));
+    }
     let contents = match wording.conflict.victims.len() {
         1 => "a resource".to_owned(),
         count => format!("{count} resources"),

@@ -79,7 +79,7 @@ impl<'a> EarlyRead<'a> {
             }
             ConflictSubject::Order(WaitReason::NewObject(read)) => {
                 let noun = object_noun(&read.address.resource_type);
-                let location = snapshot.resource_location(reader, read.block)?;
+                let location = snapshot.read_location(reader.id, read)?;
                 (location, format!("the {noun} `{}`", read.name))
             }
             _ => return None,

@@ -18,12 +18,13 @@ const MAX_NOTES: usize = 3;
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let owner = conflict.causing_row()?;
     let action = snapshot.row(owner).change.action;
-    let victims = worst_of_each_stack(conflict);
+    let victims = worst_of_each_stack(snapshot, conflict);
     let first = *victims.first()?;
     let is_emptied = snapshot.claims_of(conflict).empties_object(owner);
-    let is_read = first.part.is_none() || is_search(snapshot, first);
+    let argument = harmed_argument(snapshot, first);
+    let is_read = argument.is_none() || is_search(snapshot, first);
     let verb = if is_read { "read" } else { "use" };
-    let (severity, consequence) = match first.part {
+    let (severity, consequence) = match argument {
         _ if is_emptied => (
             Severity::Warning,
             "a new object gets the same id, but not the data",
@@ -89,9 +90,9 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
 }
 
 /// One victim for each stack, from the worst harm to the mildest.
-fn worst_of_each_stack(conflict: &Conflict) -> Vec<&Victim> {
+fn worst_of_each_stack<'a>(snapshot: &Snapshot, conflict: &'a Conflict) -> Vec<&'a Victim> {
     let rank = |victim: &Victim| {
-        let is_user = victim.part.is_some();
+        let is_user = harmed_argument(snapshot, victim).is_some();
         (!victim.is_harmed(), is_user, victim.doubt.is_some())
     };
     let mut victims = Vec::from_iter(conflict.victims.iter());
@@ -101,10 +102,21 @@ fn worst_of_each_stack(conflict: &Conflict) -> Vec<&Victim> {
     victims
 }
 
+/// `None` for a block that asks for the object by its name or id.
+fn harmed_argument<'a>(snapshot: &Snapshot, victim: &'a Victim) -> Option<&'a str> {
+    match snapshot.claims.find_new_read(victim) {
+        Some(_) => None,
+        None => victim.part.as_deref(),
+    }
+}
+
 fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
     let name = snapshot.describe_party(victim.party);
     match &victim.part {
         _ if is_search(snapshot, victim) => describe_search(snapshot, victim),
+        Some(block) if harmed_argument(snapshot, victim).is_none() => {
+            format!("{block} of {name} reads it")
+        }
         Some(attribute) => format!("{name} has its id in `{attribute}`"),
         None => format!("{name} reads it"),
     }
@@ -112,6 +124,8 @@ fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
 
 #[cfg(test)]
 mod data_tests;
+#[cfg(test)]
+mod new_reader_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

@@ -1,0 +1,115 @@
+//! Finds the new address of a data source whose label, key or module has changed.
+//!
+//! Terraform reads a data source again in each plan, so it needs no `moved` block. The recorded row
+//! still shows which object the same question finds, also if no name predicts that.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashSet;
+
+use crate::engine::plan::model::ResolvedRow;
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::RecordedRow;
+
+use super::Planner;
+
+/// Each old data source is compared with at most this many new ones of its type.
+const MAX_CANDIDATES: usize = 64;
+
+impl Planner<'_> {
+    /// `moved` has an element for each recorded row, or is empty if none moves.
+    pub(super) fn add_moved_readers(&self, moved: &mut Vec<Option<Address>>) {
+        let (mut taken, mut gone) = (FxHashSet::default(), BTreeMap::<_, Vec<_>>::new());
+        for (at, record) in self.stack.records().enumerate() {
+            let address = moved
+                .get(at)
+                .and_then(Option::as_ref)
+                .unwrap_or(&record.row.address);
+            if address.mode == Mode::Managed
+                || !ProviderRules::for_type(&address.resource_type).has_identities()
+            {
+                continue;
+            }
+            let is_gone = match self.find_resource(address) {
+                Some(id) => self.instance_presence(address, id) == Some(false),
+                None => self.is_undeclared(address),
+            };
+            if is_gone {
+                gone.entry(&record.row.address.resource_type)
+                    .or_default()
+                    .push((at, record));
+            } else {
+                taken.insert(address.clone());
+            }
+        }
+        for (data_type, mut old) in gone {
+            moved.resize(self.stack.record_count(), None);
+            let mut new = self.list_data_sources(data_type);
+            new.retain(|address| !taken.contains(address));
+            old.retain(|(at, record)| {
+                let found = new
+                    .iter()
+                    .take(MAX_CANDIDATES)
+                    .position(|address| self.asks_for_recorded_object(record, address));
+                if let Some(position) = found {
+                    moved[*at] = Some(new.remove(position));
+                }
+                found.is_none()
+            });
+            // One block in place of another is the same as an edit of its arguments.
+            if let ([(at, record)], [address]) = (&old[..], &new[..])
+                && self.may_reach_recorded_object(record, address)
+            {
+                moved[*at] = Some(address.clone());
+            }
+        }
+    }
+
+    fn list_data_sources(&self, data_type: &str) -> Vec<Address> {
+        let mut addresses = Vec::new();
+        for (id, node) in self.tree.current_nodes() {
+            for (at, block) in node.module.data_sources() {
+                if block
+                    .base()
+                    .resource()
+                    .is_some_and(|(_, it, _)| it == data_type)
+                {
+                    let (instances, _) = self.instances(ResourceId::new(id, at));
+                    addresses.extend(instances.into_iter().map(|(address, _)| address));
+                }
+            }
+        }
+        addresses
+    }
+
+    fn asks_for_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
+        let mut row =
+            ResolvedRow::recorded(self.registry, record, self.find_resource(address), false);
+        row.extras
+            .update(|it| it.moved_to = Some(address.clone().into()));
+        let name = self.lookup_name(&row, Some(record));
+        name.is_some_and(|name| name.doubt.is_none())
+            && self.may_reach_recorded_object(record, address)
+    }
+
+    /// False if the provider of a block has another account or region than a recorded ARN.
+    fn may_reach_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
+        let (Some(arn), Some(provider)) = (
+            &record.row.attributes.arn,
+            self.evaluation.provider_at(address),
+        ) else {
+            return true;
+        };
+        let mut parts = [PlacementPart::Region, PlacementPart::Account]
+            .into_iter()
+            .zip(arn.split(':').skip(3));
+        parts.all(|(part, recorded)| {
+            recorded.is_empty()
+                || provider
+                    .configured
+                    .get(part)
+                    .is_none_or(|value| **value == *recorded)
+        })
+    }
+}
