@@ -47,6 +47,11 @@ pub trait Scope {
         self.file(path).is_some()
     }
 
+    /// The number of bytes in a file, if it is known.
+    fn file_size(&self, path: &str) -> Option<usize> {
+        Some(self.file(path)?.len())
+    }
+
     /// Whether a [file](Self::file) is certainly missing, so that reading it is an error.
     fn lacks_file(&self, _path: &str) -> bool {
         false

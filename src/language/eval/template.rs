@@ -284,6 +284,10 @@ impl Scope for TemplateScope<'_> {
         self.files.file(path)
     }
 
+    fn file_size(&self, path: &str) -> Option<usize> {
+        self.files.file_size(path)
+    }
+
     fn has_file(&self, path: &str) -> bool {
         self.files.has_file(path)
     }

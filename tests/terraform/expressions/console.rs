@@ -50,6 +50,10 @@ impl From<Answer> for String {
 
 /// Evaluates expressions in a module with this `main.tf`.
 pub fn evaluate(main: &str, expressions: &[String]) -> Vec<Answer> {
+    evaluate_with(Tool::Terraform, main, expressions)
+}
+
+pub fn evaluate_with(tool: Tool, main: &str, expressions: &[String]) -> Vec<Answer> {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("main.tf"), main).unwrap();
     let template = include_str!("greeting.tftpl");
@@ -64,20 +68,25 @@ pub fn evaluate(main: &str, expressions: &[String]) -> Vec<Answer> {
             length < 50_000
         });
         let (chunk, after) = rest.split_at(fits.count());
-        evaluate_chunk(directory.path(), chunk, &mut answers);
+        evaluate_chunk(tool, directory.path(), chunk, &mut answers);
         rest = after;
     }
     answers
 }
 
-fn evaluate_chunk(directory: &std::path::Path, chunk: &[String], answers: &mut Vec<Answer>) {
+fn evaluate_chunk(
+    tool: Tool,
+    directory: &std::path::Path,
+    chunk: &[String],
+    answers: &mut Vec<Answer>,
+) {
     let questions: Vec<String> = chunk
         .iter()
         .map(|it| {
             format!("try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), issensitive({it})]), \"!\")")
         })
         .collect();
-    let mut console = Tool::Terraform
+    let mut console = tool
         .command(directory)
         .args(["console", "-no-color"])
         .stdin(Stdio::piped())
@@ -96,8 +105,8 @@ fn evaluate_chunk(directory: &std::path::Path, chunk: &[String], answers: &mut V
             return;
         }
         let (first, second) = chunk.split_at(chunk.len() / 2);
-        evaluate_chunk(directory, first, answers);
-        evaluate_chunk(directory, second, answers);
+        evaluate_chunk(tool, directory, first, answers);
+        evaluate_chunk(tool, directory, second, answers);
         return;
     }
     let text = String::from_utf8(output.stdout).unwrap();

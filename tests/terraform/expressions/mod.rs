@@ -21,6 +21,7 @@ use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
 
 use console::Answer;
 
+use crate::support::programs::Tool;
 use crate::support::terraform;
 
 /// `main.tf` as a scope.
@@ -185,6 +186,27 @@ fn known_values_equal_those_of_terraform() {
     missing.retain(|expression| !expression.contains("(\"nosuch\")"));
     let share = missing.len() as f64 / known as f64;
     assert!(share < 0.033, "{share} are unknown: {missing:#?}");
+}
+
+#[test]
+fn hashes_networks_times_and_encodings_equal_those_of_both_tools() {
+    let (known, rest) = include_str!("computations.txt")
+        .split_once("# Only the tools know these.\n")
+        .unwrap();
+    let (unknown, only_tofu) = rest.split_once("# Only OpenTofu has these.\n").unwrap();
+    let main = module();
+    for (tool, name, own) in [
+        (Tool::Terraform, "computations_terraform", ""),
+        (Tool::OpenTofu, "computations_tofu", only_tofu),
+    ] {
+        let expressions = Vec::from_iter([known, unknown, own].concat().lines().map(String::from));
+        let answers = terraform::recorded_by(tool, name, || {
+            console::evaluate_with(tool, &main, &expressions)
+        });
+        let (wrong, missing, _) = compare(&expressions, &Module::read(&main), &answers);
+        assert!(wrong.is_empty(), "{name}: {}", wrong.join("\n"));
+        assert_eq!(missing, Vec::from_iter(unknown.lines()), "{name}");
+    }
 }
 
 #[test]

@@ -110,6 +110,10 @@ impl Scope for EvaluationScope<'_> {
         self.evaluation.report_limit(limit, self.instance, location);
     }
 
+    fn file_size(&self, path: &str) -> Option<usize> {
+        self.evaluation.find_file(path).map(|(_, size)| size)
+    }
+
     fn has_file(&self, path: &str) -> bool {
         self.evaluation.find_file(path).is_some()
     }

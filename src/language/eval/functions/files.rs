@@ -14,6 +14,9 @@ const PATH: ValueSpec = TEXT.allow(UNKNOWN | SENSITIVE);
 /// The cost of opening a file.
 const STEPS_PER_FILE: usize = 20;
 
+/// Users hash large archives, and thousands of assets. These must not use up the limits of a stack.
+const MAX_ENCODED_FILE: usize = 64 * 1024;
+
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("abspath", &[TEXT], TEXT, |evaluator, args| {
         let path = text(&args[0])?;
@@ -58,6 +61,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("fileset", &[TEXT, TEXT], ANY, |evaluator, args| {
         let files = find_files(evaluator, text(&args[0])?, text(&args[1])?);
         Ok(files.unwrap_or_else(|| Value::unknown_of(Type::set(Type::Text))))
+    }),
+    fixed("pathexpand", &[TEXT], TEXT, |it, args| {
+        or_unknown(it, visible_path(&args[0]).map(Value::text))
     }),
     fixed("templatestring", &[TEXT, ANY], TEXT, |evaluator, args| {
         let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
@@ -130,6 +136,20 @@ pub(super) fn read_file(
     }
     let bytes = evaluator.scope.file(path);
     Ok(bytes.filter(|it| evaluator.spend_steps(STEPS_PER_FILE + it.len() / BYTES_PER_STEP)))
+}
+
+/// A hash or an encoding of the file in the first argument.
+pub(super) fn encode_file(
+    evaluator: &Evaluator<'_>,
+    args: &[Value],
+    encode: fn(&[u8]) -> String,
+) -> EvalResult {
+    let size = visible_path(&args[0]).and_then(|path| evaluator.scope.file_size(path));
+    if size.is_none_or(|size| size > MAX_ENCODED_FILE) {
+        return Ok(evaluator.unsupported());
+    }
+    let bytes = read_file(evaluator, &args[0])?;
+    or_unknown(evaluator, bytes.map(|bytes| Value::text(&encode(&bytes))))
 }
 
 /// The text of a path. `None` if it is unknown, or starts at the home directory.

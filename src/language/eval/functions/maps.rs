@@ -7,6 +7,8 @@ use super::*;
 use crate::language::eval::convert::{convert, with_unknown_type};
 use crate::language::eval::value::{KeyLookup, PartialObject, ValueEntry};
 
+const TEXTS_BY_KEY: ValueSpec = ValueSpec::new(|| Type::map(Type::list(Type::Text)));
+
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("keys", &[COLLECTION.allow(UNKNOWN)], ANY, keys),
     variadic(
@@ -17,6 +19,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         lookup,
     ),
     variadic("merge", &[], VERBATIM.allow(UNKNOWN_CONTENT), ANY, merge),
+    fixed("transpose", &[TEXTS_BY_KEY], TEXTS_BY_KEY, transpose),
     fixed("values", &[COLLECTION], ANY, values),
     fixed("zipmap", &[TEXTS.allow(SENSITIVE), COLLECTION], ANY, zipmap),
 ];
@@ -169,4 +172,23 @@ fn zipmap(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     };
     let key_marks: Marks = keys.iter().map(|key| key.marks).collect();
     Ok(value.with_marks(marks | key_marks))
+}
+
+fn transpose(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args[0].is_wholly_known() {
+        return Ok(Value::unknown());
+    }
+    let mut keys: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for entry in args[0].entries() {
+        if entry.value.is_null() {
+            return Err(EvalError);
+        }
+        for element in entry.value.elements() {
+            keys.entry(text(element)?).or_default().push(&entry.key);
+        }
+    }
+    let entries = keys
+        .into_iter()
+        .map(|(name, keys)| ValueEntry::new(name, Value::texts(keys)));
+    Ok(ValueData::Map(Type::list(Type::Text), entries.collect()).into())
 }

@@ -1,19 +1,25 @@
-//! Terraform's functions, as far as tags, `count` and `for_each` use them.
+//! The functions of Terraform and OpenTofu whose arguments decide their result.
 //!
 //! The result of every other function is unknown. So is the result of these where a function
 //! returns [`Value::unknown`].
 
 mod choices;
 mod conversions;
+mod encodings;
 mod files;
 mod format;
+mod hashes;
 pub(super) mod json;
 mod maps;
+mod networks;
+mod numbers;
 mod patterns;
 mod sequences;
 mod sets;
 mod texts;
+mod times;
 pub(super) mod yaml;
+mod yaml_encoding;
 
 pub(super) use patterns::RegexCache;
 
@@ -139,12 +145,24 @@ const FAMILIES: &[&[Function]] = &[
     sets::FUNCTIONS,
     texts::FUNCTIONS,
     yaml::FUNCTIONS,
+    // The search is linear, so the rare functions come last.
+    encodings::FUNCTIONS,
+    hashes::FUNCTIONS,
+    networks::FUNCTIONS,
+    numbers::FUNCTIONS,
+    times::FUNCTIONS,
+    yaml_encoding::FUNCTIONS,
 ];
 
 /// Finds a function by its name.
 pub(super) fn find(name: &str) -> Option<&'static Function> {
     let mut functions = FAMILIES.iter().copied().flatten();
     functions.find(|function| function.name == name)
+}
+
+/// `None` stands for a result that is not computed here, or for an error.
+fn or_unknown(evaluator: &Evaluator<'_>, result: Option<Value>) -> EvalResult {
+    Ok(result.unwrap_or_else(|| evaluator.unsupported()))
 }
 
 fn text(value: &Value) -> Result<&str, EvalError> {

@@ -6,11 +6,18 @@ use crate::language::eval::set::ValueSet;
 use crate::language::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
+    fixed(
+        "chunklist",
+        &[LIST.allow(SENSITIVE), NUMBER],
+        ANY,
+        chunklist,
+    ),
     fixed("compact", &[TEXTS], TEXTS, compact),
     variadic("concat", &[], COLLECTION.allow(UNKNOWN), ANY, concat),
     fixed("distinct", &[LIST], ANY, distinct),
     fixed("flatten", &[COLLECTION], ANY, flatten),
     fixed("length", &[COLLECTION.allow(UNKNOWN)], NUMBER, length),
+    fixed("matchkeys", &[LIST, LIST, LIST], ANY, matchkeys),
     variadic("max", &[], NUMBER, NUMBER, |_, args| {
         let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
         Ok(numbers.into_iter().max().ok_or(EvalError)?.into())
@@ -41,6 +48,47 @@ fn sequence_like(collection: &Value, elements: Vec<Value>) -> Value {
         _ => ValueData::Tuple(elements.into()),
     };
     Value::from(data).with_marks(collection.marks)
+}
+
+fn chunklist(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let list = Value::from(args[0].data.clone());
+    let size = match integer(&args[1])? {
+        0 => usize::MAX,
+        size => usize::try_from(size).map_err(|_| EvalError)?,
+    };
+    let chunks = list
+        .elements()
+        .chunks(size)
+        .map(|chunk| sequence_like(&list, chunk.to_vec()));
+    Ok(Value::from(ValueData::List(list.ty(), chunks.collect())).with_marks(args[0].marks))
+}
+
+fn matchkeys(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args.iter().all(Value::is_wholly_known) {
+        return Ok(Value::unknown());
+    }
+    let ty = unify(&[args[1].ty(), args[2].ty()]).ok_or(EvalError)?;
+    let (keys, mut wanted) = (convert(&args[1], &ty)?, ValueSet::default());
+    if args[1].elements().len() != args[0].elements().len() {
+        return Err(EvalError);
+    }
+    let searched = convert(&args[2], &ty)?;
+    if !keys.is_wholly_known() || !searched.is_wholly_known() {
+        return Ok(evaluator.unsupported());
+    }
+    searched
+        .elements()
+        .iter()
+        .for_each(|key| wanted.insert(key));
+    let mut found = Vec::new();
+    for (value, key) in args[0].elements().iter().zip(keys.elements()) {
+        match wanted.contains(evaluator, key) {
+            Some(true) => found.push(value.clone()),
+            Some(false) => {}
+            None => return Ok(Value::unknown()),
+        }
+    }
+    Ok(sequence_like(&args[0], found))
 }
 
 fn compact(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {

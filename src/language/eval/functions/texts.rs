@@ -34,6 +34,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         let decoded = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
         Ok(decoded.map_or_else(Value::unknown, |decoded| Value::text(&decoded)))
     }),
+    fixed("indent", &[NUMBER, TEXT], TEXT, indent),
+    fixed("strrev", &[TEXT], TEXT, |evaluator, args| {
+        let characters = graphemes(evaluator, text(&args[0])?);
+        or_unknown(
+            evaluator,
+            characters.map(|it| Value::text(&String::from_iter(it.into_iter().rev()))),
+        )
+    }),
     variadic("join", &[TEXT], TEXTS, TEXT, join),
     fixed("lower", &[TEXT], TEXT, |evaluator, args| {
         Ok(match text(&args[0])? {
@@ -116,6 +124,19 @@ fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             c => single_char(c.to_uppercase()),
         }
     }))
+}
+
+fn indent(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (width, lines) = (
+        usize::try_from(integer(&args[0])?).map_err(|_| EvalError)?,
+        text(&args[1])?,
+    );
+    if !evaluator.allows_text(width.saturating_mul(lines.split('\n').count())) {
+        return Ok(Value::unknown());
+    }
+    Ok(Value::text(
+        &lines.replace('\n', &format!("\n{}", " ".repeat(width))),
+    ))
 }
 
 fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
