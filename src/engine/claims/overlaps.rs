@@ -369,7 +369,8 @@ impl<'a> KeyUser<'a> {
         let contents = users.find_harmed(self, &users.staying, |other| {
             other.used.role() == OverlapRole::Content
                 // An imported object exists already.
-                && (other.used.action != Action::Create || !has_successor && !other.stack.has_empty_state)
+                && (other.used.action != Action::Create
+                    || !has_successor && other.used.doubt.is_none() && !other.stack.has_empty_state)
                 && !managers.contains(&other.stack.id)
         });
         let has_content = |effect| {

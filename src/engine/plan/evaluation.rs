@@ -93,6 +93,8 @@ pub(crate) struct Evaluation<'a> {
     needs_objects: Cell<bool>,
     /// Whether the addresses of clusters and servers are [opaque](Value::opaque), and not unknown.
     follows_addresses: bool,
+    /// Whether the outputs of other stacks are unknown.
+    hides_outputs: bool,
     /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
     key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
@@ -155,6 +157,7 @@ impl<'a> Evaluation<'a> {
             lasting_objects: None,
             needs_objects: Cell::new(false),
             follows_addresses: false,
+            hides_outputs: false,
             key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),

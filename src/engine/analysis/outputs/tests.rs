@@ -216,6 +216,30 @@ fn a_new_resource_follows_a_replaced_parent() {
 }
 
 #[test]
+fn a_new_reader_follows_the_output_of_a_replaced_object() {
+    let a = r#"resource "aws_s3_bucket" "logs" { bucket = "renamed" }
+output "id" { value = aws_s3_bucket.logs.id }"#;
+    let rows = "aws_s3_bucket.logs arn=arn:aws:s3:::logs .bucket=logs .id=logs\noutput.id=\"logs\"";
+    for (b, harm) in [
+        (
+            r#"data "aws_s3_bucket" "b" { bucket = local.x }"#,
+            "error breaks-reader",
+        ),
+        (
+            r#"resource "aws_s3_bucket_policy" "p" { bucket = local.x }"#,
+            "warning destroys-parent",
+        ),
+    ] {
+        for (read, expected) in [("remote.id", ""), (r#""logs""#, harm)] {
+            assert_worst(
+                &stacks(Wiring::RemoteState, [a, rows], read, [b, "output.y"]),
+                expected,
+            );
+        }
+    }
+}
+
+#[test]
 fn a_new_resource_does_not_use_the_old_id_of_an_output() {
     let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = aws_security_group.new.id } }";
     let b = "# sg-0000000000000000a\nresource 'aws_lb' 'l' { security_groups = [local.x] }";

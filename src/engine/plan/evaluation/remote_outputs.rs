@@ -10,6 +10,15 @@ use crate::language::eval::{Marks, Value};
 use super::{BlockInstance, Evaluation};
 
 impl Evaluation<'_> {
+    /// An evaluation without the outputs of other stacks. `None` if the stack reads none. The apply
+    /// that removes an object also changes the output with its id, so that id proves no harm.
+    pub(in crate::engine::plan) fn without_outputs(&self) -> Option<Self> {
+        (!self.stack.readable_states.is_empty()).then(|| Self {
+            hides_outputs: true,
+            ..self.with_inputs(self.inputs)
+        })
+    }
+
     /// The attribute of a data source that has the outputs of a state. `None` if they are unknown.
     pub(super) fn remote_outputs(&self, data: &BlockInstance, attribute: &str) -> Option<Value> {
         let states = &self.stack.readable_states;
@@ -24,7 +33,9 @@ impl Evaluation<'_> {
     }
 
     fn read_outputs(&self, state: &ReadableState, keeps_sets: bool) -> Option<Value> {
-        if self.follows_addresses {
+        if self.hides_outputs {
+            None
+        } else if self.follows_addresses {
             Some(state.outputs_with_addresses(keeps_sets))
         } else {
             state.outputs(keeps_sets)

@@ -20,6 +20,8 @@ pub(crate) struct NewRead {
     pub name: ArcStr,
     /// The id of an object with this name, if its scope is known. A generated part is `?`.
     pub id: Option<ArcStr>,
+    /// Whether the name comes from an output of another stack, and so changes with that output.
+    pub follows_output: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -43,7 +45,9 @@ impl NewRead {
             wanted == id
                 || *wanted != self.name && known.to_lookup_id(wanted) == known.to_lookup_id(id)
         };
-        self.object_type() == resource_type && self.id.as_ref().is_some_and(has_id)
+        !self.follows_output
+            && self.object_type() == resource_type
+            && self.id.as_ref().is_some_and(has_id)
     }
 }
 

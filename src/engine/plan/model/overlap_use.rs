@@ -29,7 +29,8 @@ pub(crate) struct OverlapUse {
     pub effect: OverlapEffect,
     pub details: Option<Arc<UseDetails>>,
     /// The reason why the next apply may end a recorded use, although no file shows that. For a
-    /// destroyed slot: the reason why the apply may fill it again.
+    /// destroyed slot: the reason why the apply may fill it again. For a new content: the reason why
+    /// it may get another parent.
     pub doubt: Option<Arc<Doubt>>,
 }
 

@@ -62,6 +62,12 @@ impl Planner<'_> {
                 }
             }
         }
+        if let Some(evaluation) = self.evaluation.without_outputs() {
+            for read in &mut reads {
+                read.follows_output =
+                    find_name(&evaluation, &read.address, read.block.find(self.stack)).is_none();
+            }
+        }
         reads.sort_by(|a, b| a.address.cmp(&b.address));
         reads
     }
@@ -103,11 +109,7 @@ impl Planner<'_> {
             return None;
         }
         let name = self.evaluations.prove(Option::is_some, |evaluation| {
-            let instance = find_instance(evaluation, address, declared)?;
-            match ResourceType::find(&address.resource_type).reads {
-                Some((_, argument)) => evaluation.argument(&instance, argument).to_visible_text(),
-                None => name_argument(evaluation, &instance)?.1.to_visible_text(),
-            }
+            find_name(evaluation, address, declared)
         })?;
         let module = self.without_defaults.find_instance(&address.module)?;
         let is_declared = self.has_module_instance(&address.module)
@@ -127,6 +129,7 @@ impl Planner<'_> {
             previous,
             name: ArcStr::from(&*name),
             id,
+            follows_output: false,
         })
     }
 
@@ -207,6 +210,14 @@ fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
         }
         IdentityAfter::Reads(_) => true,
         _ => false,
+    }
+}
+
+fn find_name(evaluation: &Evaluation, address: &Address, block: &MergedBlock) -> Option<Arc<str>> {
+    let instance = find_instance(evaluation, address, block)?;
+    match ResourceType::find(&address.resource_type).reads {
+        Some((_, argument)) => evaluation.argument(&instance, argument).to_visible_text(),
+        None => name_argument(evaluation, &instance)?.1.to_visible_text(),
     }
 }
 

@@ -78,6 +78,28 @@ impl Planner<'_> {
             .extend(self.evaluations.find_shown_scopes());
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+        self.mark_parents_from_outputs(plan);
+    }
+
+    /// Adds a doubt to each new content that may take its parent from an output of another stack.
+    fn mark_parents_from_outputs(&self, plan: &mut StackPlan) {
+        let Some(evaluation) = self.evaluation.without_outputs() else {
+            return;
+        };
+        for used in &mut plan.overlap_uses {
+            let address = plan.rows[used.row].planned_address();
+            if used.action == Action::Create
+                && used.role() == OverlapRole::Content
+                && let Some(resource) = evaluation.resource_at(address)
+                && let Some(path) = used
+                    .rule()
+                    .naming_attributes()
+                    .find(|path| !evaluation.argument_at(&resource, path).is_wholly_known())
+            {
+                used.doubt =
+                    Some(Doubt::UnknownArgument(format!("{address}.{path}").into()).into());
+            }
+        }
     }
 
     /// Finds the contents that leave a parent of another stack through a reference, such as
