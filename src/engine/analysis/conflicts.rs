@@ -1,8 +1,9 @@
 //! Runs all searches for conflicts, and locates their victims.
 
 use crate::engine::claims::{
-    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
+    Conflict, ConflictSubject, HarmDoubt, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
 };
+use crate::engine::plan::Doubt;
 
 use super::Snapshot;
 
@@ -19,6 +20,9 @@ impl Snapshot {
                 if self.claims.removed_objects.contains(key) {
                     let aliases = self.claims.alias_readers(key, self.stacks.ids());
                     conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
+                    conflicts
+                        .iter_mut()
+                        .for_each(|it| self.doubt_names_from_outputs(it));
                     for owner in self.claims.removing_rows(key) {
                         self.add_used_object(owner, &mut conflicts);
                         self.add_broken_searches(owner, &mut conflicts);
@@ -43,6 +47,22 @@ impl Snapshot {
         self.locate_victims(&mut conflicts);
         conflicts.extend(self.reshaped_outputs(key));
         conflicts
+    }
+
+    /// A data source that takes its name from an output of the owner may follow it to a new object.
+    fn doubt_names_from_outputs(&self, conflict: &mut Conflict) {
+        if !matches!(conflict.subject, ConflictSubject::ReadObject(_)) {
+            return;
+        }
+        let owner = conflict.causes[0].stack;
+        for victim in conflict.victims.to_mut() {
+            if let (Some(row), None) = (victim.party.row(), &victim.doubt)
+                && self.unstable_output_owners(row).contains(&owner)
+            {
+                let address = self.planned_address(row).to_string();
+                victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
+            }
+        }
     }
 
     fn locate_victims(&self, conflicts: &mut [Conflict]) {

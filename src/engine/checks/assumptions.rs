@@ -30,6 +30,10 @@ impl Finding {
             return self.code == missing_stack::CHECK.code || self.cycle.is_some();
         };
         if needs_second_creation(snapshot, conflict) {
+            if conflict.is_mutual() {
+                // Only the assumption gives both states this object.
+                return false;
+            }
             self.severity = self.severity.min(Severity::Information);
             self.title = format!(
                 "Several stacks create one object at {}, but only the first apply can succeed",
@@ -58,7 +62,7 @@ impl Finding {
     }
 }
 
-/// Whether a conflict is about the removal of an object that one of its sides may never have got.
+/// Whether a conflict is about an existing object that one of its sides may never have got.
 fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let has_collided = |party: RowOrStack| {
         let assumed = snapshot
@@ -71,7 +75,7 @@ fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     };
     let is_removal = conflict.harm >= Some(Harm::Breaks)
         || conflict.overlap_use().is_some_and(|used| used.is_removal());
-    is_removal
+    (is_removal || conflict.harm == Some(Harm::Overwrites))
         && (conflict.causes.iter().copied().all(has_collided)
             || conflict
                 .victims

@@ -237,6 +237,18 @@ output "id" { value = aws_s3_bucket.logs.id }"#;
             );
         }
     }
+    let applied = [
+        r#"data "aws_s3_bucket" "b" { bucket = local.x }"#,
+        "data.aws_s3_bucket.b arn=arn:aws:s3:::logs",
+    ];
+    let fixture = Fixture::new(&stacks(
+        Wiring::RemoteState,
+        [a, rows],
+        "remote.id",
+        applied,
+    ));
+    let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
+    assert!(findings[0].conflict.as_ref().unwrap().is_doubtful());
 }
 
 #[test]

@@ -25,8 +25,8 @@ pub(crate) struct ArgumentContent {
     pub doubt: Option<Doubt>,
     /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
     pub objects: Vec<SuppliedObject>,
-    /// What it reads from data sources, without their labels. `None` if it has other unknown sources.
-    pub reads: Option<BTreeSet<String>>,
+    /// The type and the question of each data source in it. `None` if it has other unknown sources.
+    pub reads: Option<BTreeSet<(ArcStr, String)>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -84,10 +84,15 @@ impl ArgumentContent {
     /// Whether an edit has taken away a source that may have supplied the id.
     pub(crate) fn has_lost_source(&self, before: &FutureUse) -> bool {
         match (before, &self.reads) {
-            (FutureUse::DependsOnObject(before), Some(reads)) => before
-                .reads
-                .as_ref()
-                .is_some_and(|old| !old.is_subset(reads)),
+            (FutureUse::DependsOnObject(before), Some(reads)) => {
+                before.reads.as_ref().is_some_and(|old| {
+                    // An output in place of a parameter is mostly another way to the same id.
+                    let has_old_types = reads
+                        .iter()
+                        .all(|(new, _)| old.iter().any(|(it, _)| it == new));
+                    has_old_types && !old.is_subset(reads)
+                })
+            }
             // Only a default makes the argument unknown, and that default no longer has the id.
             (FutureUse::Stays, Some(reads)) => reads.is_empty(),
             _ => false,

@@ -88,6 +88,7 @@ fn has_results_of((stack, id): (&Stack, RowId), (wanted, wanted_id): (&Stack, Ro
         })
     });
     has_uses
+        && (row.has_certain_lookup() || !wanted_row.has_certain_lookup())
         && (row.change.action.removes_object() || !wanted_row.change.action.removes_object())
         && (wanted_row.planned_claim()).is_none_or(|it| row.planned_claim() == Some(it))
         && (wanted_row.planned_lookup()).is_none_or(|it| row.planned_lookup() == Some(it))

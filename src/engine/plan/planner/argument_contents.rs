@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use arcstr::ArcStr;
+
 use crate::engine::plan::evaluation::{BlockInstance, SourceAttribute};
 use crate::engine::plan::model::{
     ArgumentContent, Doubt, IdentityAfter, ResolvedRow, Stack, SuppliedObject,
@@ -120,7 +122,11 @@ impl Planner<'_> {
     }
 
     /// See [`ArgumentContent::reads`].
-    fn describe_reads(&self, address: &Address, argument: &str) -> Option<BTreeSet<String>> {
+    fn describe_reads(
+        &self,
+        address: &Address,
+        argument: &str,
+    ) -> Option<BTreeSet<(ArcStr, String)>> {
         let (evaluation, mut reads) = (self.evaluation, BTreeSet::new());
         let resource = evaluation.resource_at(address)?;
         if evaluation
@@ -146,12 +152,8 @@ impl Planner<'_> {
                 }
             };
             // `value` and `insecure_value` are one answer, but two outputs of a state are not.
-            reads.insert(format!(
-                "{} {} {:?}",
-                address.resource_type,
-                value_to_json(&question)?,
-                path.get(1..)?
-            ));
+            let question = format!("{} {:?}", value_to_json(&question)?, path.get(1..)?);
+            reads.insert((address.resource_type.clone(), question));
         }
         (!sources.has_other_source && !sources.is_transformed && !reads.is_empty()).then_some(reads)
     }

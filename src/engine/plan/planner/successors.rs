@@ -10,7 +10,7 @@ use crate::engine::plan::model::{
     Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
 };
 use crate::identity::naming::id_segments;
-use crate::identity::{Address, Mode};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
 use crate::inputs::project::{NodeId, ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 
@@ -22,6 +22,13 @@ type PossibleName = (SuccessorName, Option<Doubt>);
 
 /// Recorded rows, by their address after `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
+
+/// Whether the new object of a row is in another region, where no reader of the old one looks.
+fn leaves_region(row: &ResolvedRow) -> bool {
+    let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
+    let argument = behavior.placement_argument(PlacementPart::Region);
+    argument.is_some_and(|name| row.change.reason() == Some(PlanReason::Replaced(name)))
+}
 
 impl Planner<'_> {
     /// The possible successors of all objects that the next apply removes.
@@ -89,7 +96,9 @@ impl Planner<'_> {
         let (instances, are_all_known) = self.instances(id);
         for (address, _) in instances {
             let replaced = recorded.get(&address).copied();
-            if replaced.is_some_and(|(row, _)| !row.change.action.removes_object()) {
+            if replaced
+                .is_some_and(|(row, _)| !row.change.action.removes_object() || leaves_region(row))
+            {
                 continue;
             }
             let resource = address.to_string();

@@ -133,7 +133,7 @@ fn a_name_is_found_beside_a_generated_part() {
             row,
             &[
                 (r#"name = "shop-db""#, Keep, ""),
-                (r#"name_prefix = "shop""#, Keep, ""),
+                (r#"name_prefix = "shop""#, Replace, "name_prefix changes"),
                 (r#"name = "shop""#, Replace, "name changes"),
             ],
         );

@@ -42,6 +42,10 @@ fn topic(a: &str, b: &str) -> String {
 fn only_a_removal_without_a_successor_breaks_the_reader() {
     for (a, expected) in [
         ("", BREAKS),
+        (
+            "resource 'aws_sns_topic' 't' {\nname = 'sales'\nregion = 'eu-west-2'\n}",
+            BREAKS,
+        ),
         ("resource 'aws_sns_topic' 't' { name = 'other' }", BREAKS),
         (
             "resource 'aws_sns_topic' 'new' { name_prefix = 'sales' }",
