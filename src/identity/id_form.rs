@@ -351,12 +351,12 @@ impl<'a> RecordedName<'a> {
             return Some(false);
         }
         // A secret and an id in place of the name prove no change, but they can confirm the name.
-        let is_other_id = value.as_text().is_some_and(|text| {
+        let has_other_id = value.as_text().is_some_and(|text| {
             is_id(text, self.is_in_path) && !text.to_lowercase().contains(&self.text.to_lowercase())
         });
-        let is_other_secret =
+        let has_other_secret =
             value.all_marks().is_sensitive() && self.differs_from(&value.to_nonsensitive());
-        (value.is_wholly_known() && !is_other_id && !is_other_secret).then_some(true)
+        (value.is_wholly_known() && !has_other_id && !has_other_secret).then_some(true)
     }
 
     /// The same for the known parts of a value.

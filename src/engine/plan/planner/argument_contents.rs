@@ -92,7 +92,7 @@ impl Planner<'_> {
             && let Some(record) = stack.record(at)
         {
             let (row, found) = (&stack.rows[at], &record.row.attributes.mentions);
-            let is_other = if found.iter().any(|mention| mention.id == id) {
+            let lacks_id = if found.iter().any(|mention| mention.id == id) {
                 self.asks_for_other_object(row)
             } else {
                 // A real plan has just read its data sources.
@@ -100,7 +100,7 @@ impl Planner<'_> {
                     && (stack.plan.is_some()
                         || row.has_certain_lookup() && !self.asks_for_other_object(row))
             };
-            if is_other {
+            if lacks_id {
                 return Some(object);
             }
         }

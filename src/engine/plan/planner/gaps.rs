@@ -10,7 +10,7 @@ use crate::engine::plan::model::{Action, Doubt, GapReason, ResolvedRow};
 use crate::identity::naming::id_has_name;
 use crate::identity::overlap::{OverlapRole, OverlapType};
 use crate::identity::stand_in::last_name;
-use crate::identity::{Address, Mode, ResourceType, StateRow};
+use crate::identity::{Address, IdSource, Mode, ResourceType, StateRow};
 use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
@@ -113,10 +113,11 @@ impl Planner<'_> {
 
 /// Whether a recorded name has come from an object. A template can have added text to it.
 fn has_supplied(object: &StateRow, name: &str, is_transformed: bool) -> bool {
-    let mut texts = ["arn", "id", "name", "self_link"]
+    let source = IdSource::for_type(&object.address.resource_type, Mode::Data);
+    let texts = [source.name(), "id", "name"]
         .into_iter()
         .filter_map(|attribute| object.attributes.text(attribute));
-    texts.any(|id| {
+    texts.chain(object.attributes.full_id()).any(|id| {
         id_has_name(id, name)
             || id_has_name(id, last_name(name))
             || is_transformed && name.contains(last_name(id))

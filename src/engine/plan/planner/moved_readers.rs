@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashSet;
 
 use crate::engine::plan::model::ResolvedRow;
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
+use crate::identity::{Address, Mode, ProviderRules};
 use crate::inputs::project::ResourceId;
 use crate::inputs::state::RecordedRow;
 
@@ -93,23 +93,16 @@ impl Planner<'_> {
             && self.may_reach_recorded_object(record, address)
     }
 
-    /// False if the provider of a block has another account or region than a recorded ARN.
+    /// False if the provider of a block has another account or region than the recorded object.
     fn may_reach_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
-        let (Some(arn), Some(provider)) = (
-            &record.row.attributes.arn,
-            self.evaluation.provider_at(address),
-        ) else {
-            return true;
-        };
-        let mut parts = [PlacementPart::Region, PlacementPart::Account]
-            .into_iter()
-            .zip(arn.split(':').skip(3));
-        parts.all(|(part, recorded)| {
-            recorded.is_empty()
-                || provider
-                    .configured
-                    .get(part)
-                    .is_none_or(|value| **value == *recorded)
+        // Only the row of a resource shows its placement.
+        let mut object = record.row.clone();
+        object.address.mode = Mode::Managed;
+        self.evaluation.provider_at(address).is_none_or(|provider| {
+            let behavior = provider.rules.behavior;
+            behavior
+                .find_other_placement(&object, &provider.configured)
+                .is_none()
         })
     }
 }
