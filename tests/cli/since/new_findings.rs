@@ -148,7 +148,7 @@ fn the_harm_of_a_plan_is_never_old() {
 }
 
 #[test]
-fn an_unknown_argument_is_only_information_if_its_stack_is_edited_too() {
+fn another_unset_variable_may_have_the_same_id() {
     let alarm = "variable \"topics\" {}\n\
                  resource \"aws_cloudwatch_metric_alarm\" \"a\" {\n  alarm_actions = var.topics\n}\n";
     let repository = Repository::new(&[("events", TOPIC), ("web", alarm)]);
@@ -163,10 +163,7 @@ fn an_unknown_argument_is_only_information_if_its_stack_is_edited_too() {
 
     repository.edit("web/main.tf", "topics", "other_topics");
     assert_eq!(repository.findings(""), ["warning breaks-reader events"]);
-    assert_eq!(
-        repository.new_findings(),
-        ["information breaks-reader events"]
-    );
+    assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
 }
 
 #[test]

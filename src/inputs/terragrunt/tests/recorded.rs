@@ -22,7 +22,7 @@ use crate::language::syntax::parse_expression;
 
 /// The recorded values that are unknown here: from the environment, a program, a mock, a function
 /// that the evaluator lacks, a remote module, or an object that arrives as text.
-const UNKNOWN_VALUES: usize = 19;
+const UNKNOWN_VALUES: usize = 17;
 
 #[derive(Default)]
 struct Comparison {
