@@ -2,7 +2,6 @@
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -10,13 +9,10 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
+use crate::base::files::resolve_directories;
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{Stack, find_read_files};
-use crate::inputs::project::{
-    StackId, WORKSPACE_FILE, is_module_file, list_all_files, local_directories, may_set_variables,
-    normalize,
-};
+use crate::inputs::project::{StackId, StackInput, list_all_files};
 use crate::inputs::state::merge_objects;
 use crate::views::report::ApplyOrder;
 use crate::views::report::json::FORMAT_VERSION;
@@ -74,8 +70,10 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     }
     let uses = snapshot
         .stacks
-        .par_plan_all()
-        .map(|it| (it, used_files(&snapshot, it, &files)));
+        .iter_lazy()
+        .as_slice()
+        .par_iter()
+        .map(|it| (it, it.used_paths(&files)));
     let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
     let used: BTreeSet<_> = uses.iter().flat_map(|(_, used)| used).copied().collect();
     // A file that was deleted together with its directory cannot change a stack that still exists.
@@ -168,7 +166,7 @@ fn report_order_problems(order: &ApplyOrder) -> ExitCode {
 }
 
 /// The directory and the options with which the user plans a stack.
-pub(super) fn invocation_json(snapshot: &Snapshot, stack: &Stack) -> Value {
+pub(super) fn invocation_json(snapshot: &Snapshot, stack: &StackInput) -> Value {
     let relative = |path: &Arc<Path>| snapshot.relative(path);
     json!({
         "name": stack.name,
@@ -178,92 +176,4 @@ pub(super) fn invocation_json(snapshot: &Snapshot, stack: &Stack) -> Value {
         "backend_config": BTreeMap::from_iter(stack.known_backend_arguments()),
         "var_files": Vec::from_iter(stack.var_files.iter().flatten().map(relative)),
     })
-}
-
-/// The changed files that a stack uses, also through links.
-fn used_files<'a>(
-    snapshot: &Snapshot,
-    stack: &Stack,
-    changed: &'a BTreeSet<PathBuf>,
-) -> Vec<&'a PathBuf> {
-    let Some(tree) = &stack.tree else {
-        return Vec::new();
-    };
-    let directories = module_directories(stack);
-    let is_module = |directory: &Path| {
-        directories.contains(directory) || tree.possible_modules.contains(directory)
-    };
-    let mut settings_files = stack.tool_files();
-    settings_files.push(snapshot.root.join(WORKSPACE_FILE));
-    let read_files = LazyCell::new(|| find_read_files(stack));
-    let is_used = |path: &PathBuf| {
-        is_module_file(path) && path.parent().is_some_and(is_module)
-            || is_module(path)
-            || stack.is_passed(path)
-            || stack
-                .unit
-                .as_ref()
-                .is_some_and(|unit| unit.depends_on(path))
-            || may_set_variables(stack, path)
-            || settings_files.contains(path)
-            || read_files.iter().any(|files| files.contains(path))
-    };
-    let links = links_to(&directories, changed)
-        .into_iter()
-        .filter(|(link, _)| is_used(link));
-    let targets = links.map(|(_, target)| target);
-    changed
-        .iter()
-        .filter(|it| is_used(it))
-        .chain(targets)
-        .collect()
-}
-
-/// The directories of a stack's modules, also of called modules that were deleted.
-fn module_directories(stack: &Stack) -> BTreeSet<PathBuf> {
-    let mut directories = BTreeSet::new();
-    for node in stack.tree.iter().flat_map(|it| it.nodes()) {
-        let module = &node.module;
-        directories.insert(module.directory.to_path_buf());
-        let called = local_directories(module).into_values();
-        directories.extend(called.map(|path| path.canonicalize().unwrap_or(path)));
-    }
-    directories
-}
-
-/// The symbolic links in some directories, each with the changed or deleted file to which it points.
-fn links_to<'a>(
-    directories: &BTreeSet<PathBuf>,
-    changed: &'a BTreeSet<PathBuf>,
-) -> Vec<(PathBuf, &'a PathBuf)> {
-    let entries = directories
-        .iter()
-        .flat_map(fs::read_dir)
-        .flatten()
-        .flatten();
-    let links = entries.filter(|entry| entry.file_type().is_ok_and(|it| it.is_symlink()));
-    let with_target = |link: PathBuf| {
-        let next = link
-            .read_link()
-            .map(|target| resolve_directories(&link.with_file_name(target)));
-        let target = [next, link.canonicalize()]
-            .iter()
-            .flatten()
-            .find_map(|it| changed.get(it))?;
-        Some((link, target))
-    };
-    links.map(|it| it.path()).filter_map(with_target).collect()
-}
-
-/// Resolves links in those directories of an absolute path that still exist.
-fn resolve_directories(path: &Path) -> PathBuf {
-    let resolved = path.ancestors().skip(1).find_map(|directory| {
-        Some(
-            directory
-                .canonicalize()
-                .ok()?
-                .join(path.strip_prefix(directory).ok()?),
-        )
-    });
-    normalize(resolved.as_deref().unwrap_or(path))
 }

@@ -197,7 +197,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let findings = match change {
         Some(change) => {
             let current = read.snapshot.clone();
-            let new = change.review(&mut read, |it| arguments.require_order(&current, it));
+            let new = change.review(&mut read, |it| arguments.require_order(&current, it))?;
             select(&read, new)
         }
         None => findings.unwrap_or_else(|| find(&read)),
@@ -283,7 +283,7 @@ impl CheckArgs {
             (self.only.is_empty() || self.only.iter().any(matches))
                 && !self.exclude.iter().any(matches)
         });
-        let selection = PathSelection::new(snapshot, paths);
+        let selection = PathSelection::new(snapshot, paths, &findings);
         let outside = Vec::from_iter(findings.extract_if(.., |it| !selection.contains(it)));
         let result = SelectionResult {
             outside_paths: ProblemCounts::without_reported(snapshot, outside, &findings),

@@ -1,6 +1,6 @@
 //! Asks `git` for the files that differ from an older commit. It only reads, and uses no network.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -26,6 +26,7 @@ pub(super) struct GitChange {
     pub(super) commit: String,
     /// The older version of each file that differs.
     pub(super) files: BTreeMap<PathBuf, FileVersion>,
+    repository: GitRepository,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -67,7 +68,28 @@ impl GitChange {
         git.root = normalize(&directory.join(git.read_line(&["rev-parse", "--show-cdup"])?));
         let commit = git.find_merge_base(revision)?;
         let files = git.read_older_files(Some(&commit))?;
-        Ok(Self { commit, files })
+        Ok(Self {
+            commit,
+            files,
+            repository: git,
+        })
+    }
+
+    /// Keeps the files of which git has no version: ignored ones, and those of a nested clone.
+    pub(super) fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
+        let git = &self.repository;
+        let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
+        for name in tracked.split_terminator('\0') {
+            files.remove(&git.root.join(name));
+        }
+        // Git knows a file in a linked directory only by its real path.
+        files.retain(|path| {
+            path.starts_with(&git.root)
+                && !self.files.contains_key(path)
+                && path.is_file()
+                && files::resolve_directories(path) == *path
+        });
+        Ok(())
     }
 }
 
@@ -153,14 +175,14 @@ impl GitRepository {
         let Some(commit) = commit else {
             return Ok(files);
         };
-        // Unlike `diff`, this command never writes the index.
-        let diff = self.read_text(&["diff-index", "-z", "--raw", "--no-renames", commit, "--"])?;
+        let (diff, mut unwatched) = (self.read_diff(commit)?, self.list_unwatched_files()?);
         let (mut fields, mut blobs) = (diff.split_terminator('\0'), Vec::new());
         while let Some((entry, name)) = fields.next().zip(fields.next()) {
             let entry = Vec::from_iter(entry.trim_start_matches(':').split(' '));
             let ([old_mode, new_mode, id, ..], path) = (&entry[..], self.root.join(name)) else {
                 continue;
             };
+            unwatched.remove(name);
             match (*old_mode, *new_mode) {
                 (SUBMODULE_MODE, _) => files.extend(self.read_submodule(name, Some(id))?),
                 (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None)?),
@@ -174,9 +196,44 @@ impl GitRepository {
                 }),
             }
         }
+        blobs.extend(unwatched.into_values());
         let missing = || GitError::MissingFiles(commit.to_owned());
         self.read_blobs(&blobs, &mut files)?.ok_or_else(missing)?;
         Ok(files)
+    }
+
+    fn read_diff(&self, commit: &str) -> Result<String, GitError> {
+        // Unlike `diff`, this command never writes the index.
+        let options = "diff-index -z --raw --no-renames --ignore-submodules=none";
+        let diff = self.read_text(&Vec::from_iter(options.split(' ').chain([commit, "--"])));
+        let find_filter = ["config", "--get-regexp", r"^remote\..*\.promisor$"];
+        if diff.is_err() && self.read_text(&find_filter).is_ok() {
+            return Err(GitError::MissingFiles(commit.to_owned()));
+        }
+        diff
+    }
+
+    /// The files with `assume-unchanged` or `skip-worktree`, by name. No diff shows their edits.
+    fn list_unwatched_files(&self) -> Result<BTreeMap<String, OlderBlob>, GitError> {
+        let (index, mut blobs) = (
+            self.read_text(&["ls-files", "-z", "-v", "--stage"])?,
+            BTreeMap::new(),
+        );
+        let entries = index
+            .split_terminator('\0')
+            .filter(|it| it.starts_with(['h', 's', 'S']));
+        for (entry, name) in entries.filter_map(|entry| entry.split_once('\t')) {
+            let [tag, mode, id, _] = Vec::from_iter(entry.split(' '))[..] else {
+                continue;
+            };
+            let path = self.root.join(name);
+            let is_sparse = tag != "h" && path.symlink_metadata().is_err();
+            if mode != SUBMODULE_MODE && !is_sparse {
+                let (id, is_link) = (id.to_owned(), mode == LINK_MODE);
+                blobs.insert(name.to_owned(), OlderBlob { path, id, is_link });
+            }
+        }
+        Ok(blobs)
     }
 
     fn read_submodule(

@@ -1,5 +1,7 @@
 //! The option `--since REV`: compares the workspace with the commit at which a change began.
 
+mod unversioned_files;
+
 use std::collections::HashSet;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
@@ -17,6 +19,7 @@ use super::LoadedWorkspace;
 use super::baseline::{Baseline, OlderFindings};
 use super::git::{GitChange, GitError};
 use super::output::ProblemCounts;
+use unversioned_files::UnversionedFiles;
 
 /// A question to git, which runs while the command reads the workspace.
 pub(super) struct RevisionLookup {
@@ -82,16 +85,19 @@ impl ChangeSince {
         self,
         loaded: &mut LoadedWorkspace,
         prepare: impl Fn(&mut Finding),
-    ) -> Vec<Finding> {
+    ) -> Result<Vec<Finding>, String> {
         let cache = loaded.finding_cache();
         let all = Findings::with_cache(&loaded.snapshot, &Settings::default(), cache.as_ref());
-        let proven = Baseline::new(&loaded.snapshot, &list_findings(&all, &loaded.snapshot));
+        let current = list_findings(&all, &loaded.snapshot);
+        let proven = Baseline::new(&loaded.snapshot, &current);
+        let unversioned =
+            UnversionedFiles::find(&self, loaded, &current).map_err(|it| it.to_string())?;
+        let known_to_git =
+            (unversioned.as_ref()).map(|it| self.find_older_findings(&all, &it.older));
 
         let older = self.analyse_older(loaded);
         self.warn_of_missing_modules(&older);
-        let mut known = update_findings(all.clone(), &older.snapshot, &older.diff);
-        known.retain(|finding| self.is_from_revision(&older, finding));
-        let known = OlderFindings::new(&older, known);
+        let known = self.find_older_findings(&all, &older);
 
         let (snapshot, diff) = (loaded.analyzer).assume_applied(&mut loaded.workspace, &older);
         let mut findings = update_findings(all, &snapshot, &diff);
@@ -99,7 +105,20 @@ impl ChangeSince {
         findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
         findings.iter_mut().for_each(prepare);
 
-        let mut is_known = known.find_known(&snapshot, &findings).into_iter();
+        let mut is_known = known.find_known(&snapshot, &findings);
+        if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
+            let is_known_to_git = known.find_known(&snapshot, &findings);
+            for (position, finding) in findings.iter_mut().enumerate() {
+                if is_known[position]
+                    && !is_known_to_git[position]
+                    && let Some(note) = files.describe(finding)
+                {
+                    finding.add_note(note);
+                    is_known[position] = false;
+                }
+            }
+        }
+        let mut is_known = is_known.into_iter();
         let is_old = |finding: &mut Finding| {
             let was_imported = |conflict| older.was_imported(&snapshot, conflict);
             (is_known.next() == Some(true) || finding.conflict.as_deref().is_some_and(was_imported))
@@ -116,7 +135,17 @@ impl ChangeSince {
                 older,
             },
         });
-        findings
+        Ok(findings)
+    }
+
+    fn find_older_findings<'a>(
+        &self,
+        current: &Findings,
+        older: &'a OlderSnapshot,
+    ) -> OlderFindings<'a> {
+        let mut findings = update_findings(current.clone(), &older.snapshot, &older.diff);
+        findings.retain(|finding| self.is_from_revision(older, finding));
+        OlderFindings::new(older, findings)
     }
 
     fn warn_of_missing_modules(&self, older: &OlderSnapshot) {

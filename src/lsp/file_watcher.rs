@@ -190,7 +190,7 @@ impl DirectoryWatcher {
         let is_listed = |path: &Path| path.ancestors().take(2).any(|it| self.listed.contains(it));
         let unlisted = paths
             .into_iter()
-            .map(normalize)
+            .map(|path| normalize(&path))
             .filter(|path| !is_listed(path));
         // The system has only one watch for all names of a directory.
         let directories = unlisted.filter_map(|path| {

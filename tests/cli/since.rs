@@ -6,6 +6,7 @@ mod git;
 mod moved_stacks;
 mod moves;
 mod new_findings;
+mod used_files;
 
 use std::fs;
 use std::ops::Deref;

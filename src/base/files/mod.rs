@@ -5,8 +5,10 @@
 
 pub(crate) mod git_directory;
 mod json_document;
+mod links;
 mod overlay;
 mod paths;
+mod read_log;
 mod stamp;
 mod write;
 
@@ -19,9 +21,11 @@ use serde::de::DeserializeOwned;
 use crate::base::text::{FileEncoding, to_utf8};
 
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
+pub(crate) use links::{links_to, resolve_directories};
 pub(crate) use overlay::{FileVersion, Overlay};
 pub use paths::relative;
 pub(crate) use paths::{clean_path, file_name, normalize};
+pub(crate) use read_log::ReadLog;
 pub(crate) use stamp::FileStamp;
 pub(crate) use write::{create, create_replacement, write, write_privately};
 

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Conflict, Harm, RowOrStack};
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, Harm, RowOrStack, Victim};
 use crate::inputs::project::StackId;
 
 use super::fingerprint::hash_parts;
@@ -23,6 +23,32 @@ type Rename<'a> = &'a dyn Fn(StackId) -> StackId;
 pub(super) struct AcceptedParties {
     causes: HarmsByParty,
     victims: HarmsByParty,
+    /// The victims whose harm was not proven. An older release did not write them, so its baseline
+    /// accepts the proof too.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    unproven: BTreeMap<String, Certainty>,
+}
+
+/// The evidence for the harm of one victim, from the weakest to the strongest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Certainty {
+    Weak,
+    Doubtful,
+    /// The victim has no doubt, but the finding is no error.
+    Likely,
+    Proven,
+}
+
+impl Certainty {
+    fn new(victim: &Victim, is_error: bool) -> Self {
+        match victim.doubt {
+            None if is_error => Self::Proven,
+            None => Self::Likely,
+            Some(_) if victim.is_harmed() => Self::Doubtful,
+            Some(_) => Self::Weak,
+        }
+    }
 }
 
 impl AcceptedParties {
@@ -30,21 +56,34 @@ impl AcceptedParties {
         let Some(conflict) = tracked_conflict(finding) else {
             return;
         };
-        let lists = [&mut self.causes, &mut self.victims];
-        for (accepted, hashes) in lists
-            .into_iter()
-            .zip(hashes(snapshot, finding, conflict, rename))
-        {
-            for hash in hashes {
-                accepted.entry(hash).or_default().extend(conflict.harm);
-            }
+        let (causes, victims) = hashes(snapshot, finding, conflict, rename);
+        for hash in causes {
+            self.causes.entry(hash).or_default().extend(conflict.harm);
         }
+        // A severity from the settings is no evidence, so a change of it makes nothing new.
+        let is_error = finding.severity == Severity::Error || finding.has_custom_severity;
+        for (hash, victim) in victims {
+            let mut certainty = Certainty::new(victim, is_error);
+            if self.victims.contains_key(&hash) {
+                certainty = certainty.max(self.certainty(&hash));
+            }
+            if certainty == Certainty::Proven {
+                self.unproven.remove(&hash);
+            } else {
+                self.unproven.insert(hash.clone(), certainty);
+            }
+            self.victims.entry(hash).or_default().extend(conflict.harm);
+        }
+    }
+
+    fn certainty(&self, victim: &str) -> Certainty {
+        *self.unproven.get(victim).unwrap_or(&Certainty::Proven)
     }
 
     /// Whether each party of a finding is known with this harm. `None` if the finding has no harm.
     pub(super) fn accepts(&self, snapshot: &Snapshot, finding: &Finding) -> Option<bool> {
         let conflict = tracked_conflict(finding)?;
-        let [causes, victims] = hashes(snapshot, finding, conflict, &|stack| stack);
+        let (causes, victims) = hashes(snapshot, finding, conflict, &|stack| stack);
         let is_known = |accepted: &HarmsByParty, hash: &String| match conflict.harm {
             Some(harm) if !conflict.is_mutual() => {
                 accepted.get(hash).is_some_and(|it| it.contains(&harm))
@@ -56,9 +95,18 @@ impl AcceptedParties {
                 harms.any(|harms| conflict.is_resolved() || !harms.is_empty())
             }
         };
+        let is_error = finding.severity == Severity::Error && !finding.has_custom_severity;
+        let has_new_proof = |(hash, victim): &(String, &Victim)| {
+            Certainty::new(victim, is_error) > self.certainty(hash)
+        };
+        if !conflict.is_mutual() && victims.iter().any(has_new_proof) {
+            return Some(false);
+        }
         Some(
             causes.iter().all(|hash| is_known(&self.causes, hash))
-                && victims.iter().all(|hash| is_known(&self.victims, hash)),
+                && victims
+                    .iter()
+                    .all(|(hash, _)| is_known(&self.victims, hash)),
         )
     }
 }
@@ -69,12 +117,12 @@ pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
 }
 
 /// The hashes of the causes and of the victims, without those for which another finding answers.
-fn hashes(
+fn hashes<'a>(
     snapshot: &Snapshot,
     finding: &Finding,
-    conflict: &Conflict,
+    conflict: &'a Conflict,
     rename: Rename,
-) -> [Vec<String>; 2] {
+) -> (Vec<String>, Vec<(String, &'a Victim)>) {
     // The code of a shared object changes when the states gain or lose its id.
     let kind = if conflict.is_about_managed_object() {
         "object"
@@ -101,11 +149,11 @@ fn hashes(
     let causes = conflict.causes.iter().filter(|it| is_victim || is_own(it));
     let victims = conflict.victims.iter();
     let victims = victims.filter(|victim| is_cause || is_own(&victim.party));
-    let victims = victims.map(|victim| hash(victim.party, victim.part.as_deref()));
-    [
+    let victims = victims.map(|victim| (hash(victim.party, victim.part.as_deref()), victim));
+    (
         causes.map(|it| hash(*it, None)).collect(),
         victims.collect(),
-    ]
+    )
 }
 
 /// The stack and the address of a party, as they stay across commits.

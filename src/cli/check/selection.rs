@@ -3,36 +3,67 @@
 //! A path selects its files and its stacks. The findings of a stack count wherever their block is,
 //! for example in a shared module.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::claims::Harm;
-use crate::inputs::project::StackId;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::{StackId, list_all_files};
 
 pub(super) struct PathSelection<'a> {
     snapshot: &'a Snapshot,
     paths: &'a [PathBuf],
     /// The stacks in the paths.
     stacks: BTreeSet<StackId>,
-    /// The stacks that have a plan or use one of the files. Only their harm and their order count.
+    /// The files outside of the paths that have a finding, and that these stacks use.
+    shared_files: BTreeSet<PathBuf>,
+    /// The other stacks that have a finding, and have a plan or use one of the files.
     changed_stacks: BTreeSet<StackId>,
 }
 
 impl<'a> PathSelection<'a> {
-    /// `paths` are absolute.
-    pub(super) fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf]) -> Self {
-        let stacks = || snapshot.stacks.iter_lazy();
-        let inside = stacks().filter(|stack| is_in_paths(paths, &stack.directory));
-        let with_plan = stacks().filter(|stack| stack.plan.is_some());
-        let files = paths.iter().filter(|path| path.is_file());
-        let users = files.flat_map(|file| stacks_using(snapshot, file));
+    /// `paths` are absolute. Only the stacks and files of `findings` are examined.
+    pub(super) fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
+        let stacks = snapshot.stacks.iter_lazy();
+        let inside = Vec::from_iter(stacks.filter(|stack| is_in_paths(paths, &stack.directory)));
+        let stacks = BTreeSet::from_iter(inside.iter().map(|stack| stack.id));
+        let (mut other_files, mut other_stacks) = (BTreeSet::new(), BTreeSet::new());
+        for finding in findings
+            .iter()
+            .filter(|it| !is_in_paths(paths, &it.location.path))
+        {
+            if finding.stack().is_none() {
+                other_files.insert(finding.location.path.to_path_buf());
+            } else if is_about_apply(snapshot, finding) {
+                other_stacks.extend(finding.responsible_stacks());
+            }
+        }
+        let mut shared_files = BTreeSet::new();
+        if !other_files.is_empty() {
+            shared_files.extend(
+                inside
+                    .iter()
+                    .flat_map(|it| it.used_paths(&other_files))
+                    .cloned(),
+            );
+        }
+        let files = LazyCell::new(|| list_files(snapshot, paths, &inside));
+        let changed = (other_stacks.difference(&stacks))
+            .filter_map(|id| snapshot.stacks.get_lazy(*id))
+            .filter(|stack| {
+                stack.plan.is_some() || !files.is_empty() && !stack.used_paths(&files).is_empty()
+            });
+        let changed_stacks = changed.map(|stack| stack.id).collect();
         Self {
             snapshot,
             paths,
-            stacks: inside.map(|stack| stack.id).collect(),
-            changed_stacks: with_plan.map(|stack| stack.id).chain(users).collect(),
+            stacks,
+            shared_files,
+            changed_stacks,
         }
     }
 
@@ -46,11 +77,9 @@ impl<'a> PathSelection<'a> {
             let broken = self.snapshot.broken_terragrunt_files().get(path);
             let mut entry_files = broken.into_iter().flat_map(|it| &it.entry_files);
             return entry_files.any(|file| is_in_paths(self.paths, file))
-                || !stacks_using(self.snapshot, path).is_disjoint(&self.stacks);
+                || self.shared_files.contains(&**path);
         }
-        let is_about_apply = finding.caused_harm() > Some(Harm::Overwrites)
-            || finding.is_about_order()
-            || !finding.moved_stacks.is_empty();
+        let is_about_apply = is_about_apply(self.snapshot, finding);
         finding.responsible_stacks().any(|stack| {
             self.stacks.contains(&stack) || is_about_apply && self.changed_stacks.contains(&stack)
         })
@@ -61,13 +90,38 @@ pub(in crate::cli) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
     paths.iter().any(|part| path.starts_with(part))
 }
 
-/// The stacks that contain a file, or that take values from it.
-fn stacks_using(snapshot: &Snapshot, path: &Path) -> BTreeSet<StackId> {
-    let nodes = path.parent().map(|it| snapshot.nodes_of_directory(it));
-    let by_directory = nodes.into_iter().flatten().map(|node| node.stack);
-    let by_text = snapshot.file(path).map(|file| snapshot.stacks_of(file));
-    by_directory
-        .chain(by_text.into_iter().flatten())
-        .chain(snapshot.stacks_passed(path))
+/// Whether a finding counts for each file that its stack uses. A plain duplicate or a cycle usually
+/// is older than the edit of such a file, so it counts only if `--since` shows that it is new.
+fn is_about_apply(snapshot: &Snapshot, finding: &Finding) -> bool {
+    finding.caused_harm() > Some(Harm::Overwrites)
+        || finding.is_about_order()
+        || !finding.moved_stacks.is_empty()
+        || snapshot.revision.is_some()
+}
+
+/// The paths, and the files below them. The directory of a stack stands only for that stack: before
+/// its apply, the harm of another stack that reads one of its files is no reason to stop.
+fn list_files(
+    snapshot: &Snapshot,
+    paths: &[PathBuf],
+    stacks: &[&Arc<LazyStack>],
+) -> BTreeSet<PathBuf> {
+    let own = BTreeSet::from_iter(stacks.iter().map(|stack| &*stack.directory));
+    let (mut directories, mut files): (Vec<_>, Vec<_>) =
+        paths.iter().cloned().partition(|path| path.is_dir());
+    directories.retain(|directory| !own.contains(&**directory));
+    if !directories.is_empty() {
+        let all = list_all_files(&snapshot.root, snapshot.settings());
+        files.extend(all.into_iter().filter(|file| {
+            is_in_paths(&directories, file) && !file.ancestors().any(|it| own.contains(it))
+        }));
+    }
+    // A directory also stands for the files that were deleted from it.
+    directories.retain(|directory| !own.iter().any(|it| it.starts_with(directory)));
+    let targets = Vec::from_iter(files.iter().flat_map(|file| file.canonicalize()));
+    files
+        .into_iter()
+        .chain(targets)
+        .chain(directories)
         .collect()
 }

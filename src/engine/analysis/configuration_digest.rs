@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use crate::base::text::Span;
 use crate::engine::plan::{BlockInstances, Evaluation, Repetition, Stack};
 use crate::identity::Mode;
-use crate::inputs::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Module, UsedNames};
+use crate::inputs::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::is_local;
 use crate::language::eval::{Value, ValueData, value_to_json};
 use crate::language::syntax::{Body, Expression};
@@ -34,12 +34,12 @@ impl ConfigurationDigest {
         } else if let Some(tree) = &stack.tree {
             let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
             for (position, node) in tree.current_nodes() {
-                let used = node.module.used_names();
                 if node.caller.is_none() {
-                    digest.add_inputs(stack, &node.module, used);
+                    digest.add_inputs(stack, &node.module);
                 }
                 let files = node.module.files.iter();
-                let mut hashes = Vec::from_iter(files.flat_map(|file| hash_blocks(file, used)));
+                let mut hashes =
+                    Vec::from_iter(files.flat_map(|file| hash_blocks(file, &node.module)));
                 hashes.sort_unstable();
                 digest.add(("blocks", tree.call_path(position)), hashes);
                 for (instance, path) in evaluation.module_instances(position).unwrap_or_default() {
@@ -84,9 +84,9 @@ impl ConfigurationDigest {
         }
     }
 
-    fn add_inputs(&mut self, stack: &Stack, root: &Module, used: &UsedNames) {
+    fn add_inputs(&mut self, stack: &Stack, root: &Module) {
         let inputs = &stack.input_variables;
-        for name in root.variables.names().filter(|it| used.contains("var", it)) {
+        for name in root.variables.names().filter(|it| root.uses("var", it)) {
             let position = hash(("input", name));
             match inputs.values.get(name) {
                 Some(value) => self.add_value(position, value),
@@ -158,7 +158,7 @@ fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
 }
 
 /// The hashes of the texts that decide the resources. They show differences in unknown values.
-fn hash_blocks(file: &ConfigFile, used: &UsedNames) -> Vec<u64> {
+fn hash_blocks(file: &ConfigFile, module: &Module) -> Vec<u64> {
     let mut code = file.code().into_bytes();
     for source in file.blocks().filter_map(|it| local_source(file, &it)) {
         code[source.range()].fill(b' ');
@@ -175,14 +175,14 @@ fn hash_blocks(file: &ConfigFile, used: &UsedNames) -> Vec<u64> {
             // An empty `provider` block changes nothing.
             "provider" if is_empty(&body) => {}
             "resource" | "data" | "module" | "provider" => add(label, block.span),
-            "variable" if used.contains("var", label) => {
+            "variable" if module.uses("var", label) => {
                 if let Some(default) = body.attribute("default") {
                     add(label, default.span);
                 }
             }
             "locals" => {
                 let locals = body.attributes.iter();
-                for local in locals.filter(|it| used.contains("local", &it.name.text)) {
+                for local in locals.filter(|it| module.uses("local", &it.name.text)) {
                     add(&local.name.text, local.value.span);
                 }
             }

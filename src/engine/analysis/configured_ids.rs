@@ -44,11 +44,7 @@ impl Snapshot {
         let (digest, ids) = (Digest::new(&ids), Arc::new(FxHashSet::from_iter(ids)));
         stacks.par_iter().for_each(|stack| {
             let find = || losses.iter().any(|lost| stack.may_configure(lost));
-            let may_configure = match self.cache_entry(("possible ids", digest), stack) {
-                Some((cache, key)) => cache.get_or_insert(key, find),
-                None => find(),
-            };
-            if may_configure {
+            if self.query(("possible ids", digest), stack, find) {
                 _ = stack.configured_ids.set(self.find_configured_ids(stack));
             } else {
                 _ = stack.absent_ids.set(ids.clone());
@@ -60,17 +56,12 @@ impl Snapshot {
     }
 
     fn find_configured_ids(&self, stack: &LazyStack) -> Box<[IdHash]> {
-        let entry = self.cache_entry("configured ids", stack);
-        if let Some(ids) = entry.and_then(|(cache, key)| cache.get(key)) {
-            return ids;
-        }
-        let (arguments, files) = rows::all_id_arguments(stack.force(), &self.registry);
-        let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
-        ids.dedup();
-        if let Some((cache, key)) = entry.filter(|_| files.is_empty()) {
-            cache.insert(key, &ids);
-        }
-        ids.into()
+        self.query("configured ids", stack, || {
+            let arguments = rows::all_id_arguments(stack.force(), &self.registry);
+            let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
+            ids.dedup();
+            ids.into()
+        })
     }
 
     /// The losses whose ids a changed stack may have, or may have had, in an argument.

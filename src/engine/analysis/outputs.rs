@@ -113,19 +113,11 @@ impl Snapshot {
     /// Plans a cached stack only if one of its outputs gets another shape.
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
+        let compute = || OutputChanges::new(stack.force(), &self.registry);
         stack.output_changes.get_or_init(|| {
-            let entry = self.cache_entry("outputs", stack);
-            if let Some(lasting) = entry.and_then(|(cache, key)| cache.get(key)) {
-                return OutputChanges::with_lasting_shapes(lasting);
-            }
-            let changes = OutputChanges::new(stack.force(), &self.registry);
-            if let Some((cache, key)) = entry
-                && changes.reshaped.is_empty()
-                && changes.files.is_empty()
-            {
-                cache.insert(key, &changes.lasting);
-            }
-            changes
+            let mut computed = None;
+            let stored = self.query("outputs", stack, || computed.insert(compute()).to_stored());
+            computed.or(stored).unwrap_or_else(compute)
         })
     }
 

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use crate::base::files::Overlay;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{LazyStack, MoveSign};
-use crate::inputs::project::{PendingChanges, StackId, StackInput, StateAddress, Workspace};
+use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 use heirs::find_inherited_states;
@@ -63,7 +63,7 @@ impl Analyzer {
         let (current, _) = self.update(workspace);
         self.freeze_label_ids();
         let stacks = current.stacks.iter_lazy();
-        let readers = stacks.filter(|stack| reads_changed_file(stack, &overlay));
+        let readers = stacks.filter(|stack| stack.reads_from(&overlay));
         let readers = readers.map(|stack| stack.id);
         workspace.pending_changes.stacks.extend(readers);
         workspace.use_overlay(overlay);
@@ -83,10 +83,7 @@ impl Analyzer {
         workspace: &mut Workspace,
         older: &OlderSnapshot,
     ) -> (Snapshot, SnapshotDiff) {
-        workspace.use_overlay(Overlay::default());
-        workspace.update_units();
-        // This analyzer has never seen the older files.
-        workspace.pending_changes = PendingChanges::default();
+        workspace.drop_overlay();
         workspace.set_assumptions(older.find_assumptions());
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
@@ -194,15 +191,6 @@ impl OlderSnapshot {
     }
 }
 
-/// A stack that the cache left unplanned reads no files.
-fn reads_changed_file(stack: &LazyStack, overlay: &Overlay) -> bool {
-    let planned = stack.if_planned().into_iter();
-    let mut paths = planned
-        .flat_map(|stack| stack.read_files())
-        .flat_map(|files| files.keys());
-    paths.any(|path| overlay.affects(path))
-}
-
 fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
     let modules = |stack: &StackInput| {
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
@@ -211,5 +199,5 @@ fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
     old.unit != new.unit
         || old.input_variables != new.input_variables
         || modules(old) != modules(new)
-        || reads_changed_file(new, overlay)
+        || new.reads_from(overlay)
 }

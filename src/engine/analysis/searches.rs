@@ -40,15 +40,10 @@ impl Snapshot {
     /// Plans a cached stack only if the cache lacks the result.
     fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
         let stack = self.stacks.lazy(stack);
-        let entry = self.cache_entry("searched resources", stack);
-        if let Some(rows) = entry.and_then(|(cache, key)| cache.get(key)) {
-            return rows;
-        }
-        let objects = stack.force().searchable_objects(&self.registry);
-        if let Some((cache, key)) = entry.filter(|_| objects.files.is_empty()) {
-            cache.insert(key, &objects.changed_rows);
-        }
-        objects.changed_rows.clone()
+        self.query("searched resources", stack, || {
+            let objects = stack.force().searchable_objects(&self.registry);
+            objects.changed_rows.clone()
+        })
     }
 
     /// Adds the searches that lose the object of a row, and find no other one.

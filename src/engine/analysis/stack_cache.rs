@@ -4,6 +4,8 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use rayon::prelude::*;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::base::cache::{Cache, Digest};
 use crate::engine::claims::StackFacts;
@@ -77,7 +79,7 @@ impl<'a> StackCache<'a> {
         let Some(key) = to_key(&read) else {
             return AnalysedStack::new(stack, self.registry, None);
         };
-        let files = &stack.footprint.files;
+        let files = stack.read_log.stamps();
         if !files.is_empty() {
             // This stack reads files, which could change before a deferred plan. So each run plans it.
             let contents = files.iter().map(|(path, stamp)| match stamp {
@@ -100,16 +102,24 @@ impl<'a> StackCache<'a> {
 }
 
 impl Snapshot {
-    /// The cache, and the key for one kind of result that depends only on a stack.
-    pub(super) fn cache_entry(
+    /// Answers a query that depends only on a stack, from the cache if possible.
+    pub(super) fn query<T: Serialize + DeserializeOwned>(
         &self,
         kind: impl Hash,
         stack: &LazyStack,
-    ) -> Option<(&Cache, Digest)> {
-        Some((
-            self.outputs.cache.as_deref()?,
-            Digest::new((kind, stack.digest?)),
-        ))
+        compute: impl FnOnce() -> T,
+    ) -> T {
+        let Some((cache, digest)) = self.outputs.cache.as_deref().zip(stack.digest) else {
+            return compute();
+        };
+        let key = Digest::new((kind, digest));
+        cache.get(key).unwrap_or_else(|| {
+            let result = compute();
+            if !stack.has_read_further_files() {
+                cache.insert(key, &result);
+            }
+            result
+        })
     }
 
     /// Saves the cache after the first checks.

@@ -80,7 +80,7 @@ pub struct Finding {
     /// Whether the underlined text has no effect, so that editors may fade it.
     pub(crate) is_unnecessary: bool,
     /// Whether the severity comes from the settings.
-    pub(super) has_custom_severity: bool,
+    pub(crate) has_custom_severity: bool,
     pub(super) fix_data: FixData,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(super) link: Option<Arc<Path>>,
@@ -321,7 +321,7 @@ impl Finding {
         self
     }
 
-    pub(super) fn add_note(&mut self, text: String) {
+    pub(crate) fn add_note(&mut self, text: String) {
         let audience = Audience::All;
         self.notes.push(FindingNote { text, audience });
     }

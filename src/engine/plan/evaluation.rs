@@ -47,7 +47,7 @@ use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
 use crate::language::syntax::{BlockId, Expression, parse_expression};
 
-use super::model::{DataFiles, FileStamps, StackContext, UnknownReference};
+use super::model::{DataFiles, StackContext, UnknownReference};
 
 use blocks::ProviderBlocks;
 use instances::{ModuleInstance, RepetitionKey};
@@ -65,7 +65,7 @@ pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 
 pub(super) use planned_object::PlannedObject;
-pub(crate) use read_files::find_read_files;
+pub(super) use read_files::find_read_files;
 pub(super) use value_sources::SourceAttribute;
 
 /// A block in a module instance: the instance, the address of the file, and the block.
@@ -116,7 +116,6 @@ pub(crate) struct Evaluation<'a> {
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
     symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
-    file_dependencies: RefCell<FileStamps>,
     data_files: RefCell<DataFiles>,
     /// The unknown references so far. `None` if they are not collected.
     unknown_references: RefCell<Option<Vec<UnknownReference>>>,
@@ -170,7 +169,6 @@ impl<'a> Evaluation<'a> {
             repeated_values: RefCell::default(),
             attribute_values: RefCell::default(),
             symbol_values: RefCell::default(),
-            file_dependencies: RefCell::default(),
             data_files: RefCell::default(),
             unknown_references: RefCell::default(),
             active_expressions: RefCell::default(),
@@ -195,10 +193,6 @@ impl<'a> Evaluation<'a> {
     pub(super) fn for_any_key<T>(&self, evaluate: impl FnOnce() -> T) -> (T, bool) {
         let reads = self.key_reads.get();
         (evaluate(), self.key_reads.get() == reads)
-    }
-
-    pub(crate) fn file_dependencies(&self) -> FileStamps {
-        self.file_dependencies.take()
     }
 
     /// Evaluates an argument of a block.

@@ -1,7 +1,6 @@
 //! A stack that is planned when it is first needed.
 
 use std::ops::Deref;
-use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use rustc_hash::FxHashSet;
@@ -12,9 +11,7 @@ use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
 
 use super::evaluation::Evaluation;
-use super::model::{
-    DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext, are_unchanged,
-};
+use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext};
 use super::outline::StackOutline;
 use super::outputs::OutputChanges;
 use super::planner::plan_in_context;
@@ -27,6 +24,8 @@ pub(crate) struct LazyStack {
     pub(crate) outline: StackOutline,
     /// Stands for everything that planning reads. `None` if its results cannot be cached.
     pub(crate) digest: Option<Digest>,
+    /// The number of read paths that the digest covers.
+    digested_paths: usize,
     planning: Planning,
     possible_ids: OnceLock<PossibleIds>,
     written_ids: OnceLock<PossibleIds>,
@@ -89,6 +88,7 @@ impl LazyStack {
         planning: Planning,
     ) -> Self {
         Self {
+            digested_paths: input.read_log.path_count(),
             input,
             outline,
             digest,
@@ -131,28 +131,17 @@ impl LazyStack {
         self.input == *other && self.file_dependencies_unchanged()
     }
 
-    /// The files and directories that its expressions, and those of its unit, have read so far.
-    pub(crate) fn read_paths(&self) -> impl Iterator<Item = &Path> {
-        let planned = self.if_planned().into_iter().flat_map(|it| it.read_files());
-        let stamps = planned.chain(self.output_changes.get().map(|changes| &changes.files));
-        let of_unit = self.unit.iter().flat_map(|unit| unit.read_files());
-        stamps
-            .flatten()
-            .map(|(path, _)| &**path)
-            .chain(of_unit.map(|path| &**path))
+    /// Whether a query has read a file that the digest does not cover.
+    pub(crate) fn has_read_further_files(&self) -> bool {
+        self.read_log.path_count() > self.digested_paths
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
-        if (self.output_changes.get()).is_some_and(|changes| !are_unchanged(&changes.files)) {
-            return false;
-        }
-        match &self.planning {
-            Planning::Done(stack) => stack.file_dependencies_unchanged(),
-            Planning::Deferred { tool, stack, .. } => match stack.get() {
-                Some(stack) => stack.file_dependencies_unchanged(),
-                None => *tool == self.read_tool(),
-            },
-        }
+        let has_same_tool = match &self.planning {
+            Planning::Done(stack) => stack.suits_tool(|| self.read_tool()),
+            Planning::Deferred { tool, .. } => *tool == self.read_tool(),
+        };
+        has_same_tool && self.read_log.is_unchanged()
     }
 
     /// The files outside of the configuration in which its findings can be located.

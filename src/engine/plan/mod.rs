@@ -29,12 +29,13 @@ mod sensitive_ids;
 mod servers;
 mod stacks;
 pub(crate) mod tag_support;
+mod used_paths;
 
 pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use coverage::{GapExtent, ResourceCoverage};
 pub(crate) use evaluation::{
     BlockInstances, Evaluation, InspectedExpression, InspectedValue, InstanceId, LiteralEdit,
-    Repetition, find_read_files,
+    Repetition,
 };
 
 pub(crate) use address_outputs::with_address_outputs;

@@ -42,7 +42,7 @@ pub(super) use context::TagObservation;
 pub(crate) use doubt::Doubt;
 pub(crate) use endpoint::{Endpoint, EndpointProof, ResourceEndpoint};
 pub(crate) use footprint::DataFiles;
-pub(super) use footprint::{ExceededLimits, FileStamps, Footprint, TagMention, are_unchanged};
+pub(super) use footprint::{ExceededLimits, Footprint, TagMention};
 pub(crate) use gap::{GapReason, KeyGaps, UnidentifiedInstances};
 pub(crate) use ignored_tags::IgnoredTags;
 pub(crate) use imports::{PendingImport, PendingImports};

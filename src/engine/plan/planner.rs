@@ -40,8 +40,8 @@ use crate::language::eval::Value;
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    Doubt, FileStamps, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs,
-    StackPlan, TagMention,
+    Doubt, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan,
+    TagMention,
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
@@ -170,11 +170,6 @@ pub(super) struct Planner<'a> {
 impl<'a> Planner<'a> {
     fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
         self.stack.resource(resource_id)
-    }
-
-    /// The files that the evaluations have read.
-    pub(super) fn take_read_files(&self) -> FileStamps {
-        self.evaluations.take_footprint().files
     }
 
     /// Whether the checks need the tags of all resources.

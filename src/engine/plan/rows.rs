@@ -10,8 +10,8 @@ use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, Evaluations, LiteralEdit};
 use super::model::{
-    FileStamps, FutureUse, IdArgument, MovedObject, NewAddresses, PlannedOutcome, ReadTarget,
-    ResourceConfig, ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
+    FutureUse, IdArgument, MovedObject, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
+    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
 };
 use super::overlaps::StackConfiguration;
 use super::planner::with_planner;
@@ -157,17 +157,17 @@ pub(crate) fn id_arguments<'a>(
     registry: &IdentityRegistry,
     id: IdHash,
 ) -> &'a [IdArgument] {
-    let (arguments, _) = all_id_arguments(stack, registry);
+    let arguments = all_id_arguments(stack, registry);
     let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
     &rest[..rest.partition_point(|it| it.mention.id == id)]
 }
 
-/// The arguments with any id, sorted by id, and the files that they read. An id from an output does not
+/// The arguments with any id, sorted by id. An id from an output does not
 /// count: the apply that removes the object changes the output too.
 pub(crate) fn all_id_arguments<'a>(
     stack: &'a Stack,
     registry: &IdentityRegistry,
-) -> &'a (Vec<IdArgument>, FileStamps) {
+) -> &'a [IdArgument] {
     stack.indexes.id_arguments.get_or_init(|| {
         let without_outputs = (!stack.readable_states.is_empty()).then(|| {
             let mut input = stack.input.clone();
@@ -175,7 +175,7 @@ pub(crate) fn all_id_arguments<'a>(
             StackContext::new(input, Some(stack)).with_tool(stack.tool())
         });
         with_planner(without_outputs.as_ref().unwrap_or(stack), registry, |it| {
-            (it.find_id_arguments(stack), it.take_read_files())
+            it.find_id_arguments(stack)
         })
         .unwrap_or_default()
     })
@@ -187,11 +187,8 @@ pub(crate) fn future_use<'a>(
     registry: &IdentityRegistry,
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {
-    let (uses, _) = stack.indexes.future_uses.get_or_init(|| {
-        with_planner(stack, registry, |it| {
-            (it.find_future_uses(stack), it.take_read_files())
-        })
-        .unwrap_or_default()
+    let uses = stack.indexes.future_uses.get_or_init(|| {
+        with_planner(stack, registry, |it| it.find_future_uses(stack)).unwrap_or_default()
     });
     uses.get(&(used.row, used.mention.clone()))
 }

@@ -8,8 +8,8 @@ use crate::identity::{IdentityRegistry, Mode};
 use crate::inputs::project::RowId;
 
 use super::model::{
-    Doubt, FileStamps, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects,
-    Stack, recorded_scope,
+    Doubt, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects, Stack,
+    recorded_scope,
 };
 use super::planner::with_planner;
 
@@ -30,8 +30,8 @@ impl Stack {
 
     pub(crate) fn searchable_objects(&self, registry: &IdentityRegistry) -> &SearchableObjects {
         self.indexes.searchable_objects.get_or_init(|| {
-            let (changes, files) = match self.saved_plan() {
-                Some(_) => (self.changes_in_plan(), FileStamps::default()),
+            let changes = match self.saved_plan() {
+                Some(_) => self.changes_in_plan(),
                 None => self.predict_changes(registry),
             };
             let ObjectChanges {
@@ -54,19 +54,18 @@ impl Stack {
             SearchableObjects {
                 all: kept.chain(new).collect(),
                 changed_rows: changed_rows.into(),
-                files,
             }
         })
     }
 
-    fn predict_changes(&self, registry: &IdentityRegistry) -> (ObjectChanges, FileStamps) {
+    fn predict_changes(&self, registry: &IdentityRegistry) -> ObjectChanges {
         let changes = with_planner(self, registry, |planner| {
             let updated = self.records_enumerated().filter_map(|(id, record)| {
                 Some((id, planner.updated_properties(&self.rows[id], record)?))
             });
             let mut changes = ObjectChanges::new(self, updated.collect());
             changes.new = planner.new_searchable_objects(self, &changes.changed_rows);
-            (changes, planner.take_read_files())
+            changes
         });
         changes.unwrap_or_default()
     }

@@ -47,5 +47,5 @@ pub(crate) use provider::{
     passed_providers,
 };
 pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
-pub(crate) use references::{ReferencedPart, UsedNames};
+pub(crate) use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;

@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use crate::base::cache::Digest;
 use crate::base::files::file_name;
@@ -17,7 +17,7 @@ use crate::language::syntax::NestedBlock;
 
 use super::facts::ModuleFacts;
 use super::refactoring::RefactoringTargets;
-use super::references::{ReferenceIndex, UsedNames};
+use super::references::ReferenceTable;
 use super::{
     Alias, Argument, Backend, BlockHeader, BlockRef, ComputedSource, ConfigFile, MergedBlock,
     MovedBlock, NamedBlocks, ProviderRef, normalize_provider_source,
@@ -62,8 +62,8 @@ pub struct Module {
     /// `moved`, `removed` and `import` blocks, in order.
     pub refactorings: Vec<BlockRef>,
     pub(super) refactoring_targets: OnceLock<Box<RefactoringTargets>>,
-    pub(super) reference_index: ReferenceIndex,
-    pub(super) used_names: OnceLock<UsedNames>,
+    pub(super) reference_table: ReferenceTable,
+    pub(super) used_locals: OnceLock<FxHashSet<CompactString>>,
     /// `check` blocks, in order.
     checks: Vec<BlockRef>,
     /// The module as Terraform reads it, if it has `.tofu` files.
@@ -154,8 +154,8 @@ impl Module {
             facts: ModuleFacts::default(),
             refactorings: Vec::new(),
             refactoring_targets: OnceLock::new(),
-            reference_index: ReferenceIndex::default(),
-            used_names: OnceLock::new(),
+            reference_table: ReferenceTable::default(),
+            used_locals: OnceLock::new(),
             checks: Vec::new(),
             without_tofu_files,
             digest: OnceLock::new(),

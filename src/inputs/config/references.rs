@@ -1,26 +1,27 @@
-//! Finds the references in a module.
+//! The table of the references in a module.
 
+use std::ptr;
 use std::sync::Arc;
 
-use compact_str::CompactString;
+use compact_str::{CompactString, format_compact};
 use memchr::memmem::{Finder, find_iter};
 use parking_lot::Mutex;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::base::text::Span;
 use crate::identity::Mode;
 use crate::language::eval::Location;
-use crate::language::syntax::{Body, Expression, ExpressionKind};
+use crate::language::syntax::{Body, Expression, ExpressionKind, SyntaxPath};
 
-use super::{BlockRef, Module};
+use super::{BlockRef, ConfigFile, Module};
 
-/// A reference to a managed resource.
+/// A reference such as `var.region` or `aws_vpc.main.id`.
 #[derive(Clone, Debug)]
-pub(crate) struct ResourceReference {
-    /// The type and the name of the resource.
+pub(crate) struct ModuleReference {
+    /// The address of the target.
     pub location: Location,
-    /// What it refers to.
     pub part: ReferencedPart,
+    /// The local whose value has the reference.
+    local: Option<CompactString>,
 }
 
 /// The part of a resource that a reference uses.
@@ -34,61 +35,62 @@ pub(crate) enum ReferencedPart {
     Everything,
 }
 
-/// The references to the resources of one type, by their name.
-type ReferencesByName = FxHashMap<Box<str>, Vec<ResourceReference>>;
-
-/// The references in a module, by resource type. A type is added when a fix first needs it.
+/// The references of a module, by their first name. A name is added when a query first needs it, so
+/// that most blocks are never parsed.
 #[derive(Default, Debug)]
-pub(super) struct ReferenceIndex(Mutex<FxHashMap<Box<str>, Option<ReferencesByName>>>);
+pub(super) struct ReferenceTable(Mutex<FxHashMap<CompactString, Arc<RootReferences>>>);
 
-/// The first two names of the references that can take effect, such as `var` and `region`.
+/// The references with one first name, such as `var`.
 #[derive(Default, Debug)]
-pub(crate) struct UsedNames(FxHashSet<(CompactString, CompactString)>);
-
-impl UsedNames {
-    pub(crate) fn contains(&self, root: &str, name: &str) -> bool {
-        self.0.contains(&(root.into(), name.into()))
-    }
+struct RootReferences {
+    /// By the rest of the address.
+    by_name: FxHashMap<CompactString, Vec<ModuleReference>>,
+    /// Whether a file is missing or has a syntax error. In JSON, `depends_on` has strings.
+    may_have_more: bool,
 }
 
 impl Module {
-    /// The references of all blocks. Those in a local count only if a block uses that local.
-    pub(crate) fn used_names(&self) -> &UsedNames {
-        self.used_names.get_or_init(|| self.find_used_names())
+    /// Whether a block refers to `root.name`, directly or through locals.
+    pub(crate) fn uses(&self, root: &str, name: &str) -> bool {
+        self.references(root).get(name).iter().any(|reference| {
+            (reference.local.as_ref()).is_none_or(|local| self.used_locals().contains(local))
+        })
     }
 
-    /// Like [`Self::used_names`] for one local. Usually, the first block that names it decides.
+    /// Like [`Self::uses`] for one local. Usually, the first block that names it decides.
     pub(super) fn uses_local(&self, name: &str) -> bool {
-        let reference = format!("local.{name}");
-        let first_block = self.files.iter().find_map(|file| {
+        let (reference, mut first) = (format!("local.{name}"), RootReferences::default());
+        for file in &self.files {
             let offsets = find_iter(file.source().text().as_bytes(), &reference);
             let mut blocks = offsets.filter_map(|offset| file.block_at(offset as u32));
-            Some(file.body(blocks.find(|block| block.keyword != "locals")?.id))
-        });
-        let mut values = Vec::new();
-        first_block.inspect(|body| add_values(body, &mut values));
-        let mut is_local = |root: &str, used: &str| (root, used) == ("local", name);
-        values.iter().any(|it| has_reference(it, &mut is_local))
-            || self.used_names().contains("local", name)
-    }
-
-    fn find_used_names(&self) -> UsedNames {
-        let mut values = Vec::new();
-        for file in &self.files {
-            for block in file.blocks().filter(|block| block.keyword != "locals") {
-                add_values(&file.parse_body_uncached(block.id), &mut values);
+            if let Some(block) = blocks.find(|block| block.keyword != "locals") {
+                first.add_block("local", file, block.keyword, &file.body(block.id));
+                break;
             }
         }
-        let mut used = UsedNames::default();
-        while let Some(value) = values.pop() {
-            has_reference(&value, &mut |root, name| {
-                if used.0.insert((root.into(), name.into())) && root == "local" {
-                    values.extend(self.local(name).map(|local| local.value));
+        !first.get(name).is_empty() || self.uses("local", name)
+    }
+
+    fn used_locals(&self) -> &FxHashSet<CompactString> {
+        self.used_locals.get_or_init(|| {
+            let (locals, mut by_user) =
+                (self.references("local"), FxHashMap::<_, Vec<_>>::default());
+            for (name, references) in &locals.by_name {
+                for reference in references {
+                    by_user
+                        .entry(reference.local.as_ref())
+                        .or_default()
+                        .push(name);
                 }
-                false
-            });
-        }
-        used
+            }
+            let mut used = FxHashSet::default();
+            let mut pending = by_user.remove(&None).unwrap_or_default();
+            while let Some(name) = pending.pop() {
+                used.insert(name.clone());
+                pending.extend(by_user.remove(&Some(name)).unwrap_or_default());
+            }
+            used
+        })
     }
 
     /// Whether a `data` or `module` block has a module call in its `depends_on`.
@@ -114,61 +116,93 @@ impl Module {
         })
     }
 
-    /// The references to a resource or a module call from other blocks. Addresses in `moved`,
-    /// `removed` and `import` blocks are no references. `None` if there may be more: in JSON, or in
-    /// text that was not read.
-    pub(crate) fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
-        let (resource_type, name) = match resource.resource() {
-            Some((_, resource_type, name)) => (resource_type, name),
-            None => (resource.block().keyword, resource.block().label()?),
+    /// The references to a resource, a data source or a module call from other blocks. `None` if
+    /// there may be more.
+    pub(crate) fn references_to(&self, block: &BlockRef) -> Option<Vec<ModuleReference>> {
+        let (root, name) = match block.resource() {
+            Some((Mode::Managed, resource_type, name)) => (resource_type, name.into()),
+            Some((_, kind, name)) => (block.block().keyword, format_compact!("{kind}.{name}")),
+            None => (block.block().keyword, block.block().label()?.into()),
         };
-        let mut index = self.reference_index.0.lock();
-        let by_name = index
-            .entry(resource_type.into())
-            .or_insert_with(|| self.find_references(resource_type));
-        let own = Location::new(&resource.file.path, resource.block().span);
+        let references = self.references(root);
+        if references.may_have_more {
+            return None;
+        }
+        let own = Location::new(&block.file.path, block.block().span);
         let is_own = |it: &Location| it.path == own.path && own.span.contains(it.span);
-        let references = by_name.as_ref()?.get(name).into_iter().flatten();
-        Some(
-            references
-                .filter(|it| !is_own(&it.location))
-                .cloned()
-                .collect(),
-        )
+        let all = references.get(&name).iter();
+        Some(all.filter(|it| !is_own(&it.location)).cloned().collect())
     }
 
-    fn find_references(&self, resource_type: &str) -> Option<ReferencesByName> {
-        let mut references = ReferencesByName::default();
-        let files = self.files.iter();
-        let type_finder = Finder::new(resource_type);
-        let has_type = |text: &str| type_finder.find(text.as_bytes()).is_some();
-        for file in files.filter(|file| has_type(file.source().text())) {
-            if file.syntax().is_none() || !file.syntax_errors().is_empty() {
-                return None;
-            }
-            let mut finder = ReferenceFinder {
-                resource_type,
-                found: Vec::new(),
-            };
+    fn references(&self, root: &str) -> Arc<RootReferences> {
+        let mut table = self.reference_table.0.lock();
+        let entry = table.entry(root.into());
+        Arc::clone(entry.or_insert_with(|| self.find_references(root).into()))
+    }
+
+    fn find_references(&self, root: &str) -> RootReferences {
+        let (mut found, finder) = (RootReferences::default(), Finder::new(root));
+        let has_root = |text: &str| finder.find(text.as_bytes()).is_some();
+        for file in self.files.iter().filter(|it| has_root(it.source().text())) {
+            let is_json = file.syntax().is_none();
+            found.may_have_more |= is_json || !file.syntax_errors().is_empty();
             for block in file.blocks() {
-                if has_type(file.source().slice(block.header.end..block.span.end)) {
-                    finder.visit_body(block.keyword, &file.parse_body_uncached(block.id));
+                if is_json || has_root(file.source().slice(block.header.end..block.span.end)) {
+                    found.add_block(
+                        root,
+                        file,
+                        block.keyword,
+                        &file.parse_body_uncached(block.id),
+                    );
                 }
             }
-            for (name, span, part) in finder.found {
-                let location = Location::new(&file.path, span);
-                let reference = ResourceReference { location, part };
-                references.entry(name).or_default().push(reference);
-            }
         }
-        self.missing_files.is_none().then_some(references)
+        found.may_have_more |= self.missing_files.is_some();
+        found
     }
 }
 
-fn add_values(body: &Body, values: &mut Vec<Arc<Expression>>) {
-    values.extend(body.attributes.iter().map(|it| it.value.clone()));
-    for block in &body.blocks {
-        add_values(&block.body, values);
+impl RootReferences {
+    fn get(&self, name: &str) -> &[ModuleReference] {
+        self.by_name.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    fn add_block(&mut self, root: &str, file: &ConfigFile, keyword: &str, body: &Body) {
+        let length = if matches!(root, "data" | "ephemeral") {
+            3
+        } else {
+            2
+        };
+        for mut path in body.find_variables(root) {
+            let names = path.reference_names().unwrap_or_default();
+            let name = match names.get(1..length) {
+                Some([(name, _)]) => CompactString::new(name),
+                Some([(kind, _), (name, _)]) => format_compact!("{kind}.{name}"),
+                _ => continue,
+            };
+            for _ in 1..length {
+                path.leave();
+            }
+            let argument = &path.attribute.name.text;
+            let location = Location::new(&file.path, path.expression.span);
+            let part = match (keyword, &**argument) {
+                // These are addresses. Only their keys are evaluated.
+                ("moved" | "removed" | "import", "from" | "to")
+                    if !matches!(root, "var" | "local") =>
+                {
+                    continue;
+                }
+                (_, "depends_on") => ReferencedPart::Nothing,
+                (_, "replace_triggered_by") => ReferencedPart::Everything,
+                _ => find_used_part(path),
+            };
+            let local = (keyword == "locals").then(|| argument.clone());
+            self.by_name.entry(name).or_default().push(ModuleReference {
+                location,
+                part,
+                local,
+            });
+        }
     }
 }
 
@@ -185,64 +219,24 @@ fn has_reference(expression: &Expression, matches: &mut dyn FnMut(&str, &str) ->
         .any(|it| has_reference(it, matches))
 }
 
-struct ReferenceFinder<'a> {
-    resource_type: &'a str,
-    /// The name of each resource, the span of the reference, and the part that it uses.
-    found: Vec<(Box<str>, Span, ReferencedPart)>,
-}
-
-impl ReferenceFinder<'_> {
-    fn visit_body(&mut self, keyword: &str, body: &Body) {
-        for attribute in &body.attributes {
-            let fixed_part = match (keyword, &*attribute.name.text) {
-                ("moved" | "removed" | "import", "from" | "to") => continue,
-                (_, "depends_on") => Some(ReferencedPart::Nothing),
-                ("lifecycle", "replace_triggered_by") => Some(ReferencedPart::Everything),
-                _ => None,
-            };
-            let first = self.found.len();
-            self.visit(&attribute.value, ReferencedPart::Everything);
-            if let Some(fixed_part) = fixed_part {
-                for (.., part) in &mut self.found[first..] {
-                    part.clone_from(&fixed_part);
-                }
+/// Walks outwards from a reference. Any part of a value that escapes may be used.
+fn find_used_part(mut path: SyntaxPath) -> ReferencedPart {
+    while let Some(inner) = path.leave() {
+        match &path.expression.kind {
+            ExpressionKind::Index(source, _) if ptr::eq(&**source, inner) => {}
+            ExpressionKind::Attribute(_, name) => {
+                return ReferencedPart::Attribute(name.text.as_str().into());
             }
-        }
-        for block in &body.blocks {
-            self.visit_body(&block.keyword.text, &block.body);
+            ExpressionKind::Splat(splat) if ptr::eq(&splat.source, inner) => {
+                return part_of_element(&splat.each);
+            }
+            ExpressionKind::Call(call) if call.name.text == "length" => {
+                return ReferencedPart::Nothing;
+            }
+            _ => break,
         }
     }
-
-    /// `used` is the part of the value that the enclosing expression uses.
-    fn visit(&mut self, expression: &Expression, used: ReferencedPart) {
-        match &expression.kind {
-            ExpressionKind::Attribute(source, name) => match &source.kind {
-                ExpressionKind::Variable(root) if **root == *self.resource_type => {
-                    self.found
-                        .push((name.text.as_str().into(), expression.span, used));
-                }
-                _ => self.visit(source, ReferencedPart::Attribute(name.text.as_str().into())),
-            },
-            ExpressionKind::Index(source, key) => {
-                self.visit(source, used);
-                self.visit(key, ReferencedPart::Everything);
-            }
-            ExpressionKind::Splat(splat) => {
-                self.visit(&splat.source, part_of_element(&splat.each));
-                self.visit(&splat.each, ReferencedPart::Everything);
-            }
-            ExpressionKind::Call(call) if *call.name.text == *"length" => {
-                for argument in &call.arguments {
-                    self.visit(argument, ReferencedPart::Nothing);
-                }
-            }
-            _ => {
-                for child in expression.children() {
-                    self.visit(child, ReferencedPart::Everything);
-                }
-            }
-        }
-    }
+    ReferencedPart::Everything
 }
 
 /// The part of each element that a splat uses.

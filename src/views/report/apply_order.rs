@@ -66,6 +66,11 @@ impl ApplyOrder {
         add_preferences(&mut graph, readers_first.collect());
         let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
         add_preferences(&mut graph, owners_first.collect());
+        let indirect = stacks.iter().flat_map(|&reader| {
+            let owners = find_indirect_owners(snapshot, stacks, reader).into_iter();
+            owners.map(move |owner| (reader, owner))
+        });
+        add_preferences(&mut graph, indirect.collect());
         let mut cycles = find_cycles(&waits);
         cycles.retain(|cycle| cycle.iter().any(|stack| stacks.contains(stack)));
         Self {
@@ -95,6 +100,29 @@ impl ApplyOrder {
             format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")
         })
     }
+}
+
+/// Those of `stacks` that a reader depends on through stacks which are not among them.
+fn find_indirect_owners(
+    snapshot: &Snapshot,
+    stacks: &BTreeSet<StackId>,
+    reader: StackId,
+) -> Vec<StackId> {
+    let (mut owners, mut pending, mut seen) = (Vec::new(), vec![reader], BTreeSet::from([reader]));
+    while let Some(stack) = pending.pop() {
+        for dependency in snapshot.dependencies_of(stack) {
+            let owner = dependency.owner.stack;
+            if snapshot.claims.is_given_up(dependency) || !seen.insert(owner) {
+                continue;
+            }
+            if !stacks.contains(&owner) {
+                pending.push(owner);
+            } else if stack != reader {
+                owners.push(owner);
+            }
+        }
+    }
+    owners
 }
 
 fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss> {

@@ -32,6 +32,7 @@ fn the_command_in_the_error_fetches_what_the_clone_lacks() {
         ("--depth=1", commit.trim()),
         ("--depth=1 --no-single-branch", "origin/main"),
         ("--filter=blob:none", "origin/main"),
+        ("--filter=tree:0", "origin/main"),
     ] {
         let clone = clone(&origin, options);
         let failed = clone.run(&format!("check --since={revision}"));
@@ -93,8 +94,10 @@ fn a_submodule_has_its_older_commit() {
     repository.git(&format!(
         "-c protocol.file.allow=always submodule add {source} modules"
     ));
+    repository.git("config --file=.gitmodules submodule.modules.ignore all");
     repository.commit();
     repository.write("modules/topic/main.tf", "");
+    assert_eq!(repository.run("affected --since=HEAD").out, "events\n");
     repository.git("-C modules commit --all --message=change");
     assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
 }

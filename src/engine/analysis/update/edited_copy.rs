@@ -75,7 +75,7 @@ impl Snapshot {
             return stacks;
         }
         let readers = self.stacks.iter_lazy();
-        let readers = readers.filter(|stack| stack.read_paths().any(|read| *read == **path));
+        let readers = readers.filter(|stack| stack.read_paths().any(|read| read == *path));
         stacks.extend(readers.map(|stack| stack.id));
         if self.sources.has_file(path) {
             let names = Arc::make_mut(&mut self.sources).replace_file(file);

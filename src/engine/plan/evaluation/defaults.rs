@@ -110,11 +110,7 @@ impl<'a> Evaluations<'a> {
     /// Takes the record of everything that the results so far depend on.
     pub(crate) fn take_footprint(&self) -> Footprint {
         let (both, other) = (self.with_defaults, self.without_defaults);
-        if self.have_defaults() {
-            both.add_dependencies(other);
-        }
         Footprint {
-            files: both.file_dependencies(),
             data_files: both.data_files.take(),
             unset_variables: both.find_unset_variables(other),
             exceeded_limits: both.take_exceeded_limits(),

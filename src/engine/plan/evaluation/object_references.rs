@@ -37,14 +37,6 @@ impl<'a> Evaluation<'a> {
         self.lasting_objects.as_ref()
     }
 
-    /// Adds the files that another evaluation has read.
-    pub(in crate::engine::plan) fn add_dependencies(&self, other: &Self) {
-        let mut files = self.file_dependencies.borrow_mut();
-        for (path, stamp) in other.file_dependencies() {
-            files.entry(path).or_insert(stamp);
-        }
-    }
-
     /// The attributes of a type that [`Self::referenced_attribute`] and [`Self::address_attribute`]
     /// may know.
     pub(super) fn referenced_attributes(&self, resource_type: &str) -> Vec<&'static str> {

@@ -3,14 +3,20 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use crate::engine::plan::model::Stack;
+use regex::Regex;
+
+use crate::engine::plan::model::StackContext;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{NodeId, normalize};
 use crate::language::syntax::{Body, Call, Expression, ExpressionKind};
 
 use super::{BlockInstances, Evaluation, Repetition};
+
+/// Only skips work. A comment can stand between a function and its parenthesis.
+static FILE_CALL: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?-u)file\w*\s*[(/#]").expect("the pattern is valid"));
 
 /// The files that one call of a function may read.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -34,27 +40,31 @@ impl ReadFiles {
         Self::Below(normalize(&directory.join(parent)), ending.to_owned())
     }
 
+    /// Whether a path is one of the files, or a directory above all of them.
     pub(crate) fn contains(&self, path: &Path) -> bool {
         match self {
-            Self::One(file) => file == path,
+            Self::One(file) => file.starts_with(path),
             Self::Below(directory, ending) => {
-                path.starts_with(directory) && path.to_string_lossy().ends_with(ending)
+                directory.starts_with(path)
+                    || path.starts_with(directory) && path.to_string_lossy().ends_with(ending)
             }
         }
     }
 }
 
 /// The files of all calls of `file`, `templatefile`, `fileset`, `filemd5` and the like.
-pub(crate) fn find_read_files(stack: &Stack) -> BTreeSet<ReadFiles> {
+pub(crate) fn find_read_files(stack: &StackContext) -> BTreeSet<ReadFiles> {
     let mut found = BTreeSet::new();
     let Some(tree) = &stack.tree else {
         return found;
     };
     let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
     for (node, module_node) in tree.nodes().iter_enumerated() {
-        for file in &module_node.module.files {
+        let files = module_node.module.files.iter();
+        for file in files.filter(|file| FILE_CALL.is_match(file.source().text())) {
             let blocks = file.blocks();
-            for block in blocks.filter(|block| file.source().slice(block.span).contains("file")) {
+            for block in blocks.filter(|block| FILE_CALL.is_match(file.source().slice(block.span)))
+            {
                 let patterns = evaluation.path_patterns(node, file, &block);
                 for directory in [&stack.directory, &tree.root_module().directory] {
                     found.extend(patterns.iter().map(|it| ReadFiles::new(directory, it)));
@@ -111,19 +121,23 @@ impl Evaluation<'_> {
     }
 }
 
+/// The calls of functions that read files.
 fn calls_in_body(body: &Body) -> Vec<&Call> {
-    let own = body.attributes.iter().flat_map(|it| calls_in(&it.value));
-    own.chain(body.blocks.iter().flat_map(|it| calls_in_body(&it.body)))
+    let arguments = body.argument_paths().into_iter();
+    let paths = arguments.flat_map(|path| path.find(&|it| as_file_call(it).is_some()));
+    paths
+        .filter_map(|path| as_file_call(path.expression))
         .collect()
 }
 
-/// The calls of functions that read files.
-fn calls_in(value: &Expression) -> Vec<&Call> {
-    let mut calls: Vec<_> = value.children().into_iter().flat_map(calls_in).collect();
-    if let ExpressionKind::Call(call) = &value.kind
-        && (call.name.text.starts_with("file") || *call.name.text == *"templatefile")
-    {
-        calls.push(call);
+fn as_file_call(expression: &Expression) -> Option<&Call> {
+    let ExpressionKind::Call(call) = &expression.kind else {
+        return None;
+    };
+    let name = call.name.text.trim_start_matches("core::");
+    if name.starts_with("file") || name == "templatefile" {
+        Some(call)
+    } else {
+        None
     }
-    calls
 }

@@ -9,7 +9,7 @@ use crate::base::text::{Source, Span};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::packages::package_root;
-use crate::inputs::project::{FileStamp, NodeId, is_local, normalize};
+use crate::inputs::project::{NodeId, is_local, normalize};
 use crate::inputs::settings::Tool;
 use crate::language::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
 
@@ -236,10 +236,7 @@ impl Evaluation<'_> {
 
     /// Records that results depend on a file or a directory.
     fn depend_on(&self, path: &Path) {
-        let mut dependencies = self.file_dependencies.borrow_mut();
-        dependencies
-            .entry(path.to_owned())
-            .or_insert_with(|| FileStamp::from_file_or_directory(path));
+        self.stack.read_log.record(path);
     }
 
     /// The value of `path.module`: the sources of the local calls, or the directory of an installed

@@ -1,19 +1,16 @@
-//! The files, modules and limits that the plan of a stack has used.
+//! The data files, variables and limits that the plan of a stack has used.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::limits::Limit;
 use crate::base::text::Source;
-use crate::inputs::project::FileStamp;
 use crate::language::eval::Location;
 
-/// Decides which changes make a plan outdated.
 #[derive(Default, Debug)]
 pub(crate) struct Footprint {
-    pub files: FileStamps,
-    /// The decoded YAML files among `files`. Findings can be located in them.
+    /// The decoded YAML files. Findings can be located in them.
     pub data_files: DataFiles,
     /// The root variables that a result needed, and that have no known value.
     pub unset_variables: BTreeSet<Box<str>>,
@@ -30,16 +27,6 @@ pub(crate) enum TagMention {
     WithoutEffect,
     /// An expression or an input variable mentions a gantrycd tag, or a data file may have one.
     InCode,
-}
-
-/// The files that expressions read, each with its stamp before the first read. `None` for a
-/// missing file.
-pub(crate) type FileStamps = BTreeMap<PathBuf, Option<FileStamp>>;
-
-pub(crate) fn are_unchanged(files: &FileStamps) -> bool {
-    files
-        .iter()
-        .all(|(path, stamp)| FileStamp::from_file_or_directory(path) == *stamp)
 }
 
 /// The saved text of each data file, by its absolute path.

@@ -8,7 +8,6 @@ use crate::identity::{PlacementPart, ProviderRules, StateRow};
 use crate::inputs::project::RowId;
 
 use super::doubt::Doubt;
-use super::footprint::FileStamps;
 
 /// The criteria of a data source, which are the same as in its last apply.
 #[derive(Debug)]
@@ -66,8 +65,6 @@ pub(crate) struct SearchableObjects {
     pub all: Box<[SearchableObject]>,
     /// The rows whose object is removed or loses a property. Sorted.
     pub changed_rows: Arc<[RowId]>,
-    /// The files that their evaluation read.
-    pub files: FileStamps,
 }
 
 impl Criterion {

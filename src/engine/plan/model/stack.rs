@@ -12,7 +12,7 @@ use crate::language::eval::{Location, Value};
 
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
-use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
+use super::footprint::{ExceededLimits, Footprint};
 use super::gap::{KeyGaps, UnidentifiedInstances};
 use super::imports::PendingImports;
 use super::lookup_name::LookupName;
@@ -100,10 +100,9 @@ pub(crate) struct StackPlan {
 /// Each is built by the first search that needs it.
 #[derive(Default, Debug)]
 pub(in crate::engine::plan) struct LazyIndexes {
-    /// The first three fields also list the files that their evaluation read.
-    pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
-    pub future_uses: OnceLock<(FutureUses, FileStamps)>,
-    pub planned_outputs: OnceLock<Option<(Value, FileStamps)>>,
+    pub id_arguments: OnceLock<Vec<IdArgument>>,
+    pub future_uses: OnceLock<FutureUses>,
+    pub planned_outputs: OnceLock<Option<Value>>,
     unplanned_successors: OnceLock<Successors>,
     pub new_addresses: OnceLock<NewAddresses>,
     pub searchable_objects: OnceLock<SearchableObjects>,
@@ -173,24 +172,6 @@ impl Stack {
             realm_schemes: OnceLock::new(),
             uses_emulator: OnceLock::new(),
         }
-    }
-
-    pub(crate) fn file_dependencies_unchanged(&self) -> bool {
-        self.read_files().all(are_unchanged) && self.suits_tool(|| self.read_tool())
-    }
-
-    /// The files that its plan has read, and those that later queries have read.
-    pub(crate) fn read_files(&self) -> impl Iterator<Item = &FileStamps> {
-        let later = [
-            self.indexes
-                .planned_outputs
-                .get()
-                .and_then(|it| Some(&it.as_ref()?.1)),
-            self.indexes.id_arguments.get().map(|(_, files)| files),
-            self.indexes.future_uses.get().map(|(_, files)| files),
-            self.indexes.searchable_objects.get().map(|it| &it.files),
-        ];
-        later.into_iter().flatten().chain([&self.footprint.files])
     }
 
     /// The states whose outputs it may evaluate, sorted.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::KeyHash;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{FileStamps, Stack};
+use crate::engine::plan::model::Stack;
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
 use crate::identity::IdentityRegistry;
@@ -16,7 +16,7 @@ use crate::inputs::state::{OutputShape, OutputShapes, RecordedRow, SequenceKind,
 use crate::language::eval::{Type, Value, ValueData, ValueEntry};
 
 /// The effect of a stack's next apply on its recorded outputs.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
     pub(crate) lasting: Option<OutputShapes>,
@@ -24,9 +24,8 @@ pub(crate) struct OutputChanges {
     pub(crate) reshaped: BTreeMap<ArcStr, ShapeChange>,
     /// The keys, lengths and types of the recorded outputs after the apply. Only needed, and only
     /// set, if an output gets another shape. Keys can name people, so this is never stored.
+    #[serde(skip)]
     planned: BTreeMap<ArcStr, Value>,
-    /// The files that the evaluation has read.
-    pub(crate) files: FileStamps,
 }
 
 /// A certain difference between two shapes. The first variant is the most likely to break a reader.
@@ -63,12 +62,9 @@ impl OutputChanges {
         changes.unwrap_or_default()
     }
 
-    /// The changes of a stack whose outputs keep their shapes.
-    pub(crate) fn with_lasting_shapes(lasting: Option<OutputShapes>) -> Self {
-        Self {
-            lasting,
-            ..Self::default()
-        }
+    /// `None` if the readers need the planned values, which are never stored.
+    pub(crate) fn to_stored(&self) -> Option<Self> {
+        self.reshaped.is_empty().then(|| self.clone())
     }
 
     /// The object with all outputs after the apply. The output `hidden` is unknown in it.
@@ -91,14 +87,11 @@ impl OutputChanges {
             Some(value.map_all(&mut to_visible_part))
         };
         let has_defaults = evaluations.have_defaults();
-        let mut changes = Self::compare(
+        Self::compare(
             state,
             |name| evaluate(&certain, name),
             |name| has_defaults.then(|| evaluate(&likely, name))?,
-        );
-        changes.files = certain.file_dependencies();
-        changes.files.extend(likely.file_dependencies());
-        changes
+        )
     }
 
     /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives

@@ -69,13 +69,10 @@ impl Stack {
                     let value = evaluation.root_output(name)?;
                     Some(ValueEntry::new(name, value.map_all(&mut to_visible_part)))
                 });
-                (
-                    Value::object(entries.collect()),
-                    evaluation.file_dependencies(),
-                )
+                Value::object(entries.collect())
             })
         });
-        outputs.as_ref()?.0.entry_value(name)
+        outputs.as_ref()?.entry_value(name)
     }
 }
 

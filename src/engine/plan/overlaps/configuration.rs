@@ -198,19 +198,6 @@ impl<'a> StackConfiguration<'a> {
             lasting.map(|(record, row)| (row.planned_address().clone(), &record.row.attributes));
         Rc::new(objects.collect())
     }
-
-    /// Records the files that the results depend on.
-    pub(in crate::engine::plan) fn record_dependencies(&self) {
-        for evaluation in self
-            .resolving
-            .get()
-            .into_iter()
-            .chain(self.with_addresses.get())
-            .flatten()
-        {
-            self.evaluations.with_defaults.add_dependencies(evaluation);
-        }
-    }
 }
 
 fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> KeyValues<'v> {

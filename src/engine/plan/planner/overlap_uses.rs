@@ -76,7 +76,6 @@ impl Planner<'_> {
         plan.key_gaps = finder.finish(uses);
         plan.shown_scopes
             .extend(self.evaluations.find_shown_scopes());
-        configuration.record_dependencies();
         plan.rows.extend(without_identity);
         self.mark_parents_from_outputs(plan);
     }

@@ -34,6 +34,7 @@ impl StackInput {
             root,
             tool_setting,
             overlay: _,
+            read_log: _,
             scopes,
         } = self;
         let schemas = schemas

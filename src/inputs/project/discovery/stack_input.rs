@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::Overlay;
+use crate::base::files::{Overlay, ReadLog};
 use crate::base::text::Span;
 use crate::identity::Address;
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
@@ -51,6 +51,8 @@ pub struct StackInput {
     pub(crate) tool_setting: Option<Tool>,
     /// The versions of the files that its expressions read.
     pub(crate) overlay: Overlay,
+    /// The evaluator records each read here: for the plan, and for every later query.
+    pub(crate) read_log: ReadLog,
     pub(crate) scopes: StackScopes,
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use crate::base::files::{FileVersion, Overlay, file_name};
-use crate::inputs::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::inputs::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::is_entry_file;
 
 use super::disk::is_skipped;
@@ -64,6 +64,13 @@ impl Workspace {
         if self.listing.uses_terragrunt {
             self.use_overlay_in_units();
         }
+    }
+
+    /// Returns to the files on disk, for an analyzer that has never seen the overlay.
+    pub(crate) fn drop_overlay(&mut self) {
+        self.use_overlay(Overlay::default());
+        self.update_units();
+        self.pending_changes = PendingChanges::default();
     }
 
     fn load_from_overlay(&mut self, paths: &BTreeSet<PathBuf>) {

@@ -145,10 +145,8 @@ impl StackInput {
 
 fn uses_workspace_name(module: &Module) -> bool {
     let mut texts = module.files.iter().map(|file| file.source().text());
-    texts.any(|text| text.contains("workspace")) && {
-        let used = module.used_names();
-        used.contains("terraform", "workspace") || used.contains("tofu", "workspace")
-    }
+    texts.any(|text| text.contains("workspace"))
+        && (module.uses("terraform", "workspace") || module.uses("tofu", "workspace"))
 }
 
 /// The arguments that usually tell the states of a backend apart. The last one is the most specific.

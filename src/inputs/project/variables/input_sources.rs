@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use imbl::HashMap;
 
+use crate::base::files::ReadLog;
 use crate::inputs::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::inputs::github::inputs::WorkflowInputs;
 use crate::inputs::github::repository::GithubRepositories;
@@ -118,6 +119,7 @@ impl InputSources {
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
             overlay: workspace.overlay.clone(),
+            read_log: ReadLog::default(),
             scopes,
             definition: stack,
             backend,

@@ -1,0 +1,46 @@
+//! Records the files on which some results depend.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use super::FileStamp;
+
+/// The stamp of each file or directory before its first read. `None` if it was missing.
+type FileStamps = BTreeMap<Arc<Path>, Option<FileStamp>>;
+
+/// The paths that were read so far. All clones write to one log.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct ReadLog(Arc<Mutex<FileStamps>>);
+
+impl ReadLog {
+    /// Call it before the read, so that a change during the read is noticed.
+    pub(crate) fn record(&self, path: &Path) {
+        let mut stamps = self.0.lock();
+        if !stamps.contains_key(path) {
+            stamps.insert(path.into(), FileStamp::from_file_or_directory(path));
+        }
+    }
+
+    pub(crate) fn stamps(&self) -> FileStamps {
+        self.0.lock().clone()
+    }
+
+    pub(crate) fn path_count(&self) -> usize {
+        self.0.lock().len()
+    }
+
+    pub(crate) fn is_unchanged(&self) -> bool {
+        let mut stamps = self.stamps().into_iter();
+        stamps.all(|(path, stamp)| FileStamp::from_file_or_directory(&path) == stamp)
+    }
+}
+
+/// A log follows from the inputs that it belongs to, so it never makes them differ.
+impl PartialEq for ReadLog {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}

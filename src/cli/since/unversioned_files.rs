@@ -1,0 +1,92 @@
+//! Harm is old only if the merge base has the files that cause it. Git has no version of an ignored
+//! `.tfvars` file, or of a stack that the pipeline generates.
+//!
+//! The older revision keeps today's version of such files. Without them, it would seem to have other
+//! names or another backend. So a further analysis leaves them out, and only decides what is old.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use crate::base::files::{FileVersion, normalize};
+use crate::base::text::join_briefly;
+use crate::cli::LoadedWorkspace;
+use crate::cli::git::GitError;
+use crate::engine::analysis::OlderSnapshot;
+use crate::engine::checks::Finding;
+use crate::inputs::project::{StackId, WORKSPACE_FILE, is_editable};
+
+use super::ChangeSince;
+
+/// The files that the parties of conflicts use, and of which git has no version.
+pub(super) struct UnversionedFiles {
+    by_stack: BTreeMap<StackId, Vec<PathBuf>>,
+    /// The merge base without these files.
+    pub(super) older: OlderSnapshot,
+}
+
+impl UnversionedFiles {
+    pub(super) fn find(
+        change: &ChangeSince,
+        loaded: &mut LoadedWorkspace,
+        findings: &[Finding],
+    ) -> Result<Option<Self>, GitError> {
+        let (snapshot, mut parties) = (&loaded.snapshot, BTreeSet::new());
+        parties.extend(findings.iter().flat_map(list_parties));
+        let stacks = Vec::from_iter(
+            parties
+                .iter()
+                .filter_map(|id| snapshot.stacks.get_lazy(*id)),
+        );
+        if stacks.is_empty() {
+            return Ok(None);
+        }
+        let mut files =
+            BTreeSet::from_iter(snapshot.editable_files().map(|it| it.path.to_path_buf()));
+        let read = stacks.iter().flat_map(|stack| stack.read_paths());
+        files.extend(
+            read.map(|path| normalize(&path))
+                .filter(|path| is_editable(path)),
+        );
+        // Both revisions get today's settings.
+        files.remove(&snapshot.root.join(WORKSPACE_FILE));
+        change.git.retain_unversioned(&mut files)?;
+        if files.is_empty() {
+            return Ok(None);
+        }
+        let (mut by_stack, mut versions) = (BTreeMap::<_, Vec<_>>::new(), change.git.files.clone());
+        for stack in stacks {
+            for path in stack.used_paths(&files) {
+                by_stack.entry(stack.id).or_default().push(path.clone());
+                versions.insert(path.clone(), FileVersion::Missing);
+            }
+        }
+        if by_stack.is_empty() {
+            return Ok(None);
+        }
+        let overlay = loaded.workspace.build_overlay(versions);
+        let older =
+            (loaded.analyzer).analyse_revision(&mut loaded.workspace, &change.name, overlay);
+        loaded.workspace.drop_overlay();
+        Ok(Some(Self { by_stack, older }))
+    }
+
+    /// The note for a finding that needs these files. `None` if none of its parties uses one.
+    pub(super) fn describe(&self, finding: &Finding) -> Option<String> {
+        let files = list_parties(finding).filter_map(|stack| self.by_stack.get(&stack));
+        let names = BTreeSet::from_iter(files.flatten().map(|it| self.older.snapshot.relative(it)));
+        if names.is_empty() {
+            return None;
+        }
+        let names = join_briefly(names.len(), &names);
+        Some(format!(
+            "this counts as new, because git has no older version of {names}"
+        ))
+    }
+}
+
+fn list_parties(finding: &Finding) -> impl Iterator<Item = StackId> {
+    let parties = finding.conflict.iter().flat_map(|it| it.parties());
+    parties
+        .map(|party| party.stack)
+        .chain(finding.moved_stacks.iter().copied())
+}

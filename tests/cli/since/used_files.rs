@@ -1,0 +1,171 @@
+//! Harm fails each gate, in whatever file its cause is.
+
+use super::*;
+
+const BROKEN: [&str; 1] = ["error breaks-reader a"];
+const CALL: &str = r#"module "m" { source = "../modules/m" }"#;
+const NAME_FROM_MODULE: &str = "module.m.name";
+
+/// `b` reads the topic of `a`, whose name is an expression. Both are applied.
+fn with_name(name: &str, rest: &str, files: &[(&str, &str)]) -> Repository {
+    let owner = format!("resource \"aws_sns_topic\" \"sales\" {{ name = {name} }}\n{rest}\n");
+    let repository = Repository::new(&[("a", &owner), ("b", READER), ("c", BUCKET)]);
+    for (path, text) in files {
+        repository.write(path, text);
+    }
+    repository.commit();
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+    repository
+}
+
+#[test]
+fn a_file_and_its_directories_select_the_harm_of_their_users() {
+    for (name, rest, path, text) in [
+        (
+            NAME_FROM_MODULE,
+            CALL,
+            "modules/m/main.tf",
+            r#"output "name" { value = "sales" }"#,
+        ),
+        (
+            r#"yamldecode(file("../conf/a/t.yaml")).name"#,
+            "",
+            "conf/a/t.yaml",
+            "name: sales",
+        ),
+        (r#"templatefile("t.tpl", {})"#, "", "conf/a/name", "sales"),
+    ] {
+        let template = ("a/t.tpl", r#"${file("../conf/a/name")}"#);
+        let repository = with_name(name, rest, &[(path, text), template, ("conf/b/t.yaml", "")]);
+        repository.edit(path, "sales", "orders");
+        assert_eq!(repository.new_findings(), BROKEN, "{path}");
+        for part in std::path::Path::new(path).ancestors().take(3) {
+            let part = part.to_str().unwrap();
+            assert_eq!(repository.findings(part), BROKEN, "{part}");
+            assert_eq!(repository.run(&format!("affected {part}")).out, "a\n");
+        }
+        assert_eq!(repository.findings("c conf/b conf/b/t.yaml"), NOTHING);
+    }
+}
+
+#[test]
+fn a_file_that_only_an_output_reads_has_its_older_version() {
+    let owner = r#"output "id" { value = yamldecode(file("net.yaml")) }"#;
+    let reader = remote_state("a").replace("outputs.id", "outputs.id.vpc");
+    let repository = Repository::new(&[("a", owner), ("b", &reader)]);
+    repository.write("a/net.yaml", "vpc: x");
+    repository.commit();
+    let output = json!({ "value": { "vpc": "x" }, "type": ["object", { "vpc": "string" }] });
+    let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": { "id": output } });
+    repository.write("a.tfstate", state.to_string());
+    assert_eq!(repository.run("import-state a a.tfstate").code, Some(0));
+    repository.remove("a.tfstate");
+    repository.write("a/net.yaml", "other: x");
+    assert_eq!(repository.new_findings(), BROKEN);
+    repository.commit();
+    repository.write("a/net.yaml", "other: z");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn harm_from_an_ignored_file_is_never_old() {
+    let files = [
+        ("a/.gitignore", "*.tfvars"),
+        ("a/terraform.tfvars", r#"name = "sales""#),
+    ];
+    let repository = with_name("var.name", r#"variable "name" { default = "x" }"#, &files);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.edit("a/terraform.tfvars", "sales", "orders");
+    assert_eq!(repository.new_findings(), BROKEN);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(
+        text.contains("no older version of a/terraform.tfvars"),
+        "{text}"
+    );
+    assert_eq!(repository.run("affected --since=HEAD").out, "");
+
+    // The file no longer causes the harm.
+    repository.edit("a/main.tf", "var.name", r#""orders""#);
+    repository.commit();
+    assert_eq!(repository.findings(""), BROKEN);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn harm_from_generated_code_or_a_nested_clone_is_never_old() {
+    for ignored in ["a", "a/main.tf"] {
+        let repository = with_name(r#""orders""#, "", &[(".git/info/exclude", ignored)]);
+        repository.git(&format!("rm -r --cached {ignored}"));
+        repository.commit();
+        assert_eq!(repository.new_findings(), BROKEN, "{ignored}");
+    }
+    let repository = with_name(NAME_FROM_MODULE, CALL, &[]);
+    repository.write("modules/m/main.tf", r#"output "name" { value = "orders" }"#);
+    repository.git("-C modules init");
+    assert_eq!(repository.new_findings(), BROKEN);
+}
+
+#[test]
+fn an_edit_counts_although_git_does_not_watch_its_file() {
+    for flag in ["assume-unchanged", "skip-worktree"] {
+        let repository = with_name(r#""sales""#, "", &[]);
+        repository.git(&format!("update-index --{flag} a/main.tf c/main.tf"));
+        repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
+        assert_eq!(repository.new_findings(), BROKEN, "{flag}");
+        assert_eq!(repository.run("affected --since=HEAD").out, "a\n");
+    }
+}
+
+#[test]
+fn the_proof_of_an_accepted_doubt_is_new() {
+    let unread = r#"module "m" { source = "example.com/acme/topic/aws" }"#;
+    let repository = with_name(r#""orders""#, "", &[("a/call.tf", unread)]);
+    assert_eq!(repository.findings(""), ["warning breaks-reader a"]);
+    repository.run("check --write-baseline=doubt.json");
+    assert_eq!(repository.findings("--baseline=doubt.json"), NOTHING);
+    repository.remove("a/call.tf");
+    assert_eq!(repository.findings("--baseline=doubt.json"), BROKEN);
+    assert_eq!(repository.new_findings(), BROKEN);
+
+    // An older release did not record the doubt.
+    let mut older: Value = repository.read("doubt.json").parse().unwrap();
+    older["conflicts"]
+        .as_object_mut()
+        .unwrap()
+        .remove("unproven")
+        .unwrap();
+    repository.write("older.json", older.to_string());
+    assert_eq!(repository.findings("--baseline=older.json"), NOTHING);
+
+    repository.run("check --write-baseline=proof.json");
+    repository.write("a/call.tf", unread);
+    assert_eq!(repository.findings("--baseline=proof.json"), NOTHING);
+}
+
+#[test]
+fn a_new_key_or_cycle_counts_for_the_stack_that_causes_it() {
+    let owner = r#"output "id" { value = 1 }"#;
+    let repository = Repository::new(&[("a", owner), ("b", &remote_state("a")), ("c", "")]);
+    let find =
+        |path| repository.findings(&format!("--since=HEAD --exclude=abandoned-state {path}"));
+    repository.edit("a/setup.tf", r#""a""#, r#""new""#);
+    for path in ["a", "a/setup.tf", "b"] {
+        assert_eq!(find(path), ["warning missing-stack b"], "{path}");
+    }
+    assert_eq!(find("c"), NOTHING);
+
+    repository.add_stack("a", &(remote_state("${var.key}") + r#"variable "key" {}"#));
+    repository.write("a/terraform.tfvars", r#"key = "b""#);
+    assert_eq!(find("a/terraform.tfvars"), ["warning dependency-cycle a"]);
+}
+
+#[test]
+fn the_order_follows_a_chain_through_an_unchanged_stack() {
+    let [of_a, of_b] = ["a", "b"].map(remote_state);
+    let owner = r#"output "id" { value = 1 }"#;
+    let repository = Repository::new(&[("a", owner), ("b", &of_a), ("c", &of_b), ("d", &of_b)]);
+    assert_eq!(repository.run("affected --order a c d").out, "a\nc d\n");
+    assert_eq!(repository.run("affected --order c d").out, "c d\n");
+}
