@@ -6,6 +6,7 @@ mod computed;
 mod expressions;
 mod ignore_changes;
 mod imports;
+mod indirect_reads;
 mod installed_modules;
 mod modules;
 mod moved;

@@ -45,7 +45,9 @@ impl Snapshot {
             }
         }
         self.locate_victims(&mut conflicts);
-        conflicts.extend(self.reshaped_outputs(key));
+        if let SharedKey::State(state) = key {
+            self.add_failing_readers(state, &mut conflicts);
+        }
         conflicts
     }
 

@@ -1,5 +1,5 @@
 //! Counts the compared resources of a workspace, and gives a reason for the others. This is the
-//! only source of these numbers. It plans no stack.
+//! only source of these numbers. It plans only the stacks that change an output.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -45,6 +45,7 @@ impl Snapshot {
         let mut sum = CoverageSum::default();
         for stack in self.stacks.iter_lazy() {
             sum.add_stack(stack, self.state_gap_reason(stack, settings, now));
+            sum.add_unknown_reads(self, stack.id);
         }
         sum.add_unread_parts(self);
         sum.finish()
@@ -58,6 +59,7 @@ impl Snapshot {
     ) -> Coverage {
         let (mut sum, stack) = (CoverageSum::default(), self.stacks.lazy(stack));
         sum.add_stack(stack, self.state_gap_reason(stack, settings, now));
+        sum.add_unknown_reads(self, stack.id);
         sum.finish()
     }
 
@@ -109,6 +111,13 @@ impl CoverageSum {
         match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
             Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,
             _ => self.compared += coverage.compared,
+        }
+    }
+
+    fn add_unknown_reads(&mut self, snapshot: &Snapshot, reader: StackId) {
+        for output in snapshot.unknown_reads(reader) {
+            self.gap(GapReason::UnknownRead, Some(reader))
+                .add_cause(&output);
         }
     }
 

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use dashmap::DashMap;
 
 use crate::base::cache::{Cache, Digest};
-use crate::engine::claims::{Conflict, MissingOutput, RowRef, SharedKey};
-use crate::engine::plan::OutputChanges;
+use crate::engine::claims::{Conflict, MissingOutput, RowRef};
+use crate::engine::plan::{NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 use crate::inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
 
 use super::Snapshot;
@@ -33,51 +33,117 @@ pub(super) struct UnstableRows {
 }
 
 impl Snapshot {
-    /// The outputs of a state whose new shape makes the plans of other stacks fail.
-    pub(super) fn reshaped_outputs(&self, key: &SharedKey) -> Vec<Conflict> {
-        let SharedKey::State(state) = key else {
-            return Vec::new();
+    /// Adds the readers that fail in a rehearsal because of a changed output of a state.
+    pub(super) fn add_failing_readers(&self, state: &StateAddress, conflicts: &mut Vec<Conflict>) {
+        let readers = self.claims.states.readers(state);
+        if readers.is_empty() {
+            return;
+        }
+        let Some(owner) = self.changing_owner(state) else {
+            return;
         };
-        let has_readers = !self.claims.states.readers(state).is_empty();
-        let Some(owner) = self.outputs.states.get(state).filter(|_| has_readers) else {
-            return Vec::new();
-        };
-        let (owner, changes) = (owner.owner, self.output_changes(owner.owner));
         let mut victims: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for reader in self.readers_of_reshaped_outputs(state, changes) {
-            let stack = self.stacks.lazy(reader);
-            for (name, mut location) in changes.find_broken_reads(stack, state, &self.registry) {
-                if let Some(source) = self.source(&location.path) {
-                    location.span = source.first_line(location.span);
+        for &reader in readers {
+            for ((read, name), verdict) in self.rehearse(reader) {
+                if let ReadVerdict::Fails(mut location) = verdict
+                    && read == *state
+                {
+                    if let Some(source) = self.source(&location.path) {
+                        location.span = source.first_line(location.span);
+                    }
+                    victims
+                        .entry(name)
+                        .or_default()
+                        .push((reader, self.written_location(location)));
                 }
-                let location = self.written_location(location);
-                victims.entry(name).or_default().push((reader, location));
             }
         }
-        let conflicts = victims.into_iter().filter_map(|(name, readers)| {
+        let new = victims.into_iter().filter_map(|(name, readers)| {
             let output = MissingOutput {
                 state: Arc::new(state.clone()),
-                shape_change: changes.reshaped.get(&name).copied(),
+                shape_change: self.output_changes(owner).changed[&name].shape,
                 name,
                 owner,
                 is_recorded: true,
             };
-            self.claims.reshaped_output(output, readers)
+            self.claims.changed_output(output, readers)
         });
-        conflicts.collect()
+        for new in new {
+            let mut known = conflicts.iter_mut().filter(|it| it.subject == new.subject);
+            match known.find(|it| std::ptr::eq(self.claims_of(it), &self.claims)) {
+                Some(known) => known.add_users(new.victims.iter().cloned().collect()),
+                None => conflicts.push(new),
+            }
+        }
     }
 
-    fn readers_of_reshaped_outputs(
-        &self,
-        state: &StateAddress,
-        changes: &OutputChanges,
-    ) -> BTreeSet<StackId> {
-        if changes.reshaped.is_empty() {
-            return BTreeSet::new();
+    /// The changed outputs that may or may not make a stack fail, as `vpc of live/net`.
+    pub(super) fn unknown_reads(&self, reader: StackId) -> impl Iterator<Item = String> {
+        let unknown = self
+            .rehearse(reader)
+            .into_iter()
+            .filter(|(_, it)| *it == ReadVerdict::Unknown);
+        unknown.filter_map(|((state, name), _)| {
+            Some(format!("{name} of {}", self.output_owner(&state)?))
+        })
+    }
+
+    fn rehearse(&self, reader: StackId) -> ReadVerdicts {
+        if !self.claims.has_stack(reader) {
+            return ReadVerdicts::new();
         }
-        let by_name = self.claims.output_readers(state).into_iter();
-        let reshaped = by_name.filter(|(name, _)| changes.reshaped.contains_key(*name));
-        reshaped.flat_map(|(_, readers)| readers).collect()
+        let (facts, mut changed) = (self.claims.facts(reader), BTreeMap::<_, BTreeSet<_>>::new());
+        for state in facts.read_states() {
+            let Some(owner) = self.changing_owner(state) else {
+                continue;
+            };
+            for name in self.output_changes(owner).changed.keys() {
+                if facts.needs_rehearsal(self.claims.facts(owner), state, name) {
+                    changed.entry(state).or_default().insert(name);
+                }
+            }
+        }
+        if changed.is_empty() {
+            return ReadVerdicts::new();
+        }
+        let states = BTreeSet::from_iter(facts.read_states())
+            .into_iter()
+            .filter_map(|state| {
+                let (owner, names) = (
+                    self.output_owner(state)?,
+                    changed.remove(state).unwrap_or_default(),
+                );
+                let (stack, outputs) = (self.stacks.lazy(owner), &self.claims.facts(owner).outputs);
+                Some((
+                    state.clone(),
+                    NextOutputs::new(stack, outputs, self.output_changes(owner), &names),
+                ))
+            });
+        let rehearsal = Rehearsal {
+            states: states.collect(),
+            has_readers: facts
+                .state
+                .addresses()
+                .any(|it| !self.claims.states.readers(it).is_empty()),
+        };
+        self.stacks.lazy(reader).rehearse(rehearsal, &self.registry)
+    }
+
+    /// `None` also if several stacks write the state, because the last apply then decides.
+    fn output_owner(&self, state: &StateAddress) -> Option<StackId> {
+        match self.claims.states.owners(state) {
+            [only] => Some(*only),
+            _ => Some(self.outputs.states.get(state)?.owner),
+        }
+    }
+
+    /// The owner of a state, if its next apply removes or reshapes an output.
+    fn changing_owner(&self, state: &StateAddress) -> Option<StackId> {
+        self.output_owner(state).filter(|&owner| {
+            let outputs = &self.claims.facts(owner).outputs;
+            (outputs.are_recorded || self.stacks.lazy(owner).plan.is_some())
+                && !self.output_changes(owner).changed.is_empty()
+        })
     }
 
     /// The stacks whose next apply may change an output from which a row has its planned id or key.
@@ -100,7 +166,11 @@ impl Snapshot {
         let (mut states, mut owners) = (stack.readable_states.clone(), BTreeSet::new());
         for (address, state) in stack.readable_states.iter() {
             if let Some(lasting) = &self.output_changes(state.owner).lasting {
-                states.replace_outputs(address, ReadableOutputs::Shapes(lasting.clone()));
+                states.replace_outputs(
+                    address,
+                    state.owner,
+                    ReadableOutputs::Shapes(lasting.clone()),
+                );
                 owners.insert(state.owner);
             }
         }
@@ -110,7 +180,7 @@ impl Snapshot {
         })
     }
 
-    /// Plans a cached stack only if one of its outputs gets another shape.
+    /// Plans a cached stack only if one of its outputs is removed or gets another shape.
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
         let compute = || OutputChanges::new(stack.force(), &self.registry);

@@ -160,13 +160,14 @@ impl StackFacts {
     }
 
     /// The states that the stack reads.
-    pub(super) fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
+    pub(crate) fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
         // A data source without a certain instance has no row, but its outputs can be referenced.
         let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
         let with_rows = self.state_reads.iter().map(|read| &read.state);
         let with_outputs = by_state.map(|uses| &*uses[0].state);
         with_rows
             .chain(with_outputs)
+            .chain(self.escaping_states())
             .chain(&self.declared_dependencies)
     }
 }

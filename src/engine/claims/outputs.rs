@@ -10,7 +10,9 @@ use crate::engine::plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
 use crate::inputs::project::{StackId, StateAddress};
 use crate::language::eval::Location;
 
-use super::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, SharedKey, Usage, Victim, harm};
+use super::{
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, SharedKey, StackFacts, Usage, Victim, harm,
+};
 
 /// A stack reads an output of another stack's state.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -66,6 +68,39 @@ pub(super) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
     by_read.map(|locations| locations[0].0.clone()).collect()
 }
 
+impl StackFacts {
+    /// The states whose outputs the stack uses as one value.
+    pub(super) fn escaping_states(&self) -> impl Iterator<Item = &StateAddress> {
+        let escaping = self.possible_reads.iter().filter(|it| it.doubt.is_none());
+        escaping.map(|read| &*read.state)
+    }
+
+    /// Whether the stack may use a changed output, and no reference decides by its name alone.
+    pub(crate) fn needs_rehearsal(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
+        let mut uses = self
+            .output_uses
+            .iter()
+            .filter(|used| used.name == name && *used.state == *state);
+        let is_decided = owner.outputs.will_lack(name)
+            && (uses
+                .clone()
+                .any(|used| (used.is_required || used.doubt.is_some()) && !used.is_mocked(owner))
+                || self
+                    .possible_reads
+                    .iter()
+                    .any(|read| read.may_read(state, name)));
+        !is_decided
+            && !self.state.is_same(&owner.state)
+            && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
+    }
+}
+
+impl OutputUse {
+    fn is_mocked(&self, owner: &StackFacts) -> bool {
+        self.is_mocked_without_outputs && owner.outputs.planned().next().is_none()
+    }
+}
+
 impl ClaimIndex {
     /// The states whose findings can depend on the possible reads of any stack.
     pub(super) fn states_that_lose_outputs(&self) -> impl Iterator<Item = &StateAddress> {
@@ -87,7 +122,7 @@ impl ClaimIndex {
             let is_compared =
                 self.compares(owner, reader.id) && !reader.state.is_same(&self.facts(owner).state);
             is_compared.then(|| Victim {
-                doubt: reader.reader_doubt(Some(&read.doubt)),
+                doubt: reader.reader_doubt(read.doubt.as_ref()),
                 ..Victim::new(reader.id, false)
             })
         })
@@ -113,14 +148,13 @@ impl ClaimIndex {
             readers.insert(name, victims.map(|it| (it.party.stack, it)).collect());
         }
         for (reader, used) in self.uses_of_outputs(state) {
-            let is_mocked = used.is_mocked_without_outputs && outputs.planned().next().is_none();
             // A doubtful read of an output that never existed may be half-typed, or never
             // evaluated.
             let may_fail = used.is_required
                 || matches!(used.doubt, Some(Doubt::UnknownEnabled(_)))
                 || used.doubt.is_some() && harm_of(&used.name).is_some();
             if may_fail
-                && !is_mocked
+                && !used.is_mocked(self.facts(owner))
                 && self.compares(owner, reader)
                 && outputs.seems_to_lack(&used.name)
                 && *used.state == *state
@@ -148,17 +182,14 @@ impl ClaimIndex {
         conflicts.collect()
     }
 
-    /// The conflict about an output whose new shape makes some expressions of its readers fail.
-    pub(crate) fn reshaped_output(
+    /// The conflict about an output whose change makes some expressions of its readers fail.
+    pub(crate) fn changed_output(
         &self,
         output: MissingOutput,
         readers: Vec<(StackId, Location)>,
     ) -> Option<Conflict> {
         // The reader's empty state proves a teardown only if the owner's change may be a teardown too.
-        let empty_state = if output
-            .shape_change
-            .is_some_and(ShapeChange::may_be_teardown)
-        {
+        let empty_state = if output.shape_change.is_none_or(ShapeChange::may_be_teardown) {
             HarmDoubt::EmptyState
         } else {
             HarmDoubt::Use(Doubt::EmptyState)
@@ -195,6 +226,12 @@ impl ClaimIndex {
             .flat_map(|it| self.overlapping_keys(self.facts(**it)));
         (objects.flatten().cloned().map(SharedKey::Object))
             .chain(overlaps.map(SharedKey::Overlap))
+            // A reader can take an output from either of two states.
+            .chain(
+                self.states_that_lose_outputs()
+                    .cloned()
+                    .map(SharedKey::State),
+            )
             .collect()
     }
 

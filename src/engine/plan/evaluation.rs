@@ -10,7 +10,6 @@ mod defaults;
 mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
-mod failures;
 mod inspection;
 mod instances;
 mod literals;
@@ -126,6 +125,8 @@ pub(crate) struct Evaluation<'a> {
     limits: Rc<StackLimits>,
     /// Whether a user will read the values.
     is_inspection: bool,
+    /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
+    rehearsed_inputs: Option<Value>,
 }
 
 /// A name that is defined in a module.
@@ -175,6 +176,7 @@ impl<'a> Evaluation<'a> {
             cut_count: Cell::new(0),
             limits: Rc::default(),
             is_inspection: false,
+            rehearsed_inputs: None,
         }
     }
 

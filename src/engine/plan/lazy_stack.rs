@@ -3,6 +3,7 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use rustc_hash::FxHashSet;
 
 use crate::base::cache::Digest;
@@ -13,7 +14,7 @@ use crate::inputs::project::{StackInput, StackTool};
 use super::evaluation::Evaluation;
 use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext};
 use super::outline::StackOutline;
-use super::outputs::OutputChanges;
+use super::outputs::{OutputChanges, ReadVerdicts, Rehearsal};
 use super::planner::plan_in_context;
 use super::possible_ids::{find_possible_ids, find_written_ids};
 
@@ -34,6 +35,8 @@ pub(crate) struct LazyStack {
     logins: OnceLock<Box<[ProviderLogin]>>,
     /// Set when a stack that reads its outputs first needs them.
     pub(crate) output_changes: OnceLock<OutputChanges>,
+    /// Most edits of an owner leave the question to its readers as it is.
+    pub(super) last_rehearsal: Mutex<Option<Box<(Rehearsal, ReadVerdicts)>>>,
     /// The sorted ids of other objects in its arguments. Set when an apply removes one that it may have.
     pub(crate) configured_ids: OnceLock<Box<[IdHash]>>,
 }
@@ -94,6 +97,7 @@ impl LazyStack {
             digest,
             planning,
             output_changes: OnceLock::new(),
+            last_rehearsal: Mutex::default(),
             configured_ids: OnceLock::new(),
             possible_ids: OnceLock::new(),
             written_ids: OnceLock::new(),

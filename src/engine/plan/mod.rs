@@ -57,7 +57,10 @@ pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, Sta
 pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(crate) use move_signs::MoveSign;
 pub(crate) use outline::StackOutline;
-pub(crate) use outputs::{OutputChanges, OutputSource, ShapeChange, find_output_reads_in_block};
+pub(crate) use outputs::{
+    NextOutputs, OutputChanges, OutputSource, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
+    find_output_reads_in_block,
+};
 pub(crate) use planner::plan_stack;
 pub(crate) use possible_states::PossibleState;
 pub(crate) use real_plan::is_needed_argument;

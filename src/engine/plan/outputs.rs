@@ -3,8 +3,11 @@
 mod blocks;
 mod changes;
 mod expressions;
+mod failures;
 mod likeness;
 mod readers;
+mod refusals;
+mod rehearsal;
 mod sources;
 mod trace;
 mod tracer;
@@ -12,4 +15,5 @@ mod tracer;
 pub(super) use blocks::find_output_reads;
 pub(crate) use blocks::find_output_reads_in_block;
 pub(crate) use changes::{OutputChanges, ShapeChange};
+pub(crate) use rehearsal::{NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal};
 pub(crate) use sources::OutputSource;

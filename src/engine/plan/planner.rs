@@ -34,14 +34,16 @@ use std::rc::Rc;
 
 use crate::identity::{IdentityRegistry, ModulePath};
 use crate::inputs::config::{MergedBlock, mentions_gantrycd_tag};
-use crate::inputs::project::{InputVariables, ModuleTree, ResourceId, StackInput, StackOrigin};
+use crate::inputs::project::{
+    InputVariables, ModuleTree, ResourceId, StackInput, StackOrigin, StateAddress,
+};
 use crate::language::eval::Value;
 
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    Doubt, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan,
-    TagMention,
+    Doubt, LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
+    StackPlan, TagMention,
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
@@ -70,6 +72,12 @@ pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) 
         plan.output_reads.extend(OutputRead::find_in_unit(unit));
         plan.output_reads
             .sort_by(|a, b| a.location.cmp(&b.location));
+        for read in unit.indirect_reads.iter().filter(|read| read.is_whole) {
+            let state = StateAddress::Unit(read.directory.to_path_buf());
+            plan.possible_reads
+                .push((PossibleRead::escaping(state.into()), read.location.clone()));
+        }
+        plan.possible_reads.sort();
         plan.footprint.data_files.extend(unit.data_files.clone());
     }
     let outputs = match stack.saved_plan() {

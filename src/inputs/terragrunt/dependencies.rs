@@ -4,13 +4,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::files::{file_name, normalize};
-use crate::language::eval::{KeyLookup, Location, Value};
+use crate::language::eval::{Location, Value};
 
 use super::context::UnitContext;
+use super::dependent_inputs::DependentInput;
 use super::file::{STACK_FILE, UNIT_FILES};
 use super::guards::Failure;
+use super::mocks::Mocks;
 use super::output_references::{OutputReference, ReadConfig, SelectedName};
-use super::sections::{LabeledBlock, Located, Sections, field, may_be_true, may_mention};
+use super::sections::{LabeledBlock, Located, Sections, field};
 use super::stack_file::{StackMembers, find_stack_members};
 
 /// Collects the dependencies of a [`Unit`](super::Unit), which describes these lists.
@@ -19,6 +21,7 @@ pub(super) struct UnitDependencies {
     pub(super) certain: Vec<DeclaredDependency>,
     pub(super) unknown: Vec<Location>,
     pub(super) reads: Vec<DependencyRead>,
+    pub(super) indirect_reads: Vec<IndirectRead>,
     pub(super) absent_units: Vec<(Arc<Path>, SelectedName)>,
 }
 
@@ -36,6 +39,18 @@ pub(crate) struct DeclaredDependency {
     pub(crate) path_location: Location,
     /// Whether Terragrunt asks the other unit for its outputs before each plan.
     pub(crate) fetches_outputs: bool,
+    pub(super) mocks: Mocks,
+}
+
+/// A use of the outputs of the unit in `directory` whose need only an evaluation shows.
+#[derive(Clone, Debug)]
+pub(crate) struct IndirectRead {
+    pub(crate) directory: Arc<Path>,
+    pub(crate) location: Location,
+    /// Whether all outputs escape as one value. Otherwise one output has a fallback.
+    pub(crate) is_whole: bool,
+    /// `None` if the expression around the reference cannot be evaluated again.
+    pub(crate) expression: Option<Arc<DependentInput>>,
 }
 
 /// A reference to an output of the unit in `directory`.
@@ -106,11 +121,12 @@ impl UnitDependencies {
             name: Some(block.label.clone()),
             location: block.location.clone(),
             path_location: locate(&path, &block.location),
-            fetches_outputs: !is_set(block, "skip_outputs"),
+            fetches_outputs: !block.may_set("skip_outputs"),
+            mocks: Mocks::read(block),
         };
-        let reads = references.iter().map(|reference| {
-            let read = DependencyRead::new(context, block, &dependency.directory, reference);
-            (read, reference.member.as_ref())
+        let reads = references.iter().filter_map(|reference| {
+            let read = DependencyRead::new(context, block, &dependency, reference)?;
+            Some((read, reference.member.as_ref()))
         });
         let reads = Vec::from_iter(reads);
         let dependencies = match find_stack_members(context, &target) {
@@ -123,6 +139,19 @@ impl UnitDependencies {
                 vec![dependency]
             }
         };
+        for reference in references
+            .iter()
+            .filter(|it| it.output.is_none() || it.expression.is_some())
+        {
+            for dependency in dependencies.iter().filter(|it| it.fetches_outputs) {
+                self.indirect_reads.push(IndirectRead {
+                    directory: dependency.directory.clone(),
+                    location: reference.location.clone(),
+                    is_whole: reference.output.is_none(),
+                    expression: reference.expression.clone(),
+                });
+            }
+        }
         match is_enabled {
             Some(_) => self.certain.extend(dependencies),
             None => self.unknown.push(block.location.clone()),
@@ -141,6 +170,12 @@ impl UnitDependencies {
                     directory: directory.clone(),
                     output: output.clone(),
                     ..read
+                }),
+                (Some(Some(directory)), None) => self.indirect_reads.push(IndirectRead {
+                    directory: directory.clone(),
+                    location: read.output.location,
+                    is_whole: true,
+                    expression: None,
                 }),
                 (None, _) if read.need == OutputNeed::Always && !read.is_mocked_without_outputs => {
                     self.absent_units.push((read.directory, read.output));
@@ -164,6 +199,7 @@ impl UnitDependencies {
                     location: locate(path, &list.location),
                     path_location: locate(path, &list.location),
                     fetches_outputs: false,
+                    mocks: Mocks::default(),
                 });
             }
         }
@@ -188,30 +224,21 @@ impl DependencyRead {
     fn new(
         context: &UnitContext,
         block: &LabeledBlock,
-        directory: &Arc<Path>,
+        dependency: &DeclaredDependency,
         reference: &OutputReference,
-    ) -> Self {
-        let field = |name| field(&block.value, name);
-        let has_mock = field("mock_outputs")
-            .is_some_and(|mocks| !matches!(mocks.get(&reference.output.text), KeyLookup::Absent));
-        let is_allowed = field("mock_outputs_allowed_terraform_commands").is_none_or(|commands| {
-            commands.elements().is_empty() || may_mention(&commands, "apply")
-        });
-        let is_merged = match field("mock_outputs_merge_strategy_with_state") {
-            Some(strategy) => strategy.as_text() != Some("no_merge"),
-            None => is_set(block, "mock_outputs_merge_with_state"),
-        };
-        let is_mocked = has_mock && is_allowed;
-        Self {
-            directory: directory.clone(),
-            output: reference.output.clone(),
-            need: if is_set(block, "skip_outputs") || is_mocked && is_merged {
+    ) -> Option<Self> {
+        let output = reference.output.clone()?;
+        let is_mocked = dependency.mocks.may_have(&output.text);
+        Some(Self {
+            directory: dependency.directory.clone(),
+            output,
+            need: if !dependency.fetches_outputs || is_mocked && dependency.mocks.are_merged {
                 OutputNeed::Optional
             } else {
                 find_need(context, block, &reference.failure)
             },
             is_mocked_without_outputs: is_mocked,
-        }
+        })
     }
 }
 
@@ -244,13 +271,13 @@ fn select_references<'a>(
 ) -> Vec<&'a OutputReference> {
     let own = references.iter().filter(|reference| {
         let declaring = reference.declaring_file.as_ref().map(|it| &it.path);
-        reference.dependency == block.label && declaring == file.map(|it| &it.path)
+        reference
+            .dependency
+            .as_ref()
+            .is_none_or(|label| *label == block.label)
+            && declaring == file.map(|it| &it.path)
     });
     own.collect()
-}
-
-fn is_set(block: &LabeledBlock, name: &str) -> bool {
-    field(&block.value, name).is_some_and(|it| may_be_true(&it))
 }
 
 /// A path can name the directory or its file.

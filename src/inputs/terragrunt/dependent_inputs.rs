@@ -3,20 +3,18 @@
 //! A unit is evaluated before any state is known. So it keeps the expressions of these inputs, and
 //! the planner evaluates them again with the outputs.
 
-use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::Span;
 use crate::language::eval::{
-    Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate,
-    try_evaluate,
+    Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate_with_doubt,
 };
 use crate::language::syntax::{Body, EntryExpression, Expression, ExpressionKind, KeyExpression};
 
 use super::Unit;
 use super::scope::FileScope;
-use super::sections::{LabeledBlock, Sections, field, may_be_true};
+use super::sections::Sections;
 
 /// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`. An interpolation in the
 /// `contents` of a `generate` block is an input without a name.
@@ -27,8 +25,6 @@ pub(crate) struct DependentInput {
     expression: Expression,
     /// The values of its other references, by their text.
     references: Vec<(String, ResolvedReference)>,
-    /// The dependencies whose mocks may replace or change recorded outputs.
-    mocked_dependencies: Vec<Arc<str>>,
 }
 
 impl DependentInput {
@@ -40,30 +36,21 @@ impl DependentInput {
         Self::new(scope, (entry.key.literal()?.0, key), &entry.value)
     }
 
-    fn new(scope: &FileScope, (name, key): (&str, Span), expression: &Expression) -> Option<Self> {
+    pub(super) fn new(
+        scope: &FileScope,
+        (name, key): (&str, Span),
+        expression: &Expression,
+    ) -> Option<Self> {
         if !reads_dependency(expression) {
             return None;
         }
-        let references = RefCell::new(Vec::new());
-        let resolve = |root: &str, names: &[&str]| {
-            let resolved = scope.resolve(root, names)?;
-            let (text, mut known) = (reference_text(root, names), references.borrow_mut());
-            if known.iter().all(|(other, _)| *other != text) {
-                known.push((text, resolved.clone()));
-            }
-            Some(resolved)
-        };
-        let recording = InputScope {
-            resolve: &resolve,
-            budget: &scope.context.budget,
-        };
-        evaluate(expression, &recording, &scope.file.path);
+        let mut references = Vec::new();
+        add_references(scope, expression, &mut references);
         Some(Self {
             name: name.into(),
             key: scope.file.location(key),
             expression: expression.clone(),
-            references: references.take(),
-            mocked_dependencies: Vec::new(),
+            references,
         })
     }
 
@@ -72,29 +59,29 @@ impl DependentInput {
         Location::new(&self.key.path, self.expression.span)
     }
 
-    /// `outputs` finds the outputs of the unit in a directory.
+    /// `outputs` finds the outputs of the unit in a directory. See [`evaluate_with_doubt`].
     pub(crate) fn evaluate(
         &self,
         unit: &Unit,
         outputs: &dyn Fn(&Path) -> Option<Value>,
         budget: &Budget,
-    ) -> EvalResult {
+    ) -> (EvalResult, bool) {
         let resolve = |root: &str, names: &[&str]| {
             let ("dependency", [label, "outputs", ..]) = (root, names) else {
                 let text = reference_text(root, names);
                 let (_, resolved) = self.references.iter().find(|(other, _)| *other == text)?;
                 return Some(resolved.clone());
             };
-            let is_mocked = self.mocked_dependencies.iter().any(|it| **it == **label);
-            let mut dependencies = unit.dependencies.iter().filter(|_| !is_mocked);
+            let mut dependencies = unit.dependencies.iter();
             let dependency = dependencies.find(|it| it.name.as_deref() == Some(*label))?;
-            Some(ResolvedReference::new(outputs(&dependency.directory)?, 2))
+            let outputs = dependency.mocks.apply(outputs(&dependency.directory)?)?;
+            Some(ResolvedReference::new(outputs, 2))
         };
         let scope = InputScope {
             resolve: &resolve,
             budget,
         };
-        try_evaluate(&self.expression, &scope, &self.key.path)
+        evaluate_with_doubt(&self.expression, &scope, &self.key.path)
     }
 }
 
@@ -142,27 +129,34 @@ pub(super) fn take_effective_inputs(sections: &mut Sections) -> Box<[DependentIn
         Some(KeyLookup::Entry(entry)) => entry.key_location.as_ref() == Some(&input.key),
         _ => false,
     });
-    with_mocks(inputs, sections)
+    inputs.into()
 }
 
 pub(super) fn take_dependent_pieces(sections: &mut Sections) -> Box<[DependentInput]> {
     let mut pieces = std::mem::take(&mut sections.dependent_pieces);
     pieces.retain(|_| sections.inputs_without_defaults.is_none());
-    with_mocks(pieces, sections)
+    pieces.into()
 }
 
-fn with_mocks(mut inputs: Vec<DependentInput>, sections: &Sections) -> Box<[DependentInput]> {
-    for input in &mut inputs {
-        let mocked = sections.dependencies.iter().filter(|it| mocks_may_win(it));
-        input.mocked_dependencies = mocked.map(|block| block.label.clone()).collect();
+/// Also resolves the references that an evaluation without outputs skips, as in a loop over them.
+fn add_references(
+    scope: &FileScope,
+    expression: &Expression,
+    found: &mut Vec<(String, ResolvedReference)>,
+) {
+    let (mut names, mut source) = (Vec::new(), expression);
+    while let ExpressionKind::Attribute(inner, name) = &source.kind {
+        names.insert(0, name.text.as_str());
+        source = inner;
     }
-    inputs.into()
-}
-
-fn mocks_may_win(block: &LabeledBlock) -> bool {
-    let strategy = field(&block.value, "mock_outputs_merge_strategy_with_state");
-    field(&block.value, "skip_outputs").is_some_and(|it| may_be_true(&it))
-        || strategy.is_some_and(|it| !matches!(it.as_text(), Some("no_merge" | "shallow")))
+    if let Some(root) = source.variable()
+        && let Some(resolved) = scope.resolve(root, &names)
+    {
+        found.push((reference_text(root, &names), resolved));
+    }
+    for child in source.children() {
+        add_references(scope, child, found);
+    }
 }
 
 fn reads_dependency(expression: &Expression) -> bool {
@@ -188,6 +182,10 @@ struct InputScope<'a> {
 impl Scope for InputScope<'_> {
     fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
         (self.resolve)(root, names)
+    }
+
+    fn asks_for_failures(&self) -> bool {
+        true
     }
 
     fn budget(&self) -> Option<&Budget> {

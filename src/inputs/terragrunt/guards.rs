@@ -45,12 +45,17 @@ type Visitor<'a> = dyn FnMut(&Expression, &Guards) -> bool + 'a;
 /// Visits each expression of a body and of its nested blocks.
 pub(super) fn visit_body(scope: &FileScope, body: &Body, visitor: &mut Visitor) {
     for attribute in &body.attributes {
-        let stack = Vec::new();
-        Guards { scope, stack }.visit(&attribute.value, visitor);
+        visit_expression(scope, &attribute.value, visitor);
     }
     for block in &body.blocks {
         visit_body(scope, &block.body, visitor);
     }
+}
+
+/// Visits an expression that Terragrunt always evaluates, and its parts.
+pub(super) fn visit_expression(scope: &FileScope, expression: &Expression, visitor: &mut Visitor) {
+    let stack = Vec::new();
+    Guards { scope, stack }.visit(expression, visitor);
 }
 
 impl<'a> Guards<'a, '_> {

@@ -98,6 +98,7 @@ impl Sections {
             drop_merged_inputs(&mut self.dependent_inputs, inherited);
         }
         parent.dependent_inputs.extend(self.dependent_inputs);
+        parent.open_inputs.extend(self.open_inputs);
         parent.dependent_pieces.extend(self.dependent_pieces);
         let inputs = match (parent.inputs, self.inputs) {
             (Some(parent), Some(child)) => Some(merge_values(&parent, &child)),
@@ -128,6 +129,7 @@ impl Sections {
             inputs,
             inputs_without_defaults: None,
             dependent_inputs: parent.dependent_inputs,
+            open_inputs: parent.open_inputs,
             dependent_pieces: parent.dependent_pieces,
             download_directory: self.download_directory.or(parent.download_directory),
             generate,

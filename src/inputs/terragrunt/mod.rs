@@ -21,6 +21,7 @@ mod guards;
 mod hooks;
 mod inspection;
 mod merge;
+mod mocks;
 mod output_references;
 mod outputs;
 mod root_module;

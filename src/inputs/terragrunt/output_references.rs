@@ -1,5 +1,6 @@
 //! Finds the references of one file to the outputs of dependencies.
 
+use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -7,21 +8,27 @@ use crate::base::text::Span;
 use crate::language::eval::{Location, Value};
 use crate::language::syntax::{Body, Expression, ExpressionKind};
 
+use super::dependent_inputs::DependentInput;
 use super::functions::locate_config;
-use super::guards::{Failure, Guards, visit_body};
+use super::guards::{Failure, Guards, visit_expression};
 use super::scope::FileScope;
 use super::sections::LabeledBlock;
 
-/// `dependency.NAME.outputs.OUTPUT`
+/// `dependency.NAME.outputs.OUTPUT`, or a start of it.
 #[derive(Clone, Debug)]
 pub(super) struct OutputReference {
-    pub(super) dependency: Arc<str>,
+    /// `None` if it can be any dependency.
+    pub(super) dependency: Option<Arc<str>>,
     /// The file that declares the dependency, if `read_terragrunt_config` has given it.
     pub(super) declaring_file: Option<Arc<ReadConfig>>,
-    pub(super) output: SelectedName,
+    pub(super) location: Location,
+    /// `None` if all outputs escape as one value.
+    pub(super) output: Option<SelectedName>,
     /// The name after that of the output.
     pub(super) member: Option<SelectedName>,
     pub(super) failure: Failure,
+    /// The expression around it, if only an evaluation shows whether it needs an output.
+    pub(super) expression: Option<Arc<DependentInput>>,
 }
 
 /// The last name of a reference.
@@ -32,6 +39,8 @@ pub(crate) struct SelectedName {
     pub(crate) location: Location,
     /// The whole reference, in the same file.
     pub(crate) reference: Span,
+    /// Whether the name is written at `location`, and not computed there.
+    pub(crate) is_literal: bool,
 }
 
 /// A file with `dependency` blocks that `read_terragrunt_config` has evaluated.
@@ -47,20 +56,77 @@ pub(super) struct ReadConfig {
 /// body, which finds these files.
 pub(super) fn find_output_references(scope: &FileScope, body: &Body) -> Vec<OutputReference> {
     let mut found = Vec::new();
-    let has_read_configs = !scope.context.read_configs().is_empty();
-    if !scope.file.mentions_outputs && !has_read_configs {
+    if !scope.file.mentions_outputs && scope.context.read_configs().is_empty() {
         return found;
     }
-    visit_body(scope, body, &mut |expression, guards| {
-        if let Some(reference) = as_output_reference(scope, expression, guards) {
-            found.push(reference);
+    for argument in body.argument_paths() {
+        let is_inputs = argument.attribute.name.text == "inputs";
+        for (key, part) in split_object(argument.expression) {
+            let mut references = find_in_expression(scope, part);
+            let input = if is_inputs { key } else { "" };
+            let expression = LazyCell::new(|| {
+                DependentInput::new(scope, (input, part.span), part).map(Arc::new)
+            });
+            for reference in references
+                .iter_mut()
+                .filter(|it| it.declaring_file.is_none())
+            {
+                if reference.output.is_none() || reference.failure == Failure::Never {
+                    reference.expression.clone_from(&expression);
+                }
+            }
+            found.extend(references);
+        }
+    }
+    found
+}
+
+/// Splits `merge(a, { b = c })` into `a` without a key, and `c` with the key `b`.
+fn split_object(object: &Expression) -> Vec<(&str, &Expression)> {
+    if let Some(merge) = object.call_of("merge") {
+        return merge.arguments.iter().flat_map(split_object).collect();
+    }
+    let entries = object.entries().iter();
+    let entries = entries.map(|entry| Some((entry.key.literal()?.0, &entry.value)));
+    match entries.collect::<Option<Vec<_>>>() {
+        Some(entries) if !entries.is_empty() => entries,
+        _ => vec![("", object)],
+    }
+}
+
+fn find_in_expression(scope: &FileScope, root: &Expression) -> Vec<OutputReference> {
+    let (mut found, mut looked_up) = (Vec::new(), None);
+    visit_expression(scope, root, &mut |expression, guards| {
+        if looked_up == Some(expression.span) {
             return false;
         }
-        if has_read_configs && let Some(config) = as_read_config(scope, expression, guards) {
+        if let Some([source, key, _]) = expression.call_of("lookup").map(|it| &it.arguments[..])
+            && let Some(whole) = as_output_reference(scope, source, guards)
+            && whole.output.is_none()
+            && split_last_name(scope, source, guards).is_some_and(|(_, it)| *it.text == *"outputs")
+            && let output @ Some(_) = select_key(scope, key, expression, guards)
+        {
+            found.push(OutputReference {
+                output,
+                failure: Failure::Never,
+                ..whole
+            });
+            looked_up = Some(source.span);
+        } else if let Some(reference) = as_output_reference(scope, expression, guards) {
+            found.push(reference);
+            return false;
+        } else if let ExpressionKind::Attribute(block, _) = &expression.kind
+            && matches!(&block.kind, ExpressionKind::Attribute(root, _) if is_dependency_root(root))
+        {
+            // Such as `dependency.a.config_path`.
+            return false;
+        } else if let Some(config) = as_read_config(scope, expression, guards) {
             let failure = guards.failure();
             found.extend(config.references.iter().map(|reference| OutputReference {
                 declaring_file: (reference.declaring_file.clone()).or_else(|| Some(config.clone())),
                 failure: reference.failure.clone().and(failure.clone()),
+                // Its labels are those of the other file.
+                expression: None,
                 ..reference.clone()
             }));
         }
@@ -74,33 +140,35 @@ fn as_output_reference(
     expression: &Expression,
     guards: &Guards,
 ) -> Option<OutputReference> {
-    let (source, last) = split_last_name(expression)?;
-    let (before, second_last) = split_last_name(source)?;
-    let select = |(text, span): (&str, Span), whole: &Expression| SelectedName {
-        text: text.into(),
-        location: scope.file.location(span),
-        reference: whole.span,
-    };
-    let (block, output, member) = match split_last_name(before) {
-        Some((block, ("outputs", _))) if !is_dependency_root(block) => {
-            let member = select(last, expression);
-            (block, select(second_last, source), Some(member))
+    // Each name with the expression before it. The longest reference has a label and three names.
+    let (mut steps, mut root) = (Vec::new(), expression);
+    while steps.len() < 4
+        && let Some(step) = split_last_name(scope, root, guards)
+    {
+        root = step.0;
+        steps.insert(0, step);
+    }
+    let mut steps = steps.into_iter();
+    let is_outputs = |(_, name): &(&Expression, SelectedName)| *name.text == *"outputs";
+    let (dependency, declaring_file) = if is_dependency_root(root) {
+        let label = steps.next().map(|(_, label)| label.text);
+        if guards.uses_loop_variable(root) || steps.next().is_some_and(|it| !is_outputs(&it)) {
+            return None;
         }
-        _ if second_last.0 == "outputs" => (before, select(last, expression), None),
-        _ => return None,
-    };
-    let (dependency, declaring_file) = match split_last_name(block) {
-        Some((root, (label, _))) if is_dependency_root(root) => {
-            (!guards.uses_loop_variable(root)).then(|| (label.into(), None))?
-        }
-        _ => find_read_block(scope, &guards.evaluate(block))?,
+        (label, None)
+    } else {
+        let (block, _) = steps.find(is_outputs)?;
+        let (label, file) = find_read_block(scope, &guards.evaluate(block))?;
+        (Some(label), file)
     };
     Some(OutputReference {
         dependency,
         declaring_file,
-        output,
-        member,
+        location: scope.file.location(expression.span),
+        output: steps.next().map(|(_, name)| name),
+        member: steps.next().map(|(_, name)| name),
         failure: guards.failure(),
+        expression: None,
     })
 }
 
@@ -134,20 +202,50 @@ fn as_read_config(
     guards: &Guards,
 ) -> Option<Arc<ReadConfig>> {
     let call = expression.call_of("read_terragrunt_config")?;
+    let configs = scope.context.read_configs();
+    if configs.is_empty() {
+        return None;
+    }
     let path = guards.evaluate(call.arguments.first()?);
     let (path, _) = locate_config(scope, path.as_text()?)?;
-    let mut configs = scope.context.read_configs().into_iter();
-    configs.find(|config| *config.path == *path)
+    configs.into_iter().find(|config| *config.path == *path)
 }
 
-/// Splits `source.name`, `source["name"]` or `lookup(source, "name")`.
-fn split_last_name(expression: &Expression) -> Option<(&Expression, (&str, Span))> {
-    match &expression.kind {
-        ExpressionKind::Attribute(source, name) => Some((source, (&name.text, name.span))),
-        ExpressionKind::Index(source, key) => Some((source, key.literal()?)),
+/// Splits `source.name`, `source[key]` or `lookup(source, key)`, if the key is known.
+fn split_last_name<'a>(
+    scope: &FileScope,
+    expression: &'a Expression,
+    guards: &Guards,
+) -> Option<(&'a Expression, SelectedName)> {
+    let (source, key) = match &expression.kind {
+        ExpressionKind::Attribute(source, name) => {
+            let name = SelectedName {
+                text: name.text.as_str().into(),
+                location: scope.file.location(name.span),
+                reference: expression.span,
+                is_literal: true,
+            };
+            return Some((source, name));
+        }
+        ExpressionKind::Index(source, key) => (&**source, &**key),
         _ => match &expression.call_of("lookup")?.arguments[..] {
-            [source, key] => Some((source, key.literal()?)),
-            _ => None,
+            [source, key] => (source, key),
+            _ => return None,
         },
-    }
+    };
+    Some((source, select_key(scope, key, expression, guards)?))
+}
+
+fn select_key(
+    scope: &FileScope,
+    key: &Expression,
+    reference: &Expression,
+    guards: &Guards,
+) -> Option<SelectedName> {
+    Some(SelectedName {
+        text: guards.evaluate(key).to_visible_text()?,
+        location: scope.file.location(key.text_span()),
+        reference: reference.span,
+        is_literal: key.literal().is_some(),
+    })
 }

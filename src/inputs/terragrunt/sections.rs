@@ -29,6 +29,12 @@ pub(super) struct LabeledBlock {
     pub(super) location: Location,
 }
 
+impl LabeledBlock {
+    pub(super) fn may_set(&self, flag: &str) -> bool {
+        field(&self.value, flag).is_some_and(|it| may_be_true(&it))
+    }
+}
+
 /// The parts of a configuration that decide what a unit applies. `None` means not set.
 #[derive(Clone, Default)]
 pub(super) struct Sections {
@@ -38,6 +44,7 @@ pub(super) struct Sections {
     /// The inputs without the defaults of features, if the unit reads such a default.
     pub(super) inputs_without_defaults: Option<Value>,
     pub(super) dependent_inputs: Vec<DependentInput>,
+    pub(super) open_inputs: Vec<Option<DependentInput>>,
     pub(super) dependent_pieces: Vec<DependentInput>,
     pub(super) download_directory: Option<Value>,
     pub(super) generate: Vec<LabeledBlock>,
@@ -71,6 +78,11 @@ impl Sections {
             exclusion: UnitExclusion::read(scope, body),
             ..Self::default()
         };
+        if let Some(inputs) = body.attribute("inputs")
+            && sections.inputs.as_ref().is_some_and(|it| !it.is_known())
+        {
+            sections.open_inputs = vec![DependentInput::new(scope, ("", inputs.span), inputs)];
+        }
         if let Some(generate) = located(body, "generate") {
             sections.add_generate_attribute(&generate);
         }
@@ -119,6 +131,7 @@ impl Sections {
         Self {
             source: Some(unknown.clone()),
             inputs: Some(Value::unknown()),
+            open_inputs: vec![None],
             remote_state: Some(unknown),
             ..Self::default()
         }

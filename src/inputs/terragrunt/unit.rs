@@ -15,7 +15,7 @@ use crate::language::eval::{Location, Value};
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext};
-use super::dependencies::{DeclaredDependency, DependencyRead, UnitDependencies};
+use super::dependencies::{DeclaredDependency, DependencyRead, IndirectRead, UnitDependencies};
 use super::dependent_inputs::{DependentInput, take_dependent_pieces, take_effective_inputs};
 use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::{PathEntry, TrackedFile};
@@ -58,6 +58,8 @@ pub(crate) struct Unit {
     /// The same without the defaults of features. `None` if the unit reads no such default.
     pub(crate) inputs_without_defaults: Option<Value>,
     pub(crate) dependent_inputs: Box<[DependentInput]>,
+    /// Each `inputs` argument with unknown keys, the weakest first. `None` if it reads no outputs.
+    pub(crate) open_inputs: Box<[Option<DependentInput>]>,
     /// The pieces of generated code that read outputs.
     pub(crate) dependent_pieces: Box<[DependentInput]>,
     /// The environment variables for Terraform, from the settings and from `extra_arguments`.
@@ -70,6 +72,7 @@ pub(crate) struct Unit {
     pub(crate) unknown_dependencies: Box<[Location]>,
     /// The outputs that it reads, also from dependencies that may be turned off.
     pub(crate) output_reads: Box<[DependencyRead]>,
+    pub(crate) indirect_reads: Box<[IndirectRead]>,
     /// The units that it needs from a stack file that lacks them, with the directory of that file.
     pub(crate) absent_units: Box<[(Arc<Path>, SelectedName)]>,
     pub(crate) further_outputs: FurtherOutputs,
@@ -229,6 +232,7 @@ impl Unit {
             dependencies: dependencies.certain.into(),
             unknown_dependencies: dependencies.unknown.into(),
             output_reads: dependencies.reads.into(),
+            indirect_reads: dependencies.indirect_reads.into(),
             absent_units: dependencies.absent_units.into(),
             further_outputs,
             is_excluded: sections.exclusion.may_prevent_apply(),
@@ -238,6 +242,7 @@ impl Unit {
             inputs: sections.inputs.unwrap_or_else(no_inputs),
             inputs_without_defaults: sections.inputs_without_defaults,
             dependent_inputs,
+            open_inputs: sections.open_inputs.into(),
             dependent_pieces,
             template: files.own_directory,
             generated: files.generated,

@@ -159,7 +159,9 @@ impl Evaluator<'_> {
         for expression in expressions {
             let (result, possible_errors) =
                 self.count_possible_errors(|| self.eval(expression, frame));
-            if possible_errors > 0 {
+            if result.is_err() && self.scope.asks_for_failures() {
+                self.discard_possible_errors(possible_errors);
+            } else if possible_errors > 0 {
                 return Ok(self.unsupported());
             }
             if result.is_ok() {

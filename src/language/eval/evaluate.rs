@@ -29,6 +29,15 @@ pub(crate) fn try_evaluate(
     scope: &dyn Scope,
     file: &Arc<Path>,
 ) -> EvalResult {
+    evaluate_with_doubt(expression, scope, file).0
+}
+
+/// Also returns whether Terraform may report an error, although the result is a value.
+pub(crate) fn evaluate_with_doubt(
+    expression: &Expression,
+    scope: &dyn Scope,
+    file: &Arc<Path>,
+) -> (EvalResult, bool) {
     let own_budget;
     let budget = match scope.budget() {
         Some(shared) => shared,
@@ -44,7 +53,8 @@ pub(crate) fn try_evaluate(
         in_template: false,
         possible_errors: Cell::new(0),
     };
-    budget.run_expression(|| evaluator.eval(expression, Frame::default()))
+    let result = budget.run_expression(|| evaluator.eval(expression, Frame::default()));
+    (result, evaluator.possible_errors.get() > 0)
 }
 
 /// Evaluates an expression without a scope: every reference is unknown.

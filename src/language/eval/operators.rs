@@ -66,6 +66,9 @@ impl Evaluator<'_> {
                 self.note_possible_error();
                 let side = left.or(right)?;
                 let decisive = operator == BinaryOperator::Or;
+                if !side.is_known() && self.scope.asks_for_failures() {
+                    return Ok(Value::unknown_of(Type::Bool));
+                }
                 if to_bool(&side)? != Some(decisive) {
                     return Err(EvalError);
                 }

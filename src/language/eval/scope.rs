@@ -97,6 +97,12 @@ pub trait Scope {
         false
     }
 
+    /// Whether the question is if the apply fails, when all values are known. An entry with an unknown
+    /// value then exists, and an unknown operand may hide the error of the other one.
+    fn asks_for_failures(&self) -> bool {
+        false
+    }
+
     /// Whether OpenTofu certainly evaluates the expression.
     fn is_opentofu(&self) -> bool {
         false

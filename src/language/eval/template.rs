@@ -304,6 +304,14 @@ impl Scope for TemplateScope<'_> {
         self.files.call(name, arguments)
     }
 
+    fn lacks_variable(&self, _root: &str) -> bool {
+        self.files.asks_for_failures()
+    }
+
+    fn asks_for_failures(&self) -> bool {
+        self.files.asks_for_failures()
+    }
+
     fn generates_code(&self) -> bool {
         self.keeps_locations
     }

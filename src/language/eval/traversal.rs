@@ -36,8 +36,9 @@ impl Evaluator<'_> {
         frame: Frame<'_>,
     ) -> EvalResult {
         let (value, reference) = self.eval_path(source, frame)?;
-        let element = index(&value, &self.eval(key, frame)?)?;
-        self.note_missing_part(&element);
+        let key = self.eval(key, frame)?;
+        let element = index(&value, &key)?;
+        self.note_missing_part(&value, key.as_text(), &element);
         Ok(self.add_reference_step(element, reference, source.span))
     }
 
@@ -115,15 +116,19 @@ impl Evaluator<'_> {
 
     fn get_attributes(&self, mut value: Value, names: &[&str]) -> EvalResult {
         for name in names {
-            value = attribute(&value, name)?;
-            self.note_missing_part(&value);
+            let part = attribute(&value, name)?;
+            self.note_missing_part(&value, Some(name), &part);
+            value = part;
         }
         Ok(value)
     }
 
     /// An unknown element or attribute may not exist. One with known parts does.
-    fn note_missing_part(&self, part: &Value) {
-        if matches!(part.data, ValueData::Unknown(_)) {
+    fn note_missing_part(&self, source: &Value, key: Option<&str>, part: &Value) {
+        let has_entry = || key.is_some_and(|key| source.entry_value(key).is_some());
+        if matches!(part.data, ValueData::Unknown(_))
+            && !(self.scope.asks_for_failures() && has_entry())
+        {
             self.note_possible_error();
         }
     }

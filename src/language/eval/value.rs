@@ -343,6 +343,19 @@ impl Value {
         .into()
     }
 
+    /// Adds the entries of `defaults` that an object lacks. Any other value stays as it is.
+    pub(crate) fn with_default_entries(self, defaults: &Self) -> Self {
+        let ValueData::Object(own) = &self.data else {
+            return self;
+        };
+        let entries = [defaults.entries(), &own[..]].concat();
+        if defaults.is_known() {
+            Self::object(entries)
+        } else {
+            Self::partial(entries, true)
+        }
+    }
+
     /// The same value with another origin.
     pub(crate) fn with_origin(self, origin: ValueOrigin) -> Self {
         Self {

@@ -234,6 +234,13 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnknownUses => {
             return format!("Uses are unknown in {stacks} that an older gantrycd-ls stored");
         }
+        GapReason::UnknownRead => {
+            let readers = join_briefly(gap.stacks.len(), &gap.stacks);
+            return format!(
+                "{readers} may need {} that an apply removes or changes",
+                causes("output")
+            );
+        }
         GapReason::NoConfiguration => (IN, format!("{stacks} without a configuration")),
         GapReason::ModuleNotInstalled => (IN, modules("not installed")),
         GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
@@ -268,6 +275,9 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
     Some(match gap.reason {
         GapReason::NoState | GapReason::OldState => advisor.state_remedy(&gap.stacks),
         GapReason::UnknownUses => Remedy::refresh(RefreshScope::Changed),
+        GapReason::UnknownRead => {
+            Remedy::advise("keep the output as it is, or read it directly and with known values")
+        }
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),
         GapReason::ModuleNotInstalled => Remedy::refresh(RefreshScope::Modules),
         GapReason::ModuleNotFound => or_plan("check the `source` of the call"),

@@ -134,6 +134,12 @@ impl Evaluation<'_> {
         match &value.data {
             ValueData::Null(_) => computed(),
             ValueData::Text(text) if !reads_as_another_type(text) => value,
+            // No provider stands between the input and the state.
+            _ if value.is_collection()
+                && resource.base().block().label() == Some("terraform_data") =>
+            {
+                value
+            }
             // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
             // provider.
             _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),

@@ -4,10 +4,13 @@ use std::path::Path;
 
 use crate::base::text::Span;
 use crate::engine::plan::outputs::OutputSource;
+use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{ReadableState, StateAddress};
-use crate::language::eval::{Marks, Value};
+use crate::language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_doubt};
+use crate::language::syntax::Expression;
 
-use super::{BlockInstance, Evaluation};
+use super::scope::EvaluationScope;
+use super::{BlockInstance, Evaluation, InstanceId, Repetition};
 
 impl Evaluation<'_> {
     /// An evaluation without the outputs of other stacks. `None` if the stack reads none. The apply
@@ -19,6 +22,32 @@ impl Evaluation<'_> {
         })
     }
 
+    /// An evaluation that asks whether the stack fails with the next outputs of other stacks.
+    pub(in crate::engine::plan) fn for_rehearsal(&self, open_inputs: Option<Value>) -> Self {
+        Self {
+            rehearsed_inputs: Some(open_inputs.unwrap_or_else(Value::unknown)),
+            ..self.with_inputs(self.inputs)
+        }
+    }
+
+    /// See [`evaluate_with_doubt`].
+    pub(in crate::engine::plan) fn evaluate_with_doubt(
+        &self,
+        (instance, repetition): (InstanceId, &Repetition),
+        file: &ConfigFile,
+        loop_variables: &[ValueEntry],
+        expression: &Expression,
+    ) -> (EvalResult, bool) {
+        let scope = EvaluationScope {
+            evaluation: self,
+            instance,
+            repetition,
+            file,
+            loop_variables,
+        };
+        evaluate_with_doubt(expression, &scope, &file.path)
+    }
+
     /// The attribute of a data source that has the outputs of a state. `None` if they are unknown.
     pub(super) fn remote_outputs(&self, data: &BlockInstance, attribute: &str) -> Option<Value> {
         let states = &self.stack.readable_states;
@@ -28,6 +57,9 @@ impl Evaluation<'_> {
         let outputs = self.read_outputs(state, matches!(source, OutputSource::RemoteState))?;
         Some(match (source, attribute) {
             (OutputSource::TfeOutputs, "values") => outputs.with_marks(Marks::SENSITIVE),
+            (OutputSource::RemoteState, _) if outputs.is_known() => {
+                outputs.with_default_entries(&self.argument(data, "defaults"))
+            }
             _ => outputs,
         })
     }
@@ -44,6 +76,13 @@ impl Evaluation<'_> {
 
     /// The input of a root variable, with the outputs of Terragrunt's dependencies.
     pub(super) fn root_input(&self, name: &str) -> Option<Value> {
+        if let Some(value) = self
+            .rehearsed_inputs
+            .as_ref()
+            .and_then(|it| it.entry_value(name))
+        {
+            return Some(value.clone());
+        }
         let from_outputs = || {
             let inputs = &self.stack.unit.as_ref()?.dependent_inputs;
             let input = inputs.iter().find(|input| *input.name == *name)?;
@@ -74,12 +113,13 @@ impl Evaluation<'_> {
         };
         piece
             .evaluate(unit, &outputs, self.budget())
+            .0
             .ok()
             .filter(Value::is_opaque)
     }
 
     /// The value of an output of the root module.
     pub(in crate::engine::plan) fn root_output(&self, name: &str) -> Option<Value> {
-        self.output_value(super::InstanceId::ROOT, name)
+        self.output_value(InstanceId::ROOT, name)
     }
 }

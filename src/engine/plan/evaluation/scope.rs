@@ -177,6 +177,10 @@ impl Scope for EvaluationScope<'_> {
         self.evaluation.is_inspection
     }
 
+    fn asks_for_failures(&self) -> bool {
+        self.evaluation.rehearsed_inputs.is_some()
+    }
+
     fn is_opentofu(&self) -> bool {
         self.evaluation
             .stack

@@ -37,6 +37,8 @@ pub(crate) enum GapReason {
     UnknownEndpoint,
     /// A name, `count` or `for_each` is unknown.
     UnknownValue,
+    /// An apply removes or reshapes an output, and it is unknown whether a reader then fails.
+    UnknownRead,
     /// A gantrycd tag has an error, so that the resource has no identity.
     InvalidTag,
     UnsupportedProvider,
@@ -62,6 +64,7 @@ impl GapReason {
             Self::SparseCheckout => "sparse-checkout",
             Self::UnknownScope | Self::UnknownEndpoint => "unknown-scope",
             Self::UnknownValue => "unknown-value",
+            Self::UnknownRead => "unknown-read",
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider => "unsupported-provider",
             Self::NoRule => "no-rule",

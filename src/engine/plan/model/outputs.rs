@@ -88,7 +88,7 @@ impl OutputRead {
             name: ArcStr::from(&*read.output.text),
             location: read.output.location.clone(),
             reference: read.output.reference,
-            is_literal: true,
+            is_literal: read.output.is_literal,
             is_required: read.need == OutputNeed::Always,
             doubt: match &read.need {
                 OutputNeed::Always | OutputNeed::Optional => None,

@@ -15,14 +15,26 @@ use super::doubt::Doubt;
 pub(crate) struct PossibleRead {
     /// The address of the state, with `*` for each unknown part.
     pub state: Arc<StateAddress>,
-    /// `None` if all outputs go to a module that was not read.
+    /// `None` if all outputs escape as one value.
     pub name: Option<ArcStr>,
-    pub doubt: Doubt,
+    /// `None` if a rehearsal decides whether the stack needs an output.
+    pub doubt: Option<Doubt>,
 }
 
 impl PossibleRead {
+    pub(crate) fn escaping(state: Arc<StateAddress>) -> Self {
+        Self {
+            state,
+            name: None,
+            doubt: None,
+        }
+    }
+
+    /// Whether the loss of an output is worth a warning without a rehearsal.
     pub(crate) fn may_read(&self, state: &StateAddress, name: &str) -> bool {
-        self.name.as_ref().is_none_or(|own| own == name) && self.state.may_match(state)
+        self.doubt.is_some()
+            && self.name.as_ref().is_none_or(|own| own == name)
+            && self.state.may_match(state)
     }
 }
 

@@ -87,12 +87,24 @@ pub(crate) fn find_output_reads_in_block(
 }
 
 impl OutputTracer<'_> {
-    fn visit_module(&self, instance: InstanceId, (mode, doubt): (ReadMode, Option<Doubt>)) {
+    pub(super) fn visit_module(
+        &self,
+        instance: InstanceId,
+        (mode, doubt): (ReadMode, Option<Doubt>),
+    ) {
         let (node, module) = (self.evaluation.module_node(instance), self.module(instance));
         let doubt = doubt.or_else(|| self.find_module_doubt(node));
-        let carriers = self.find_carriers(instance);
+        let carriers = match self.rehearsal {
+            Some(_) if mode != ReadMode::Required => return,
+            // Each text has the empty carrier. A changed value can make any block fail.
+            Some(_) => BTreeSet::from([String::new()]),
+            None => self.find_carriers(instance),
+        };
         for block in find_blocks(module, &carriers) {
-            let scope = TraceScope::new(instance, &block.file, mode);
+            let scope = TraceScope {
+                block: Some(&block),
+                ..TraceScope::new(instance, &block.file, mode)
+            };
             self.visit_top_level(&block, &scope.with_doubt(doubt.clone()));
         }
         for file in find_broken_files(module, &carriers) {
@@ -104,6 +116,7 @@ impl OutputTracer<'_> {
                 continue;
             };
             if self.contains_source[child]
+                || self.rehearsal.is_some()
                 || mentions(call, &carriers) && self.passes_outputs(instance, child)
             {
                 let files = called.module.files.iter();
@@ -141,7 +154,7 @@ impl OutputTracer<'_> {
         let has_instances = self.has_instances(outer.instance, block);
         let is_guarded = |name: &str| {
             let argument = block.attribute(name);
-            argument.is_some_and(|argument| argument.value.may_test_presence())
+            argument.is_some_and(|argument| self.may_guard(&argument.value))
         };
         let is_guarded = || is_guarded("count") || is_guarded("for_each");
         outer.branch_on(has_instances.or_else(|| is_guarded().then_some(false)))
@@ -232,10 +245,12 @@ impl OutputTracer<'_> {
         let label = header.label().unwrap_or_default();
         let evaluated = match header.keyword {
             "locals" => return self.visit_locals(block, scope),
-            "check" => {
+            "ephemeral" => return self.visit_block(block, &MergedBlock::new(block.clone()), scope),
+            "check" | "variable" => {
                 // Terraform turns the errors of a nested data source into warnings.
                 for nested in &block.body().blocks {
-                    self.visit_nested(nested, &scope.branch(*nested.keyword.text == *"assert"));
+                    let is_required = matches!(&*nested.keyword.text, "assert" | "validation");
+                    self.visit_nested(nested, &scope.branch(is_required));
                 }
                 return;
             }
@@ -282,7 +297,7 @@ impl OutputTracer<'_> {
                     let read = PossibleRead {
                         state: outputs.state.clone(),
                         name: None,
-                        doubt: Doubt::for_unread_call(self.stack, node, name),
+                        doubt: Some(Doubt::for_unread_call(self.stack, node, name)),
                     };
                     (read, location.clone())
                 });
@@ -312,7 +327,7 @@ impl OutputTracer<'_> {
         for Attribute { name, value } in &body.attributes {
             let effective = self.module(scope.instance).local(&name.text);
             let is_overridden = effective.is_some_and(|local| local.file.path != block.file.path);
-            self.trace(value, &scope.branch(!is_overridden));
+            self.visit_argument(&name.text, value, scope.branch(!is_overridden));
         }
     }
 
@@ -358,20 +373,38 @@ impl OutputTracer<'_> {
 
     fn visit_attribute(&self, Attribute { name, value }: &Attribute, scope: &TraceScope) {
         let may_have_dynamic_block = scope.file.syntax().is_none() && has_dynamic_key(value);
-        self.trace(
-            value,
-            &scope.branch(!OPTIONAL_PARTS.contains(&&*name.text) && !may_have_dynamic_block),
-        );
+        let scope = scope.branch(!OPTIONAL_PARTS.contains(&&*name.text) && !may_have_dynamic_block);
+        let parts = self
+            .visit_argument(&name.text, value, scope.clone())
+            .all_parts();
+        if parts.is_empty() || scope.mode != ReadMode::Required {
+            return;
+        }
+        if self.hides_users(&name.text, &scope) && !self.evaluate(value, &scope).is_primitive() {
+            self.lose(parts.clone(), &scope);
+        }
+        self.escape(parts, value.span, &scope);
+    }
+
+    fn visit_argument(&self, name: &str, value: &Expression, mut scope: TraceScope) -> OutputTrace {
+        scope.argument = Some(value.span);
+        self.test(value, &scope, |value| self.refuses(name, value, &scope));
+        self.trace(value, &scope)
     }
 
     fn visit_nested(&self, block: &NestedBlock, scope: &TraceScope) {
         let (keyword, body) = (&*block.keyword.text, &block.body);
+        let scope = &TraceScope {
+            nested_keyword: Some(keyword),
+            ..scope.clone()
+        };
         let ("dynamic", [_], Some(collection)) =
             (keyword, &block.labels[..], body.attribute("for_each"))
         else {
             return self.visit_body(body, &scope.branch(!OPTIONAL_PARTS.contains(&keyword)));
         };
-        self.trace_loop(collection, scope, &mut |element, scope| {
+        let trace = self.visit_argument("for_each", collection, scope.clone());
+        self.trace_loop((collection, trace), scope, &mut |element, scope| {
             let entries = vec![
                 ValueEntry::new("key", element.key),
                 ValueEntry::new("value", element.value),

@@ -8,24 +8,32 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::KeyHash;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::Stack;
+use crate::engine::plan::model::{Action, Stack};
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
 use crate::identity::IdentityRegistry;
 use crate::inputs::state::{OutputShape, OutputShapes, RecordedRow, SequenceKind, State};
-use crate::language::eval::{Type, Value, ValueData, ValueEntry};
+use crate::language::eval::{Type, Value, ValueData};
 
 /// The effect of a stack's next apply on its recorded outputs.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
     pub(crate) lasting: Option<OutputShapes>,
-    /// The outputs that certainly get another shape.
-    pub(crate) reshaped: BTreeMap<ArcStr, ShapeChange>,
+    pub(crate) changed: BTreeMap<ArcStr, OutputChange>,
     /// The keys, lengths and types of the recorded outputs after the apply. Only needed, and only
-    /// set, if an output gets another shape. Keys can name people, so this is never stored.
+    /// set, if an output changes. Keys can name people, so this is never stored.
     #[serde(skip)]
-    planned: BTreeMap<ArcStr, Value>,
+    pub(super) planned: BTreeMap<ArcStr, Value>,
+}
+
+/// A change of one output that can make a reader fail.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct OutputChange {
+    /// `None` if the state loses the output.
+    pub(crate) shape: Option<ShapeChange>,
+    /// Whether only the default of a root variable shows the change.
+    pub(super) needs_default: bool,
 }
 
 /// A certain difference between two shapes. The first variant is the most likely to break a reader.
@@ -38,6 +46,8 @@ pub(crate) enum ShapeChange {
     FewerElements,
     NullPart,
     MoreEntries,
+    /// The output is sensitive, so only a reader that fails shows a difference.
+    Unrecorded,
 }
 
 impl ShapeChange {
@@ -55,24 +65,59 @@ impl OutputChanges {
         let changes = match stack.saved_plan() {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
-                Some(Self::compare(state, planned, |_| None))
+                Some(Self::compare(stack, state, planned, |_| None))
             }
             None => with_evaluations(stack, registry, |it| Self::predict(stack, state, it)),
         };
-        changes.unwrap_or_default()
+        let mut changes = changes.unwrap_or_default();
+        changes.add_sensitive_outputs(stack, state, registry);
+        changes
+    }
+
+    /// Neither a state nor a plan gives their shapes, but the configuration does.
+    fn add_sensitive_outputs(&mut self, stack: &Stack, state: &State, registry: &IdentityRegistry) {
+        let shapes = &state.output_shapes;
+        let sensitive = stack.outputs.actions.iter().filter(|(name, action)| {
+            // An older inventory has no shapes at all.
+            let was_sensitive = !shapes.is_empty() && shapes.get(name).is_none();
+            matches!(action, Action::Keep | Action::Update)
+                && !self.changed.contains_key(*name)
+                && (was_sensitive || is_sensitive_output(stack, name))
+        });
+        let names = Vec::from_iter(sensitive.map(|(name, _)| name.clone()));
+        if names.is_empty() {
+            return;
+        }
+        with_evaluations(stack, registry, |evaluations| {
+            for name in names {
+                let value = evaluations.without_defaults.root_output(&name);
+                // Most secrets are texts, and their readers are spared a rehearsal in each run.
+                let Some(value) = value.filter(|it| it.is_collection() || it.is_null()) else {
+                    continue;
+                };
+                let shape = if value.is_null() {
+                    None
+                } else {
+                    Some(ShapeChange::Unrecorded)
+                };
+                let value = value
+                    .to_nonsensitive()
+                    .map_all(&mut |it| to_typed_unknown(to_visible_part(it)));
+                self.planned.insert(name.clone(), value);
+                self.changed.insert(
+                    name,
+                    OutputChange {
+                        shape,
+                        needs_default: false,
+                    },
+                );
+            }
+        });
     }
 
     /// `None` if the readers need the planned values, which are never stored.
     pub(crate) fn to_stored(&self) -> Option<Self> {
-        self.reshaped.is_empty().then(|| self.clone())
-    }
-
-    /// The object with all outputs after the apply. The output `hidden` is unknown in it.
-    pub(super) fn planned_outputs(&self, hidden: Option<&str>) -> Value {
-        let outputs = self.planned.iter();
-        let visible = outputs.filter(|(name, _)| hidden != Some(name.as_str()));
-        let entries = visible.map(|(name, value)| ValueEntry::new(name, value.clone()));
-        Value::partial(entries.collect(), true)
+        self.changed.is_empty().then(|| self.clone())
     }
 
     /// A default proves no other shape, because the user may override it. But if it gives the
@@ -83,11 +128,16 @@ impl OutputChanges {
         let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
             .map(|evaluation| evaluation.with_objects(objects.clone()));
         let evaluate = |evaluation: &Evaluation, name: &str| {
-            let value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
+            let mut value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
+            // The state has its shape, so only this apply makes it sensitive. No text of it is kept.
+            if is_sensitive_output(stack, name) {
+                value = value.to_nonsensitive();
+            }
             Some(value.map_all(&mut to_visible_part))
         };
         let has_defaults = evaluations.have_defaults();
         Self::compare(
+            stack,
             state,
             |name| evaluate(&certain, name),
             |name| has_defaults.then(|| evaluate(&likely, name))?,
@@ -97,6 +147,7 @@ impl OutputChanges {
     /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives
     /// a value that can show that further parts stay the same.
     fn compare(
+        stack: &Stack,
         state: &State,
         certain: impl Fn(&str) -> Option<Value>,
         likely: impl Fn(&str) -> Option<Value>,
@@ -108,25 +159,43 @@ impl OutputChanges {
                 (changes.planned).insert(name.clone(), shape.to_value(&state.rows, true));
                 continue;
             };
-            // A state has no null output, so the apply removes it.
-            if value.is_null() {
-                value = Value::unknown();
-            }
-            let mut comparison = ShapeComparison {
-                rows: &state.rows,
-                change: None,
+            let examine = |value: &Value, needs_default| {
+                let mut comparison = ShapeComparison {
+                    rows: &state.rows,
+                    change: None,
+                };
+                let parts = comparison.lasting_parts(shape, value);
+                let change = comparison.change.map(|change| OutputChange {
+                    // A state has no null output, so the apply removes it.
+                    shape: if value.is_null() { None } else { Some(change) },
+                    needs_default,
+                });
+                (parts, change)
             };
-            let mut parts = comparison.lasting_parts(shape, &value);
-            (changes.reshaped).extend(comparison.change.map(|change| (name.clone(), change)));
-            if parts != *shape
-                && let Some(value) = likely(name)
+            let (mut parts, mut change) = examine(&value, false);
+            if (parts != *shape || !value.is_known())
+                && let Some(likely) = likely(name)
             {
-                parts = comparison.lasting_parts(shape, &value);
+                let (likely_parts, likely_change) = examine(&likely, true);
+                parts = likely_parts;
+                if change.is_none() && likely_change.is_some() {
+                    (value, change) = (likely, likely_change);
+                }
             }
+            changes
+                .changed
+                .extend(change.map(|change| (name.clone(), change)));
             lasting.push((name.clone(), parts));
             changes.planned.insert(name.clone(), value);
         }
-        if changes.reshaped.is_empty() {
+        let removal = OutputChange {
+            shape: None,
+            needs_default: false,
+        };
+        changes
+            .changed
+            .extend(stack.outputs.removed().map(|name| (name.clone(), removal)));
+        if changes.changed.is_empty() {
             changes.planned.clear();
         }
         for value in changes.planned.values_mut() {
@@ -136,6 +205,11 @@ impl OutputChanges {
             Some(lasting.into_iter().collect()).filter(|it| *it != state.output_shapes);
         changes
     }
+}
+
+fn is_sensitive_output(stack: &Stack, name: &str) -> bool {
+    let output = stack.module().and_then(|root| root.outputs.get(name));
+    output.is_some_and(|it| it.sensitive_mark().is_sensitive())
 }
 
 /// Makes a sensitive part unknown, and drops marks and origins.

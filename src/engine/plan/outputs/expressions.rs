@@ -14,14 +14,11 @@ use crate::language::syntax::{
     KeyExpression, Name, Splat, TemplatePart,
 };
 
-use super::trace::OutputTrace;
-use super::tracer::{OutputTracer, ReadMode, TraceScope};
+use super::trace::{OutputParts, OutputTrace};
+use super::tracer::{OutputTracer, ReadMode, SPLAT_ELEMENT, TraceScope};
 
 /// The cost of tracing one node of an expression.
 const STEPS_PER_NODE: usize = 4;
-
-/// The variable for the current element of a splat. No variable of the user has this name.
-const SPLAT_ELEMENT: &str = "*";
 
 /// One element of the collection of a loop.
 pub(super) struct LoopElement {
@@ -40,7 +37,7 @@ struct SelectedKey<'a> {
 impl OutputTracer<'_> {
     /// Records the reads in an expression, and returns the trace of its value.
     pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
-        let budget = self.evaluation.budget();
+        let (budget, selections) = (self.evaluation.budget(), self.selections.get());
         let trace = if budget.spend_stack_steps(STEPS_PER_NODE) {
             budget.descend(|| self.dispatch(expression, scope))
         } else {
@@ -48,7 +45,15 @@ impl OutputTracer<'_> {
         };
         let location = || Location::new(&scope.file.path, expression.span);
         self.evaluation.report_refusal(scope.instance, location);
-        trace.unwrap_or_default()
+        let trace = trace.unwrap_or_default();
+        if self.rehearsal.is_some() {
+            // The test of the whole argument misses an error behind an unknown condition or function.
+            if self.selections.get() > selections {
+                self.test(expression, scope, |_| false);
+            }
+            self.note_selection(&trace);
+        }
+        trace
     }
 
     fn dispatch(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
@@ -61,7 +66,7 @@ impl OutputTracer<'_> {
                 self.trace_attribute(source, name, span, scope)
             }
             ExpressionKind::Index(source, key) => {
-                self.trace_index(&self.trace(source, scope), key, span, scope)
+                self.trace_index((source, &self.trace(source, scope)), key, span, scope)
             }
             ExpressionKind::Tuple(elements) => {
                 OutputTrace::list(elements.iter().map(|element| self.trace(element, scope)))
@@ -119,17 +124,21 @@ impl OutputTracer<'_> {
         {
             return self.trace_symbol(scope.instance, &["data", &data_type.text, &name.text]);
         }
+        let trace = self.trace(source, scope);
+        if self.rehearsal.is_some() {
+            return self.follow_selection((source, &trace), &name.text, scope);
+        }
         let key = SelectedKey {
             text: &name.text,
             span: name.span,
             is_literal: true,
         };
-        self.select(&self.trace(source, scope), &key, reference, scope)
+        self.select(&trace, &key, reference, scope)
     }
 
     fn trace_index(
         &self,
-        source: &OutputTrace,
+        (expression, source): (&Expression, &OutputTrace),
         key: &Expression,
         reference: Span,
         scope: &TraceScope,
@@ -140,8 +149,13 @@ impl OutputTracer<'_> {
         }
         let Some(text) = self.evaluate(key, scope).to_visible_text() else {
             self.note_selection(source);
+            self.escape(source.own_parts(None), reference, scope);
+            self.lose(source.own_parts(None), scope);
             return source.get(None);
         };
+        if self.rehearsal.is_some() {
+            return self.follow_selection((expression, source), &text, scope);
+        }
         let key = SelectedKey {
             text: &text,
             span: key.text_span(),
@@ -185,7 +199,7 @@ impl OutputTracer<'_> {
                         is_mocked_without_outputs: false,
                         module_node: Some(self.evaluation.module_node(scope.instance)),
                     });
-                } else if let Some(doubt) = doubt {
+                } else if doubt.is_some() {
                     let name = Some(name);
                     let read = PossibleRead { state, name, doubt };
                     self.possible_reads.borrow_mut().insert((read, location));
@@ -246,7 +260,7 @@ impl OutputTracer<'_> {
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
-            let scope = scope.branch(chosen.is_some() || !condition.may_test_presence());
+            let scope = scope.branch(chosen.is_some() || !self.may_guard(condition));
             let [then, otherwise] = [true, false]
                 .map(|value| branch(value, &scope.branch_on(chosen.map(|it| it == value))));
             match chosen {
@@ -261,11 +275,11 @@ impl OutputTracer<'_> {
     /// for an unknown one, and the result is its trace.
     pub(super) fn trace_loop(
         &self,
-        collection: &Expression,
+        (collection, trace): (&Expression, OutputTrace),
         scope: &TraceScope,
         body: &mut dyn FnMut(LoopElement, &TraceScope) -> OutputTrace,
     ) -> Option<OutputTrace> {
-        let trace = self.trace(collection, scope);
+        self.escape(trace.own_parts(None), collection.span, scope);
         let trial =
             self.try_without_values(scope, |scope| body(LoopElement::unknown(&trace), scope));
         if trial.is_some() {
@@ -282,8 +296,7 @@ impl OutputTracer<'_> {
         }
         if elements.is_empty() || is_too_long {
             let is_empty = value.is_known() && value.children().next().is_none();
-            let scope =
-                scope.branch_on((is_empty || collection.may_test_presence()).then_some(false));
+            let scope = scope.branch_on((is_empty || self.may_guard(collection)).then_some(false));
             return Some(body(LoopElement::unknown(&trace), &scope));
         }
         for (key, value) in elements {
@@ -295,30 +308,37 @@ impl OutputTracer<'_> {
 
     fn trace_for(&self, node: &ForExpression, scope: &TraceScope) -> OutputTrace {
         let mut entries = Vec::new();
-        let any = self.trace_loop(&node.collection, scope, &mut |element, scope| {
-            let scope = element.bind(node.key.as_ref(), &node.value, scope);
-            let is_included = node.condition.as_ref().map_or(Some(true), |condition| {
-                self.trace(condition, &scope);
-                self.evaluate(condition, &scope).as_bool()
-            });
-            let scope = scope.branch_on(is_included);
-            let key = match &node.result_key {
-                Some(key) => {
-                    self.trace(key, &scope);
-                    self.evaluate(key, &scope).to_visible_text()
+        let collection = self.trace(&node.collection, scope);
+        let derived = self.escape(collection.own_parts(None), node.collection.span, scope);
+        let any = self.trace_loop(
+            (&node.collection, collection),
+            scope,
+            &mut |element, scope| {
+                let scope = element.bind(node.key.as_ref(), &node.value, scope);
+                let is_included = node.condition.as_ref().map_or(Some(true), |condition| {
+                    self.trace(condition, &scope);
+                    self.evaluate(condition, &scope).as_bool()
+                });
+                let scope = scope.branch_on(is_included);
+                let key = match &node.result_key {
+                    Some(key) => {
+                        self.trace(key, &scope);
+                        self.evaluate(key, &scope).to_visible_text()
+                    }
+                    None => Some(entries.len().to_string().into()),
+                };
+                let mut trace = self.trace(&node.result, &scope);
+                if node.is_grouped {
+                    trace = OutputTrace::repeated(trace);
                 }
-                None => Some(entries.len().to_string().into()),
-            };
-            let mut trace = self.trace(&node.result, &scope);
-            if node.is_grouped {
-                trace = OutputTrace::repeated(trace);
-            }
-            if is_included != Some(false) && scope.mode != ReadMode::Trial {
-                entries.push((is_included.and(key), trace.clone()));
-            }
-            trace
-        });
+                if is_included != Some(false) && scope.mode != ReadMode::Trial {
+                    entries.push((is_included.and(key), trace.clone()));
+                }
+                trace
+            },
+        );
         any.map_or_else(|| collect_entries(entries), OutputTrace::repeated)
+            .or(derived)
     }
 
     fn trace_splat(&self, splat: &Splat, scope: &TraceScope) -> OutputTrace {
@@ -357,7 +377,8 @@ impl OutputTracer<'_> {
                     });
                 }
                 TemplatePart::For(node) => {
-                    self.trace_loop(&node.collection, scope, &mut |element, scope| {
+                    let collection = (&node.collection, self.trace(&node.collection, scope));
+                    self.trace_loop(collection, scope, &mut |element, scope| {
                         self.trace_template(
                             &node.body,
                             &element.bind(node.key.as_ref(), &node.value, scope),
@@ -372,26 +393,50 @@ impl OutputTracer<'_> {
     fn trace_call(&self, call: &Call, reference: Span, scope: &TraceScope) -> OutputTrace {
         let function = call.name.text.trim_start_matches("core::");
         if let ("lookup", [source, key, defaults @ ..]) = (function, &call.arguments[..]) {
-            for default in defaults {
-                self.trace(default, scope);
-            }
-            let source = self.trace(source, scope);
-            return self.trace_index(&source, key, reference, &scope.branch(defaults.is_empty()));
+            let default = OutputTrace::uncertain(defaults.iter().map(|it| self.trace(it, scope)));
+            let trace = self.trace(source, scope);
+            return self
+                .trace_index(
+                    (source, &trace),
+                    key,
+                    reference,
+                    &scope.branch(defaults.is_empty()),
+                )
+                .or(default);
         }
-        let scope = scope.branch(!matches!(function, "try" | "can"));
-        let arguments = call.arguments.iter();
-        let traces: Vec<_> = arguments
-            .map(|argument| self.trace(argument, &scope))
-            .collect();
+        let inner = scope.branch(!matches!(function, "try" | "can"));
+        let traces = Vec::from_iter(call.arguments.iter().enumerate().map(
+            |(position, argument)| {
+                if function == "try"
+                    && position + 1 == call.arguments.len()
+                    && self.is_testing(scope)
+                {
+                    let is_reached = self.reaches_fallback(&call.arguments[..position], scope);
+                    return self.trace(argument, &scope.branch_on(is_reached));
+                }
+                self.trace(argument, &inner)
+            },
+        ));
+        let all_parts = || OutputParts::from_iter(traces.iter().flat_map(OutputTrace::all_parts));
+        let from_keys =
+            |source: &OutputTrace| self.escape(source.own_parts(None), reference, scope);
         match (function, &traces[..]) {
-            _ if call.expands_last => OutputTrace::Empty,
+            _ if call.expands_last => self.escape(all_parts(), reference, scope),
             ("sensitive" | "nonsensitive" | "tomap" | "tolist", [same])
             | ("try", [same @ OutputTrace::Outputs(_), ..]) => same.clone(),
             ("one", [list]) => list.get(Some("0")),
             ("element", [list, _]) => list.get(None),
-            ("values", [object]) => OutputTrace::repeated(object.get(None)),
-            ("try" | "merge" | "coalesce", _) => OutputTrace::uncertain(traces),
-            _ => OutputTrace::Empty,
+            ("values", [object]) => OutputTrace::repeated(object.get(None)).or(from_keys(object)),
+            ("keys" | "length", [source]) => from_keys(source),
+            ("try" | "merge" | "coalesce", _) => OutputTrace::uncertain(traces.iter().cloned()),
+            ("can", _) => OutputTrace::Empty,
+            _ => {
+                // The tracer sees neither the conditions of a template, nor the code of a provider.
+                if function.starts_with("template") || function.starts_with("provider::") {
+                    self.lose(all_parts(), scope);
+                }
+                self.escape(all_parts(), reference, scope)
+            }
         }
     }
 }

@@ -1,57 +1,13 @@
-//! Evaluates a reader again with the outputs that another stack has after its next apply.
+//! Finds the rows of a reader whose results need a part of an output that may change.
 
 use std::collections::BTreeSet;
 
-use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{Stack, StackContext, overlap_uses_of_row};
-use crate::engine::plan::planner::{plan_stack, with_evaluations};
+use crate::engine::plan::model::{Stack, overlap_uses_of_row};
+use crate::engine::plan::planner::plan_stack;
 use crate::identity::IdentityRegistry;
-use crate::inputs::project::{ReadableOutputs, ReadableStates, RowId, StackInput, StateAddress};
-use crate::language::eval::Location;
-
-use super::OutputChanges;
-
-impl OutputChanges {
-    /// The reshaped outputs that make each plan of a reader fail, each with the first expression
-    /// that fails only after the apply. `state` is the address by which it reads them.
-    pub(crate) fn find_broken_reads(
-        &self,
-        reader: &StackInput,
-        state: &StateAddress,
-        registry: &IdentityRegistry,
-    ) -> Vec<(ArcStr, Location)> {
-        let find_failures = |outputs| {
-            let mut reader = reader.clone();
-            reader.readable_states.replace_outputs(state, outputs);
-            find_failures(&StackContext::new(reader, None), registry)
-        };
-        let planned = |hidden| ReadableOutputs::Planned(self.planned_outputs(hidden));
-        let mut failures = find_failures(planned(None));
-        if !failures.is_empty() {
-            failures = &failures - &find_failures(ReadableOutputs::Recorded);
-        }
-        // An output is to blame for a failure that needs its shape.
-        let names = self.reshaped.keys().filter(|_| !failures.is_empty());
-        let broken = names.filter_map(|name| {
-            let others = find_failures(planned(Some(name.as_str())));
-            Some((name.clone(), failures.difference(&others).next()?.clone()))
-        });
-        broken.collect()
-    }
-}
-
-fn find_failures(stack: &StackContext, registry: &IdentityRegistry) -> BTreeSet<Location> {
-    let failures = with_evaluations(stack, registry, |evaluations| {
-        if evaluations.have_defaults() && evaluations.accepts(false) {
-            evaluations.with_defaults.find_failures()
-        } else {
-            evaluations.without_defaults.find_failures()
-        }
-    });
-    failures.unwrap_or_default()
-}
+use crate::inputs::project::{ReadableStates, RowId};
 
 impl Stack {
     /// The rows that would lose a planned id, key or removal if the stack knew only `states`.

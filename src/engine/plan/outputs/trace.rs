@@ -1,8 +1,10 @@
 //! The parts of a value that are the outputs of another state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
+
+use arcstr::ArcStr;
 
 use crate::engine::plan::model::Doubt;
 use crate::inputs::project::StateAddress;
@@ -28,13 +30,19 @@ impl RemoteOutputs {
     }
 }
 
+/// One output of a state, or all of them.
+pub(super) type OutputPart = (Arc<StateAddress>, Option<ArcStr>);
+pub(super) type OutputParts = BTreeSet<OutputPart>;
+
 /// The position of [`RemoteOutputs`] in a value. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) enum OutputTrace {
-    /// The value contains none, or they cannot be followed.
+    /// The value contains none, or they have escaped.
     #[default]
     Empty,
     Outputs(Rc<RemoteOutputs>),
+    /// Only in a rehearsal: a value whose keys, at any depth, may come from these outputs.
+    Derived(Rc<OutputParts>),
     /// An object or a list. The keys of a list are its indexes.
     Collection(Rc<BTreeMap<Arc<str>, OutputTrace>>),
     /// A collection with unknown keys. Each element may be this one.
@@ -80,6 +88,15 @@ impl OutputTrace {
         }
     }
 
+    /// The trace of a value that may also be `other`.
+    pub(crate) fn or(self, other: Self) -> Self {
+        if other.is_empty() {
+            self
+        } else {
+            Self::uncertain([self, other])
+        }
+    }
+
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::Empty)
     }
@@ -103,6 +120,40 @@ impl OutputTrace {
         outputs.collect()
     }
 
+    /// The outputs that decide whether the value has a key. `None` is any key.
+    pub(crate) fn own_parts(&self, key: Option<&str>) -> OutputParts {
+        let mut parts = OutputParts::new();
+        for trace in self.alternatives() {
+            match trace {
+                Self::Outputs(outputs) if !outputs.is_glob => {
+                    _ = parts.insert((outputs.state.clone(), key.map(ArcStr::from)))
+                }
+                Self::Derived(derived) => parts.extend(derived.iter().cloned()),
+                _ => {}
+            }
+        }
+        parts
+    }
+
+    /// The outputs at any depth.
+    pub(crate) fn all_parts(&self) -> OutputParts {
+        let (mut parts, mut seen) = (OutputParts::new(), BTreeSet::new());
+        let mut pending = Vec::from_iter(self.alternatives());
+        while let Some(trace) = pending.pop() {
+            // Each local can contain the one before it twice.
+            if !seen.insert(std::ptr::from_ref(trace)) {
+                continue;
+            }
+            match trace {
+                Self::Collection(entries) => pending.extend(entries.values()),
+                Self::Repeated(element) => pending.push(element),
+                Self::Uncertain(traces) => pending.extend(traces.iter()),
+                _ => parts.extend(trace.own_parts(None)),
+            }
+        }
+        parts
+    }
+
     /// The elements that a splat visits, each with its index if that is certain.
     pub(crate) fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
         match self {
@@ -112,7 +163,7 @@ impl OutputTrace {
                 .collect(),
             // A splat wraps an object in a list.
             Self::Collection(_) | Self::Outputs(_) => vec![(Some("0".into()), self.clone())],
-            Self::Empty | Self::Repeated(_) => vec![(None, self.get(None))],
+            Self::Empty | Self::Repeated(_) | Self::Derived(_) => vec![(None, self.get(None))],
             Self::Uncertain(_) => vec![(None, Self::uncertain([self.get(None), self.clone()]))],
         }
     }
@@ -121,6 +172,7 @@ impl OutputTrace {
     pub fn get(&self, key: Option<&str>) -> OutputTrace {
         match (self, key) {
             (Self::Empty | Self::Outputs(_), _) => Self::Empty,
+            (Self::Derived(_), _) => self.clone(),
             (Self::Collection(entries), Some(key)) => entries.get(key).cloned().unwrap_or_default(),
             (Self::Collection(entries), None) => Self::uncertain(entries.values().cloned()),
             (Self::Repeated(element), _) => Self::uncertain([OutputTrace::clone(element)]),

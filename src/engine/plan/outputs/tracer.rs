@@ -8,18 +8,23 @@ use std::sync::Arc;
 use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
 
+use crate::base::text::Span;
 use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition,
 };
 use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
 use crate::identity::{InstanceKey, Mode};
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
+use crate::inputs::config::{Argument, BlockRef, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Location, Type, Value, ValueEntry};
 use crate::language::syntax::{Expression, ExpressionKind};
 
-use super::OutputSource;
+use super::failures::Failures;
 use super::trace::{OutputTrace, RemoteOutputs};
+use super::{OutputSource, Rehearsal};
+
+/// The variable for the current element of a splat. No variable of the user has this name.
+pub(super) const SPLAT_ELEMENT: &str = "*";
 
 /// Finds the reads of outputs in one stack.
 pub(super) struct OutputTracer<'a> {
@@ -36,6 +41,9 @@ pub(super) struct OutputTracer<'a> {
     pub iterations: Cell<usize>,
     /// Grows whenever an expression selects a part of a traced value.
     pub selections: Cell<usize>,
+    /// With a rehearsal, it visits all blocks and finds `failures` in place of reads.
+    pub rehearsal: Option<&'a Rehearsal>,
+    pub failures: RefCell<Failures>,
 }
 
 /// The meaning of a read at some position, from the weakest to the strongest.
@@ -57,6 +65,10 @@ pub(super) struct TraceScope<'a> {
     pub instance: InstanceId,
     pub repetition: Repetition,
     pub file: &'a ConfigFile,
+    /// The top-level block, the innermost block in it, and the value of the argument.
+    pub block: Option<&'a BlockRef>,
+    pub nested_keyword: Option<&'a str>,
+    pub argument: Option<Span>,
     pub mode: ReadMode,
     /// The outermost reason why it is unknown whether Terraform evaluates the expression.
     pub doubt: Option<Doubt>,
@@ -73,6 +85,9 @@ impl<'a> TraceScope<'a> {
             repetition: Repetition::Single,
             file,
             mode,
+            block: None,
+            nested_keyword: None,
+            argument: None,
             doubt: None,
             values: Vec::new(),
             traces: Vec::new(),
@@ -118,6 +133,10 @@ impl<'a> TraceScope<'a> {
         Some(trace.clone())
     }
 
+    pub(crate) fn is_in_splat(&self) -> bool {
+        self.find_variable(SPLAT_ELEMENT).is_some()
+    }
+
     /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
     pub fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
         let mut scope = self.clone();
@@ -148,11 +167,31 @@ impl<'a> OutputTracer<'a> {
             possible_reads: RefCell::default(),
             iterations: Cell::new(0),
             selections: Cell::new(0),
+            rehearsal: None,
+            failures: RefCell::default(),
         }
     }
 
     pub fn module(&self, instance: InstanceId) -> &'a Module {
         &self.tree.nodes()[self.evaluation.module_node(instance)].module
+    }
+
+    /// `None` if the module of a call was not read, or is outdated.
+    pub fn called_module(&self, call: &str, scope: &TraceScope) -> Option<&'a Module> {
+        let node = &self.tree.nodes()[self
+            .tree
+            .child(self.evaluation.module_node(scope.instance), call)?];
+        if node.is_outdated {
+            None
+        } else {
+            Some(&node.module)
+        }
+    }
+
+    /// Whether an unknown condition may skip the read of a missing output. A rehearsal knows which
+    /// outputs exist, so its condition is unknown for another reason.
+    pub fn may_guard(&self, condition: &Expression) -> bool {
+        self.rehearsal.is_none() && condition.may_test_presence()
     }
 
     pub fn evaluate(&self, expression: &Expression, scope: &TraceScope) -> Value {
@@ -203,6 +242,10 @@ impl<'a> OutputTracer<'a> {
     }
 
     fn trace_variable(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
+        if instance == InstanceId::ROOT && self.rehearsal.is_some() {
+            let parts = self.parts_in_input(name);
+            return (!parts.is_empty()).then(|| OutputTrace::Derived(parts.into()));
+        }
         let call = self.evaluation.calling_block(instance)?;
         let variable = self.module(instance).variables.get(name)?;
         let input = call.block.attribute(name)?;
@@ -217,7 +260,7 @@ impl<'a> OutputTracer<'a> {
 
     fn trace_module(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
         let node = self.tree.child(self.evaluation.module_node(instance), name);
-        let node = node.filter(|node| self.contains_source[*node])?;
+        let node = node.filter(|node| self.contains_source[*node] || self.rehearsal.is_some())?;
         let call = self.module(instance).calls.get(name)?;
         Some(self.trace_instances(instance, call, |repetition| {
             let called = self

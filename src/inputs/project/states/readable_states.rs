@@ -88,11 +88,24 @@ impl ReadableStates {
     }
 
     /// Gives the state at an address other outputs.
-    pub(crate) fn replace_outputs(&mut self, address: &StateAddress, outputs: ReadableOutputs) {
-        let states = self.0.as_mut().map(Arc::make_mut);
-        if let Some(state) = states.and_then(|states| states.get_mut(address)) {
-            state.outputs = outputs;
-        }
+    pub(crate) fn replace_outputs(
+        &mut self,
+        address: &StateAddress,
+        owner: StackId,
+        outputs: ReadableOutputs,
+    ) {
+        let states = Arc::make_mut(self.0.get_or_insert_default());
+        // A state whose outputs are all sensitive has no entry.
+        let without_shapes = ReadableState {
+            owner,
+            state: None,
+            addresses: None,
+            outputs: ReadableOutputs::Recorded,
+        };
+        states
+            .entry(address.clone())
+            .or_insert(without_shapes)
+            .outputs = outputs;
     }
 }
 
@@ -117,14 +130,14 @@ impl ReadableState {
 
     /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
     pub(crate) fn outputs(&self, keeps_sets: bool) -> Option<Value> {
-        let state = self.state.as_ref()?;
+        let state = self.state.as_ref();
         let shapes = match &self.outputs {
-            ReadableOutputs::Recorded => &state.output_shapes,
+            ReadableOutputs::Recorded => &state?.output_shapes,
             ReadableOutputs::Shapes(shapes) => shapes,
             ReadableOutputs::Planned(outputs) if keeps_sets => return Some(outputs.clone()),
             ReadableOutputs::Planned(outputs) => return Some(outputs.map_all(&mut set_to_list)),
         };
-        Some(shapes.to_value(&state.rows, keeps_sets))
+        Some(shapes.to_value(&state?.rows, keeps_sets))
     }
 }
 

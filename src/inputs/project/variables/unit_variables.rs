@@ -5,7 +5,9 @@ use std::path::Path;
 use crate::inputs::config::Module;
 use crate::inputs::project::{ReadableState, StackInput, StateAddress};
 use crate::inputs::terragrunt::{DependentInput, Unit, VariableArgument};
-use crate::language::eval::{Budget, EvalResult, Type, Value, ValueData, ValueEntry, ValueOrigin};
+use crate::language::eval::{
+    Budget, EvalResult, KeyLookup, Type, Value, ValueData, ValueEntry, ValueOrigin,
+};
 use crate::language::syntax::ExpressionKind;
 
 use super::layers::VariableLayer;
@@ -30,20 +32,66 @@ impl StackInput {
         budget: &Budget,
         read_outputs: impl Fn(&ReadableState) -> Option<Value>,
     ) -> Option<EvalResult> {
-        let layers = UnitLayers {
-            unit: self
-                .unit
-                .as_ref()
-                .filter(|_| !self.readable_states.is_empty())?,
-            module: self.module()?,
-            root: &self.root,
-        };
+        let layers = self.unit_layers()?;
+        let (value, _) = self.evaluate_in_unit(input, budget, read_outputs)?;
+        Some(value.map(|value| layers.parse(&input.name, &value)))
+    }
+
+    /// The value of an expression of the stack's unit, and whether it may fail nevertheless.
+    pub(crate) fn evaluate_in_unit(
+        &self,
+        input: &DependentInput,
+        budget: &Budget,
+        read_outputs: impl Fn(&ReadableState) -> Option<Value>,
+    ) -> Option<(EvalResult, bool)> {
+        if self.readable_states.is_empty() {
+            return None;
+        }
         let outputs = |directory: &Path| {
             let address = StateAddress::Unit(directory.to_owned());
             read_outputs(self.readable_states.get(&address)?)
         };
-        let value = input.evaluate(layers.unit, &outputs, budget);
-        Some(value.map(|value| layers.parse(&input.name, &value)))
+        Some(input.evaluate(self.unit.as_ref()?, &outputs, budget))
+    }
+
+    /// The object with the variables that get their value only from an argument such as
+    /// `inputs = dependency.a.outputs`. `None` if the stack has no such argument.
+    pub(crate) fn evaluate_open_inputs(&self, budget: &Budget) -> Option<Value> {
+        let layers = self.unit_layers()?;
+        layers.unit.open_inputs.iter().flatten().next()?;
+        if layers
+            .overrides()
+            .iter()
+            .any(|it| matches!(it, VariableLayer::Unreadable))
+        {
+            return Some(Value::unknown());
+        }
+        let objects = layers.unit.open_inputs.iter().rev().map(|input| {
+            self.evaluate_in_unit(input.as_ref()?, budget, |it| it.outputs(false))?
+                .0
+                .ok()
+        });
+        let objects = Vec::from_iter(objects.map(|it| it.unwrap_or_else(Value::unknown)));
+        let (mut entries, mut may_have_more) = (Vec::new(), false);
+        let names = layers.module.variables.names();
+        for name in names.filter(|name| !self.input_variables.values.contains_key(*name)) {
+            let mut lookups = objects.iter().map(|object| object.get(name));
+            match lookups.find(|it| !matches!(it, KeyLookup::Absent)) {
+                Some(KeyLookup::Entry(entry)) => {
+                    entries.push(ValueEntry::new(name, layers.parse(name, &entry.value)))
+                }
+                other => may_have_more |= other.is_some(),
+            }
+        }
+        Some(Value::partial(entries, may_have_more))
+    }
+
+    fn unit_layers(&self) -> Option<UnitLayers<'_>> {
+        Some(UnitLayers {
+            unit: self.unit.as_ref()?,
+            module: self.module()?,
+            root: &self.root,
+        })
     }
 }
 

@@ -67,7 +67,7 @@ impl<'a> Renamer<'a> {
         for read in unit
             .output_reads
             .iter()
-            .filter(|it| owners.contains(&*it.directory))
+            .filter(|it| it.output.is_literal && owners.contains(&*it.directory))
         {
             let location = read.output.location.clone();
             if *read.output.text == *self.old && read.need == OutputNeed::Optional {

@@ -19,7 +19,8 @@
 //!
 //! An output is reported if the state has it, and the configuration no longer declares it. The same
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
-//! readers. Apply the owner before them.
+//! readers. Apply the owner before them. A reader that takes all outputs as one value, as in `merge`,
+//! [is evaluated](../outputs.md#a-removed-output).
 //!
 //! It is also reported if the output gets [another shape](../outputs.md#a-new-shape), and an expression
 //! of the reader then certainly fails. For example, the reader needs an attribute that the output loses.

@@ -25,8 +25,10 @@ pub(super) fn finding(
         .or_else(|| owner.backend_location())?;
     let mut finding = owner_finding(&CHECK, snapshot, conflict, output, location);
     if block.is_some() && output.shape_change.is_none() {
-        let owner = output.owner;
-        finding.label = Some(format!("the plan of {owner} removes the output {name}"));
+        finding.label = Some(match owner.saved_plan() {
+            Some(_) => format!("the plan of {} removes the output {name}", owner.id),
+            None => format!("{name} becomes null, and a state has no null outputs"),
+        });
     }
     Some(finding)
 }
@@ -98,6 +100,7 @@ fn describe_shape_change(name: &str, change: ShapeChange) -> String {
         ShapeChange::OtherKeys => format!("{name} gets other attributes or keys"),
         ShapeChange::FewerKeys => format!("{name} loses an attribute or a key"),
         ShapeChange::FewerElements => format!("a list in {name} gets shorter"),
+        ShapeChange::Unrecorded => format!("the next value of {name} does not fit its readers"),
         ShapeChange::MoreEntries => format!("{name} gets further keys or elements"),
     }
 }

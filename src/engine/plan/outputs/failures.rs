@@ -1,0 +1,309 @@
+//! The tracer's part in a rehearsal: it evaluates the expressions that it visits, and records the
+//! outputs that the evaluation cannot follow.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::base::text::Span;
+use crate::engine::plan::evaluation::InstanceId;
+use crate::engine::plan::model::{PossibleRead, StackContext};
+use crate::engine::plan::planner::with_evaluations;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::StateAddress;
+use crate::inputs::terragrunt::{OutputNeed, Unit};
+use crate::language::eval::{EvalResult, KeyLookup, Location, Value};
+use crate::language::syntax::Expression;
+
+use super::refusals::is_refused;
+use super::trace::{OutputPart, OutputParts, OutputTrace};
+use super::tracer::{OutputTracer, ReadMode, TraceScope};
+use super::{Rehearsal, ShapeChange};
+
+/// An argument, and the part of it that fails.
+type FailingPart = (Location, Span);
+
+#[derive(Default)]
+pub(super) struct Failures {
+    /// Each with whether Terraform certainly evaluates it.
+    pub expressions: BTreeMap<FailingPart, bool>,
+    /// The outputs that reach code which is unknown, or which selects by an unknown key.
+    lost: OutputParts,
+    is_cut_by_limit: bool,
+}
+
+impl Failures {
+    pub fn has(&self, part: &FailingPart, must_be_certain: bool) -> bool {
+        self.expressions
+            .get(part)
+            .is_some_and(|is_certain| *is_certain || !must_be_certain)
+    }
+
+    pub fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
+        self.is_cut_by_limit
+            || self
+                .lost
+                .iter()
+                .any(|(own, output)| **own == *state && output.as_ref().is_none_or(|it| it == name))
+    }
+
+    fn add(&mut self, argument: Location, span: Span, is_certain: bool) {
+        *self.expressions.entry((argument, span)).or_default() |= is_certain;
+    }
+}
+
+pub(super) fn find_failures(
+    stack: &StackContext,
+    rehearsal: &Rehearsal,
+    registry: &IdentityRegistry,
+) -> Failures {
+    let failures = with_evaluations(stack, registry, |evaluations| {
+        let evaluation = if evaluations.have_defaults() && evaluations.accepts(false) {
+            evaluations.with_defaults
+        } else {
+            evaluations.without_defaults
+        };
+        let open_inputs = stack.evaluate_open_inputs(evaluation.budget());
+        let evaluation = evaluation.for_rehearsal(open_inputs.clone());
+        let mut tracer = OutputTracer::new(stack, stack.tree.as_ref()?, &evaluation);
+        tracer.rehearsal = Some(rehearsal);
+        if let Some(unit) = &stack.unit {
+            tracer.test_unit(unit);
+            open_inputs.inspect(|inputs| tracer.test_open_inputs(unit, inputs));
+        }
+        tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
+        Some(Failures {
+            is_cut_by_limit: !evaluations.take_footprint().exceeded_limits.is_empty(),
+            ..tracer.failures.take()
+        })
+    });
+    failures.flatten().unwrap_or_default()
+}
+
+impl OutputTracer<'_> {
+    pub(super) fn is_testing(&self, scope: &TraceScope) -> bool {
+        self.rehearsal.is_some() && scope.mode == ReadMode::Required
+    }
+
+    /// Records a failure if an expression has an error, or if `refuses` holds for its value.
+    pub(super) fn test(
+        &self,
+        expression: &Expression,
+        scope: &TraceScope,
+        refuses: impl Fn(&Value) -> bool,
+    ) {
+        if self.is_testing(scope)
+            && self
+                .evaluate_with_doubt(expression, scope)
+                .0
+                .ok()
+                .is_none_or(|value| refuses(&value))
+        {
+            let argument =
+                Location::new(&scope.file.path, scope.argument.unwrap_or(expression.span));
+            self.failures
+                .borrow_mut()
+                .add(argument, expression.span, scope.doubt.is_none());
+        }
+    }
+
+    /// Whether `try` evaluates its last argument after these. `None` if that is unknown.
+    pub(super) fn reaches_fallback(
+        &self,
+        earlier: &[Expression],
+        scope: &TraceScope,
+    ) -> Option<bool> {
+        let mut is_reached = Some(true);
+        for argument in earlier {
+            match self.evaluate_with_doubt(argument, scope) {
+                (Ok(_), false) => return Some(false),
+                (Ok(_), true) => is_reached = None,
+                (Err(_), _) => {}
+            }
+        }
+        is_reached
+    }
+
+    fn evaluate_with_doubt(
+        &self,
+        expression: &Expression,
+        scope: &TraceScope,
+    ) -> (EvalResult, bool) {
+        let position = (scope.instance, &scope.repetition);
+        self.evaluation
+            .evaluate_with_doubt(position, scope.file, &scope.values, expression)
+    }
+
+    /// Notes a use of outputs that names none of them, so that each change gets a rehearsal. Returns
+    /// the trace of a value that is computed from them.
+    pub(super) fn escape(&self, parts: OutputParts, span: Span, scope: &TraceScope) -> OutputTrace {
+        if parts.is_empty() {
+            return OutputTrace::Empty;
+        }
+        self.selections.update(|count| count + 1);
+        if self.rehearsal.is_some() {
+            return OutputTrace::Derived(parts.into());
+        }
+        if scope.mode > ReadMode::Unrecorded {
+            let location = Location::new(&scope.file.path, span);
+            let reads = parts
+                .into_iter()
+                .map(|(state, _)| (PossibleRead::escaping(state), location.clone()));
+            self.possible_reads.borrow_mut().extend(reads);
+        }
+        OutputTrace::Empty
+    }
+
+    pub(super) fn lose(&self, parts: OutputParts, scope: &TraceScope) {
+        if self.is_testing(scope) {
+            self.failures.borrow_mut().lost.extend(parts);
+        }
+    }
+
+    /// The trace of the part of `source` with a known key, in a rehearsal.
+    pub(super) fn follow_selection(
+        &self,
+        (source, trace): (&Expression, &OutputTrace),
+        key: &str,
+        scope: &TraceScope,
+    ) -> OutputTrace {
+        let mut parts = trace.own_parts(Some(key));
+        // An element of a splat has no value of its own. The test of the whole splat decides.
+        if !parts.is_empty() && !scope.is_in_splat() {
+            let value = self.evaluate(source, scope);
+            let selected = match value.get(key) {
+                KeyLookup::Entry(entry) => Some(&entry.value),
+                KeyLookup::Absent => key
+                    .parse()
+                    .ok()
+                    .and_then(|index: usize| value.elements().get(index)),
+                KeyLookup::Unknown => {
+                    self.lose(parts.clone(), scope);
+                    None
+                }
+            };
+            if selected.is_some_and(|it| !it.is_collection() && !it.is_null()) {
+                return OutputTrace::Empty;
+            }
+        }
+        // The users of an output that loses a part are followed further.
+        parts.retain(|(state, name)| {
+            let outputs = self.rehearsal.and_then(|it| it.states.get(state));
+            let change = outputs.and_then(|it| it.changed.get(name.as_ref()?)?.0.shape);
+            change.is_some_and(|it| it != ShapeChange::MoreEntries)
+        });
+        match trace.get(Some(key)) {
+            OutputTrace::Empty => self.escape(parts, source.span, scope),
+            selected => selected,
+        }
+    }
+
+    /// Whether the value of an argument reaches expressions that the rehearsal does not evaluate.
+    pub(super) fn hides_users(&self, name: &str, scope: &TraceScope) -> bool {
+        let Some((rehearsal, block)) = self.rehearsal.zip(scope.block) else {
+            return false;
+        };
+        match (block.block().keyword, block.block().label(), name) {
+            ("output", _, "value") => scope.instance == InstanceId::ROOT && rehearsal.has_readers,
+            ("module", Some(call), _) => self.called_module(call, scope).is_none(),
+            ("resource", Some("terraform_data"), "input" | "triggers_replace") => self
+                .module(scope.instance)
+                .references_to(block)
+                .is_none_or(|it| !it.is_empty()),
+            _ => false,
+        }
+    }
+
+    /// The whole outputs in an input of the stack's unit. The empty name stands for `inputs` itself.
+    pub(super) fn parts_in_input(&self, name: &str) -> OutputParts {
+        let reads = self.stack.unit.iter().flat_map(|unit| &unit.indirect_reads);
+        let own = reads.filter(|read| {
+            read.is_whole && read.expression.as_ref().is_some_and(|it| *it.name == *name)
+        });
+        own.map(|read| all_outputs(&read.directory)).collect()
+    }
+
+    fn test_unit(&self, unit: &Unit) {
+        let (stack, budget, mut failures) = (
+            self.stack,
+            self.evaluation.budget(),
+            self.failures.borrow_mut(),
+        );
+        for input in &unit.dependent_inputs {
+            let variable = unit.module.variables.get(&input.name);
+            let refuses = |value| {
+                stack.input_variables.needs_outputs(&input.name) && is_refused(variable, &value)
+            };
+            let result = stack.evaluate_dependent_input(input, budget, |it| it.outputs(false));
+            if result.is_some_and(|it| it.ok().is_none_or(refuses)) {
+                failures.add(input.location(), input.location().span, true);
+            }
+        }
+        // Only inputs are evaluated again, and an unknown condition hides the errors in them.
+        for read in unit
+            .output_reads
+            .iter()
+            .filter(|it| it.need != OutputNeed::Optional)
+        {
+            let (at, inputs) = (&read.output.location, unit.open_inputs.iter().flatten());
+            let mut inputs = inputs
+                .chain(unit.dependent_inputs.iter())
+                .map(|it| it.location());
+            let is_input = inputs.any(|it| it.path == at.path && it.span.contains(at.span));
+            if read.need != OutputNeed::Always || !is_input {
+                let (state, _) = all_outputs(&read.directory);
+                failures
+                    .lost
+                    .insert((state, Some((&*read.output.text).into())));
+            }
+        }
+        for read in &unit.indirect_reads {
+            let expression = read.expression.as_ref();
+            match expression
+                .and_then(|it| stack.evaluate_in_unit(it, budget, |it| it.outputs(false)))
+            {
+                // A local may have the default of a feature, which is not certain.
+                Some((Err(_), _)) => failures.add(
+                    read.location.clone(),
+                    read.location.span,
+                    unit.inputs_without_defaults.is_none(),
+                ),
+                Some((Ok(_), false)) if unit.gap.is_none() => {}
+                _ if read.is_whole => _ = failures.lost.insert(all_outputs(&read.directory)),
+                _ => {}
+            }
+        }
+    }
+
+    /// With `inputs = dependency.a.outputs`, a required variable needs the output of its name.
+    fn test_open_inputs(&self, unit: &Unit, inputs: &Value) {
+        let mut failures = self.failures.borrow_mut();
+        for (name, variable) in unit.module.variables.iter() {
+            let is_required = variable.attribute("default").is_none()
+                && !self.stack.input_variables.values.contains_key(name);
+            let fails = match inputs.get(name) {
+                KeyLookup::Entry(entry) => is_refused(Some(variable), &entry.value),
+                KeyLookup::Absent => is_required,
+                KeyLookup::Unknown => {
+                    if is_required {
+                        failures.lost.extend(self.parts_in_input(""));
+                    }
+                    false
+                }
+            };
+            if fails && let Some(argument) = unit.open_inputs.iter().flatten().next_back() {
+                let is_certain = variable.is_complete()
+                    && unit.gap.is_none()
+                    && unit.inputs_without_defaults.is_none();
+                failures.add(
+                    argument.location(),
+                    variable.base().block().span,
+                    is_certain,
+                );
+            }
+        }
+    }
+}
+
+fn all_outputs(unit: &Path) -> OutputPart {
+    (StateAddress::Unit(unit.to_owned()).into(), None)
+}
