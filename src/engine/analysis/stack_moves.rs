@@ -183,7 +183,7 @@ impl Snapshot {
             objects,
             accepted: Vec::new(),
             is_new,
-            lacks_state_file: [old, new].map(has_state_file) == [Some(true), Some(false)],
+            lacks_state_file: [old, new].map(|it| has_state_file(it)) == [Some(true), Some(false)],
             is_split_off,
             rival: None,
         };
