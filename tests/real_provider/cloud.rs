@@ -56,7 +56,7 @@ impl Cloud {
         self
     }
 
-    fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
+    pub fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
         let address = match self.tool {
             Tool::Terraform => self.provider.address.clone(),
             Tool::OpenTofu => self
@@ -88,19 +88,7 @@ impl Cloud {
 
     /// Runs a `plan` or an `apply` that may fail, and returns the events of its log.
     pub fn attempt(&self, stack: &Path, command: &str, options: &[&str]) -> Vec<Json> {
-        let output = self
-            .command(stack, &[command, "-json"])
-            .args(options)
-            .output()
-            .unwrap();
-        let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
-        let events: Vec<_> = events.map(Result::unwrap).collect();
-        assert_eq!(
-            output.status.success(),
-            errors(&events).next().is_none(),
-            "{output:?}"
-        );
-        events
+        run_with_events(self.command(stack, &[command, "-json"]).args(options))
     }
 
     /// Installs the modules of a stack and applies it.
@@ -127,6 +115,19 @@ impl Cloud {
     pub fn show_plan(&self, stack: &Path) -> Json {
         serde_json::from_str(&self.run(stack, &["show", "-json", "plan.bin"])).unwrap()
     }
+}
+
+/// Runs a command with `-json` that may fail, and returns the events of its log.
+pub fn run_with_events(command: &mut Command) -> Vec<Json> {
+    let output = command.output().unwrap();
+    let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
+    let events: Vec<_> = events.map(Result::unwrap).collect();
+    assert_eq!(
+        output.status.success(),
+        errors(&events).next().is_none(),
+        "{output:?}"
+    );
+    events
 }
 
 /// The diagnostics of a log that are errors.

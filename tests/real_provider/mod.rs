@@ -7,6 +7,7 @@ mod cloud;
 mod edits;
 mod fixes;
 mod imports;
+mod judge;
 mod moves;
 mod organization;
 mod overlaps;

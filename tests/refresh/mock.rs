@@ -52,7 +52,11 @@ pub struct StateBucket(pub ReadOnlyServer);
 
 impl StateBucket {
     /// Each object has a key and a content.
-    pub fn start(objects: Vec<(&'static str, String)>) -> Self {
+    pub fn start(objects: Vec<(&str, String)>) -> Self {
+        let objects = objects
+            .into_iter()
+            .map(|(key, text)| (key.to_owned(), text));
+        let objects: Vec<(String, String)> = objects.collect();
         Self(ReadOnlyServer::start(move |_, path, query| {
             let key = path.strip_prefix("/states")?.trim_start_matches('/');
             if !key.is_empty() {

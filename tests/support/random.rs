@@ -19,4 +19,14 @@ impl Random {
     pub fn pick<'a>(&mut self, of: &[&'a str]) -> &'a str {
         of[self.below(of.len())]
     }
+
+    /// One of the items, with the chance of its weight. `None` if no item has a weight.
+    pub fn pick_weighted<T: Copy>(&mut self, items: impl Iterator<Item = (T, usize)>) -> Option<T> {
+        let lots = items.flat_map(|(item, weight)| std::iter::repeat_n(item, weight));
+        let lots: Vec<T> = lots.collect();
+        if lots.is_empty() {
+            return None;
+        }
+        Some(lots[self.below(lots.len())])
+    }
 }

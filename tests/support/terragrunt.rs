@@ -136,6 +136,19 @@ impl AppliedUnits {
     }
 }
 
+/// The real Terragrunt, without the settings and credentials of the user.
+pub fn command(directory: &Path, home: &Path) -> Command {
+    let mut command = Command::new(programs::directory("terragrunt").join("bin/terragrunt"));
+    command
+        .current_dir(directory)
+        .env_clear()
+        .env("PATH", search_path())
+        .env("HOME", home)
+        .env("CHECKPOINT_DISABLE", "1")
+        .env("TG_NON_INTERACTIVE", "true");
+    command
+}
+
 /// A `PATH` with the pinned Terragrunt and OpenTofu.
 pub fn search_path() -> OsString {
     let pinned = [

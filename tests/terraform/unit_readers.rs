@@ -3,7 +3,7 @@
 //! `unit_readers.txt` has the cases. An ignored test records their applies.
 
 use std::collections::BTreeMap;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::Arc;
 
 use gantrycd_ls::engine::{analysis, checks};
@@ -14,7 +14,7 @@ use gantrycd_ls::inputs::settings::Settings;
 use crate::support::example::Example;
 use crate::support::programs;
 use crate::support::terraform::{confirm_recording, read_recorded, write_files};
-use crate::support::terragrunt::search_path;
+use crate::support::terragrunt;
 
 const CASES: &str = include_str!("unit_readers.txt");
 const RECORDING: &str = "unit_readers";
@@ -72,14 +72,8 @@ impl Case {
 }
 
 fn terragrunt(workspace: &Example, directory: &str, command: &str, value: &str) -> Output {
-    Command::new(programs::directory("terragrunt").join("bin/terragrunt"))
+    terragrunt::command(&workspace.path(directory), &workspace.path(".git/home"))
         .args(command.split(' '))
-        .current_dir(workspace.path(directory))
-        .env_clear()
-        .env("PATH", search_path())
-        .env("HOME", workspace.path(".git/home"))
-        .env("CHECKPOINT_DISABLE", "1")
-        .env("TG_NON_INTERACTIVE", "true")
         // Terragrunt 1.0 reads the outputs of a stack file only as an experiment.
         .env("TG_EXPERIMENT", "stack-dependencies")
         .env("E", value)

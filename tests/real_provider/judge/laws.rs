@@ -1,0 +1,214 @@
+//! Asks the binary about recorded changes in many ways, and collects its wrong answers.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+
+use super::answer::{Answer, Verdict, find_harms};
+use super::case::{Case, Files, mark, stacks};
+use super::recording::{Harms, Recording};
+use super::workspace::{Backend, Workspace};
+
+pub struct Judgement {
+    /// For the advised order.
+    pub harms: Harms,
+    /// The wrong answer for each broken law.
+    pub violations: BTreeMap<&'static str, String>,
+    directory: String,
+    /// That of `check` with local states.
+    answer: Answer,
+    is_rightly_refused: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Laws {
+    /// About ten times faster.
+    OnlyTruth,
+    All,
+}
+
+/// The judgements are in the order of the recordings.
+pub fn judge(recordings: &[Recording], laws: Laws) -> Vec<Judgement> {
+    let batches = recordings.par_chunks(80).flat_map(|batch| {
+        let local = Workspace::create(batch, Backend::Local);
+        let mut judgements = compare_with_truth(batch, &local, &[]);
+        if laws == Laws::All {
+            check_interfaces(&mut judgements, &local);
+            check_plans(&mut judgements, batch, &local);
+            check_variants(&mut judgements, &local);
+            check_stored_states(&mut judgements, &Workspace::create(batch, Backend::S3));
+        }
+        judgements
+    });
+    batches.collect()
+}
+
+fn compare_with_truth(
+    recordings: &[Recording],
+    workspace: &Workspace,
+    plans: &[String],
+) -> Vec<Judgement> {
+    workspace.write(|case| case.after.clone());
+    let answers = workspace.check(plans);
+    let mut judgements = Vec::new();
+    for (number, order) in workspace.orders(plans).iter().enumerate() {
+        let mut outcomes = recordings[number].outcomes.iter();
+        let is_always_harmful = outcomes.all(|outcome| !outcome.harms.is_empty());
+        judgements.push(Judgement {
+            harms: find_harms(&recordings[number], order),
+            violations: BTreeMap::new(),
+            answer: answers[number].clone(),
+            directory: mark(number),
+            is_rightly_refused: order.has_cycle && is_always_harmful,
+        });
+    }
+    require(&mut judgements, "truth", is_right, &answers);
+    judgements
+}
+
+/// Asks about the same files in other ways.
+fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
+    workspace.write(|case| case.before.clone());
+    require(
+        judgements,
+        "unedited",
+        passes,
+        &workspace.check_with_cache(),
+    );
+    let baseline = workspace.write_baseline();
+    workspace.write(|case| case.after.clone());
+    for name in ["outdated-cache", "current-cache"] {
+        require(judgements, name, agrees, &workspace.check_with_cache());
+    }
+    require(judgements, "editor", agrees, &workspace.ask_server());
+    require(judgements, "since", is_no_worse, &workspace.check_since());
+    for (name, options) in [
+        ("baseline", vec![baseline]),
+        ("edited-files", workspace.edited_paths(0)),
+        ("edited-directories", workspace.edited_paths(1)),
+    ] {
+        require(judgements, name, is_no_worse, &workspace.check(&options));
+    }
+}
+
+/// Plans can change the advised order, and so the harm. That needs a second judgement.
+fn check_plans(judgements: &mut [Judgement], recordings: &[Recording], workspace: &Workspace) {
+    let plans = workspace.write_plans();
+    if plans.is_empty() {
+        return;
+    }
+    let with_plans = compare_with_truth(recordings, workspace, &plans);
+    for ((plain, planned), recording) in judgements.iter_mut().zip(with_plans).zip(recordings) {
+        if recording.plans.is_empty() {
+            continue;
+        }
+        let is_hidden = plain.verdict() == Verdict::Found && planned.verdict() == Verdict::Gap;
+        if is_hidden || !planned.violations.is_empty() {
+            plain.violations.insert("plans", planned.answer.to_string());
+        }
+    }
+}
+
+/// Asks about other files that mean the same.
+fn check_variants(judgements: &mut [Judgement], workspace: &Workspace) {
+    workspace.write(add_unrelated_edits);
+    require(judgements, "unrelated-edit", agrees, &workspace.check(&[]));
+    let answers = workspace.check_since();
+    require(judgements, "unrelated-edit-since", is_no_worse, &answers);
+    workspace.write(|case| case.respelled.clone());
+    require(judgements, "spelling", agrees, &workspace.check(&[]));
+    workspace.write(reveal_variables);
+    let answers = workspace.check(&[]);
+    require(judgements, "variables", is_no_worse, &answers);
+}
+
+fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
+    workspace.write(|case| case.after.clone());
+    let without_states = workspace.check_since();
+    workspace.fetch_states();
+    let answers = workspace.check(&[]);
+    require(judgements, "stored-states", agrees, &answers);
+    require(
+        judgements,
+        "refresh-closes-gap",
+        has_no_further_gap,
+        &answers,
+    );
+    let pairs = without_states.iter().zip(workspace.check_since());
+    for (judgement, (without, with)) in judgements.iter_mut().zip(pairs) {
+        if judgement.judge(without) == Verdict::Found && !with.fails() {
+            (judgement.violations).insert("states-hide-harm", with.to_string());
+        }
+    }
+}
+
+fn require(judgements: &mut [Judgement], name: &'static str, law: Law, answers: &[Answer]) {
+    for (judgement, answer) in judgements.iter_mut().zip(answers) {
+        if !law(judgement, answer) {
+            judgement.violations.insert(name, answer.to_string());
+        }
+    }
+}
+
+impl Judgement {
+    pub fn verdict(&self) -> Verdict {
+        self.judge(&self.answer)
+    }
+
+    fn judge(&self, answer: &Answer) -> Verdict {
+        match answer.judge(&self.harms, &self.directory) {
+            Verdict::Missed if self.is_rightly_refused => Verdict::Refused,
+            verdict => verdict,
+        }
+    }
+}
+
+/// Whether another answer fits the judgement of the plain `check`.
+type Law = fn(&Judgement, &Answer) -> bool;
+
+fn is_right(plain: &Judgement, other: &Answer) -> bool {
+    !matches!(plain.judge(other), Verdict::Missed | Verdict::FalseAlarm)
+}
+
+fn passes(_: &Judgement, other: &Answer) -> bool {
+    !other.fails()
+}
+
+fn agrees(plain: &Judgement, other: &Answer) -> bool {
+    other.fails() == plain.answer.fails()
+}
+
+fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {
+    match plain.verdict() {
+        Verdict::Found => other.fails(),
+        Verdict::Gap | Verdict::Refused | Verdict::Quiet | Verdict::Doubted => {
+            is_right(plain, other)
+        }
+        // The law `truth` reports these.
+        Verdict::Missed | Verdict::FalseAlarm => true,
+    }
+}
+
+fn has_no_further_gap(plain: &Judgement, other: &Answer) -> bool {
+    other.gaps.is_subset(&plain.answer.gaps)
+}
+
+fn add_unrelated_edits(case: &Case) -> Files {
+    let mut files = case.after.clone();
+    for (path, text) in &mut files {
+        if path.ends_with(".tf") || path.ends_with(".hcl") {
+            text.insert_str(0, "# unrelated\n\n");
+        }
+    }
+    for stack in stacks(&case.after) {
+        let resource = r#"resource "terraform_data" "unrelated" {}"#;
+        files.insert(format!("{stack}/unrelated.tf"), format!("{resource}\n"));
+    }
+    files
+}
+
+/// Follows the advice for a variable without a value.
+fn reveal_variables(case: &Case) -> Files {
+    let files = case.after.iter();
+    (files.map(|(path, text)| (path.replace("/hidden-", "/given-"), text.clone()))).collect()
+}

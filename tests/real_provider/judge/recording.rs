@@ -1,0 +1,235 @@
+//! Finds the harm of a change with real applies and plans. The binary takes no part in this.
+//!
+//! Each order of the edited stacks is applied, so a recording stays valid when the advice changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::case::{Case, is_hidden, stacks};
+use super::runner::{Deployment, Documents, Operation, Programs, Runner, managed_attributes};
+
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Recording {
+    pub case: Case,
+    /// The states before the change.
+    pub states: Documents,
+    /// The plans of the edited stacks before any of them is applied. Only AWS cases have them.
+    pub plans: Documents,
+    pub outcomes: Vec<Outcome>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Outcome {
+    pub order: Vec<String>,
+    pub harms: Harms,
+}
+
+/// What happens to each harmed stack.
+pub type Harms = BTreeMap<String, String>;
+
+/// The recordings are in the order of the cases.
+pub fn record(cases: &[Case]) -> Vec<Recording> {
+    let mut recordings: Vec<Recording> = cases.iter().map(Recording::prepare).collect();
+    let mut pending: Vec<&mut Recording> = recordings.iter_mut().collect();
+    while let Some(first) = pending.first() {
+        let programs = Programs::for_case(&first.case);
+        let batch = pending.extract_if(.., |other| Programs::for_case(&other.case) == programs);
+        // An apply writes the whole state after each resource. So only the slow start of a
+        // provider justifies a large batch.
+        let size = match programs {
+            Programs::Aws(_) => 220,
+            Programs::Plain(_) | Programs::Terragrunt => 60,
+        };
+        record_batch(programs, batch.take(size).collect());
+    }
+    recordings
+}
+
+impl Recording {
+    fn prepare(case: &Case) -> Self {
+        let orders = permutations(&case.edited_stacks()).into_iter();
+        let outcomes = orders.map(|order| Outcome {
+            order,
+            harms: Harms::new(),
+        });
+        Self {
+            case: case.clone(),
+            states: Documents::new(),
+            plans: Documents::new(),
+            outcomes: outcomes.collect(),
+        }
+    }
+}
+
+fn permutations(stacks: &BTreeSet<&str>) -> Vec<Vec<String>> {
+    if stacks.is_empty() {
+        return vec![Vec::new()];
+    }
+    let mut orders = Vec::new();
+    for first in stacks {
+        for mut order in permutations(&(stacks - &BTreeSet::from([*first]))) {
+            order.insert(0, (*first).to_owned());
+            orders.push(order);
+        }
+    }
+    orders
+}
+
+/// One order of one case.
+struct Trial<'a> {
+    case: &'a Case,
+    outcome: &'a mut Outcome,
+    deployment: Deployment<'a>,
+    /// The first trial of a case supplies the states and the plans of the recording.
+    documents: Option<(&'a mut Documents, &'a mut Documents)>,
+}
+
+struct Batch<'a> {
+    runner: Runner,
+    trials: Vec<Trial<'a>>,
+}
+
+fn record_batch(programs: Programs, recordings: Vec<&mut Recording>) {
+    let mut trials = Vec::new();
+    for recording in recordings {
+        let mut documents = Some((&mut recording.states, &mut recording.plans));
+        for outcome in &mut recording.outcomes {
+            trials.push(Trial {
+                case: &recording.case,
+                outcome,
+                deployment: Deployment::new(trials.len(), &recording.case.before),
+                documents: documents.take(),
+            });
+        }
+    }
+    let runner = Runner::start(programs);
+    let mut batch = Batch { runner, trials };
+    let has_cloud = matches!(programs, Programs::Aws(_));
+    batch.apply_old_files(has_cloud);
+    if has_cloud {
+        batch.save_plans();
+    }
+    batch.apply_change();
+}
+
+impl Batch<'_> {
+    /// Runs an operation in the selected stacks of each trial.
+    fn run(&mut self, operation: Operation, is_selected: impl Fn(&Trial, &str) -> bool) {
+        let files = self.trials.iter().map(|trial| trial.deployment.files);
+        for stack in files.flat_map(stacks).collect::<BTreeSet<&str>>() {
+            let trials = self.trials.iter_mut().filter(|trial| {
+                stacks(trial.deployment.files).contains(stack) && is_selected(trial, stack)
+            });
+            let deployments = trials.map(|trial| &mut trial.deployment).collect();
+            self.runner.run(operation, stack, deployments);
+        }
+    }
+
+    fn apply_old_files(&mut self, has_cloud: bool) {
+        // Without a cloud, the states are all that an apply leaves. So the trials can share them.
+        self.run(Operation::Apply, |trial, _| {
+            has_cloud || trial.documents.is_some()
+        });
+        let mut shared = Documents::new();
+        for trial in &mut self.trials {
+            let (case, deployment) = (trial.case, &mut trial.deployment);
+            let errors = &deployment.errors;
+            assert!(errors.is_empty(), "invalid parts: {errors:?}\n{case}");
+            if let Some((states, _)) = &mut trial.documents {
+                shared.clone_from(&deployment.states);
+                states.clone_from(&shared);
+                states.retain(|stack, _| !is_hidden(stack));
+            } else if !has_cloud {
+                deployment.states.clone_from(&shared);
+            }
+            deployment.files = &case.after;
+        }
+    }
+
+    fn save_plans(&mut self) {
+        self.run(Operation::SavePlan, |trial, stack| {
+            trial.documents.is_some() && trial.case.edited_stacks().contains(stack)
+        });
+        for trial in &mut self.trials {
+            // A stack that must wait for another one has no plan yet. That is no harm.
+            trial.deployment.errors.clear();
+            if let Some((_, plans)) = &mut trial.documents {
+                plans.clone_from(&trial.deployment.plans);
+            }
+        }
+    }
+
+    /// Each trial ends at its first harm.
+    fn apply_change(&mut self) {
+        let lengths = self.trials.iter().map(|trial| trial.outcome.order.len());
+        for step in 0..lengths.max().unwrap() {
+            self.run(Operation::Apply, |trial, stack| {
+                (trial.outcome.order.get(step)).is_some_and(|next| next == stack)
+            });
+            self.end_harmed_trials(find_lost_objects);
+        }
+        // Nothing has changed since the last apply, so its stack needs no plan.
+        self.run(Operation::Plan, |trial, stack| {
+            !is_hidden(stack) && trial.outcome.order.last().unwrap() != stack
+        });
+        self.end_harmed_trials(find_shared_objects);
+    }
+
+    fn end_harmed_trials(&mut self, find_harms: fn(&Deployment) -> Harms) {
+        self.trials.retain_mut(|trial| {
+            // A failed apply may have only started a deletion.
+            trial.outcome.harms = if trial.deployment.errors.is_empty() {
+                find_harms(&trial.deployment)
+            } else {
+                trial.deployment.errors.clone()
+            };
+            trial.outcome.harms.is_empty()
+        });
+    }
+}
+
+/// The stack and the attributes of each managed resource that the binary can see.
+fn objects<'a>(deployment: &'a Deployment) -> impl Iterator<Item = (&'a String, &'a Json)> {
+    let states = deployment.states.iter();
+    let states = states.filter(|(stack, _)| !is_hidden(stack));
+    states.flat_map(|(stack, state)| managed_attributes(state).map(move |object| (stack, object)))
+}
+
+/// Finds the stacks whose states have the ARN of an object that another stack has destroyed.
+///
+/// That includes a stack which has created the object again, without its data.
+fn find_lost_objects(deployment: &Deployment) -> Harms {
+    let mut harms = Harms::new();
+    for (owner, lost) in &deployment.destroyed {
+        let Some(arn) = lost["arn"].as_str() else {
+            continue;
+        };
+        // The owner has replaced the object, and the ARN is valid again.
+        if objects(deployment).any(|(stack, object)| stack == owner && object["arn"] == arn) {
+            continue;
+        }
+        for (stack, object) in objects(deployment) {
+            if stack != owner && object.to_string().contains(arn) {
+                harms.insert(stack.clone(), format!("{owner} has destroyed {arn}"));
+            }
+        }
+    }
+    harms
+}
+
+/// Finds the objects that two states manage. In the middle of a move, that is no harm.
+fn find_shared_objects(deployment: &Deployment) -> Harms {
+    let mut owners: BTreeMap<&str, &String> = BTreeMap::new();
+    let mut harms = Harms::new();
+    for (stack, object) in objects(deployment) {
+        if let Some(arn) = object["arn"].as_str()
+            && let Some(owner) = owners.insert(arn, stack)
+            && owner != stack
+        {
+            harms.insert(owner.clone(), format!("{stack} also manages {arn}"));
+        }
+    }
+    harms
+}
