@@ -26,9 +26,10 @@ use crate::support::programs;
 
 const RECORDING: &str = "generated_changes";
 
-/// The single seeds have rare kinds of changes that once got a wrong answer.
+/// The single seeds have rare kinds of changes that have had a wrong answer.
 const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
-    objects-102 objects-200 objects-241 objects-261 objects-277 objects-285";
+    objects-102 objects-200 objects-241 objects-261 objects-277 objects-285 \
+    outputs-902 outputs-1012 outputs-1463 outputs-1576";
 
 /// Both tools, Terragrunt and the provider record these again in each test run.
 const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
