@@ -260,7 +260,13 @@ impl OutputTracer<'_> {
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
-            let scope = scope.branch(chosen.is_some() || !self.may_guard(condition));
+            // `can(outputs.vpc)` is true for the recorded outputs, but not once that output is gone.
+            let tests_outputs = || {
+                let trace = |scope: &TraceScope| self.trace(condition, scope);
+                self.try_without_values(scope, trace).is_none()
+            };
+            let is_guarded = self.may_guard(condition) && (chosen.is_none() || tests_outputs());
+            let scope = scope.branch(!is_guarded);
             let [then, otherwise] = [true, false]
                 .map(|value| branch(value, &scope.branch_on(chosen.map(|it| it == value))));
             match chosen {
