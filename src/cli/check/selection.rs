@@ -52,10 +52,19 @@ impl<'a> PathSelection<'a> {
             );
         }
         let files = LazyCell::new(|| list_files(snapshot, paths, &inside));
+        // A hook may pass only a lock file or a script. It stands for the module beside it.
+        let directories = paths
+            .iter()
+            .filter(|it| it.is_file())
+            .filter_map(|it| it.parent());
+        let nodes = directories.flat_map(|it| snapshot.nodes_of_directory(it));
+        let beside = BTreeSet::from_iter(nodes.map(|node| node.stack));
         let changed = (other_stacks.difference(&stacks))
             .filter_map(|id| snapshot.stacks.get_lazy(*id))
             .filter(|stack| {
-                stack.plan.is_some() || !files.is_empty() && !stack.used_paths(&files).is_empty()
+                stack.plan.is_some()
+                    || beside.contains(&stack.id)
+                    || !files.is_empty() && !stack.used_paths(&files).is_empty()
             });
         let changed_stacks = changed.map(|stack| stack.id).collect();
         Self {
