@@ -124,7 +124,9 @@ impl DuplicateWording<'_> {
         if change.action == Action::Import {
             finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
         } else if owner.is_some_and(|it| {
-            it.stack != cause.stack && self.snapshot.row(*it).change.action == Action::Unknown
+            it.stack != cause.stack
+                && !it.stack.is_elsewhere()
+                && self.snapshot.row(*it).change.action == Action::Unknown
         }) {
             // The owner may be giving the object up, and another name would then hide its loss.
             finding.with_help(format!(
