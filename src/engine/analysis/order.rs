@@ -83,7 +83,9 @@ impl Snapshot {
         match &conflict.subject {
             ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
             ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
+                let mut moves = self.stack_moves().iter();
                 self.knows_all_rows(cause)
+                    || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
             }
             ConflictSubject::Order(WaitReason::NewObject(read)) => {
                 let (own, other) = (realms(cause), realms(victim));

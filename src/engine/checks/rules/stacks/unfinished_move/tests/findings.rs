@@ -382,4 +382,5 @@ fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
             "warning in b: The next apply of b fails",
         ],
     );
+    assert_eq!(order(&text.replace(&forget(ORDERS), "")).0, "a | b");
 }
