@@ -375,6 +375,8 @@ fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
         "#- b/terraform.tfstate\noutput.x",
         "terraform {\n  backend \"local\" {}\n}",
     );
+    // Without its own scope, the stack may be an example, and its ids are not predicted.
+    let text = text + "#- gantrycd.hcl\nstack \"b\" { scopes = { aws = \"111122223333\" } }\n";
     assert_findings(
         &text,
         &[
