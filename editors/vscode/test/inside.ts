@@ -40,17 +40,20 @@ function print(text: string): void {
 export async function run(): Promise<void> {
   await waitUntil('activation', () => vscode.extensions.getExtension('gantrycd.gantrycd')?.isActive ?? false);
   print(`VS Code ${vscode.version}, Node ${process.version}`);
-  let failed = 0;
+  const failures: string[] = [];
   for (const [name, run] of TESTS) {
     const start = Date.now();
     try {
       await run();
       print(`ok ${name} (${Date.now() - start} ms)`);
     } catch (error) {
-      failed += 1;
-      print(`FAILED ${name}\n${(error as Error).stack}`);
+      print(`FAILED ${name}`);
+      failures.push(`FAILED ${name}\n${(error as Error).stack}`);
     }
   }
+  // A shortened log keeps its end.
+  failures.forEach(print);
+  const failed = failures.length;
   print(`${TESTS.length - failed} of ${TESTS.length} tests passed`);
   if (failed > 0 || TESTS.length === 0) {
     throw new Error(`${failed} failed`);

@@ -36,6 +36,13 @@ export async function waitUntil(description: string, condition: () => boolean | 
   }
 }
 
+/** Repeats assertions until they hold. Diagnostics, the status and the tree each arrive at their own time. */
+export async function eventually(assertions: () => unknown): Promise<void> {
+  const holds = () => Promise.resolve().then(assertions).then(() => true, () => false);
+  // After the timeout, the failure of an assertion says more.
+  await waitUntil('the assertions', holds).catch(assertions);
+}
+
 export function uri(file: string): vscode.Uri {
   return vscode.Uri.file(path.join(ROOT, file));
 }
@@ -76,11 +83,7 @@ export function diagnostics(file: string): string[] {
 
 /** Waits until a file has exactly these diagnostics. */
 export async function expectDiagnostics(file: string, expected: string[]): Promise<void> {
-  try {
-    await waitUntil('diagnostics', () => String(diagnostics(file)) === String(expected));
-  } catch {
-    assert.deepEqual(diagnostics(file), expected);
-  }
+  await eventually(() => assert.deepEqual(diagnostics(file), expected));
 }
 
 /** The code actions of a kind. Waits for the first, since VS Code returns none while extensions start. */
@@ -91,6 +94,16 @@ export async function codeActions(document: vscode.Uri, range: vscode.Range, kin
     return actions.length > 0;
   });
   return actions;
+}
+
+/** Applies the first action whose title starts like this. It has no edit if a change overtakes its request. */
+export async function applyAction(document: vscode.Uri, range: vscode.Range, kind: string, title = ''): Promise<void> {
+  await eventually(async () => {
+    const actions = await codeActions(document, range, kind);
+    const edit = actions.find(it => it.title.startsWith(title))?.edit;
+    assert.ok(edit, actions.map(it => it.title).join(', '));
+    assert.ok(await vscode.workspace.applyEdit(edit));
+  });
 }
 
 type ShowMessage = 'showErrorMessage' | 'showWarningMessage' | 'showInformationMessage';

@@ -4,7 +4,7 @@ import * as assert from 'node:assert/strict';
 
 import * as vscode from 'vscode';
 
-import { codeActions, expectDiagnostics, open, type Test, uri } from '../tools';
+import { applyAction, expectDiagnostics, open, type Test, uri } from '../tools';
 
 const LEGACY = 'live/legacy/main.tf';
 
@@ -19,10 +19,7 @@ export const accidents: Test[] = [
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
       assert.match(found.message, /^The next apply destroys a bucket of live\/account\n/);
-      const fixes = await codeActions(document.uri, found.range, 'quickfix');
-      const fix = fixes.find(it => it.title.startsWith('Keep the object'));
-      assert.ok(fix?.edit);
-      assert.ok(await vscode.workspace.applyEdit(fix.edit));
+      await applyAction(document.uri, found.range, 'quickfix', 'Keep the object');
       assert.match(document.getText(), /from = aws_s3_bucket.customer_uploads\s+lifecycle {\s+destroy = false/);
       await expectDiagnostics(LEGACY, ['Information duplicate-identity 4:1-4:8']);
     },

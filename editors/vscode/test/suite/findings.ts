@@ -6,9 +6,11 @@ import * as path from 'node:path';
 import * as vscode from 'vscode';
 
 import {
+  applyAction,
   codeActions,
   collectMessages,
   diagnostics,
+  eventually,
   expectDiagnostics,
   extension,
   open,
@@ -58,16 +60,14 @@ export const findings: Test[] = [
       await expectDiagnostics(WORKERS, ['Information declaration-does-not-reach 7:1-7:43']);
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
-      const fixes = await codeActions(document.uri, found.range, 'quickfix');
-      const fix = fixes.find(it => it.title === 'Ignore aws_autoscaling_group.workers in gantrycd');
-      assert.ok(fix?.edit, fixes.map(it => it.title).join(', '));
       const before = document.getText();
-      assert.ok(await vscode.workspace.applyEdit(fix.edit));
+      await applyAction(document.uri, found.range, 'quickfix', 'Ignore aws_autoscaling_group.workers in gantrycd');
       assert.ok(await document.save());
       const after = before.replace('resource "aws_autoscaling_group"', `${COMMENT}resource "aws_autoscaling_group"`);
       assert.equal(read(WORKERS), after);
       await expectDiagnostics(WORKERS, []);
       await vscode.commands.executeCommand('undo');
+      await waitUntil('the old text', () => document.getText() === before);
       await document.save();
       assert.equal(read(WORKERS), before);
       await waitUntil('the diagnostic is back', () => diagnostics(WORKERS).length === 1);
@@ -82,9 +82,7 @@ export const findings: Test[] = [
       const { document } = await open('live/legacy/queues.tf');
       await waitUntil('two diagnostics', () => diagnostics('live/legacy/queues.tf').length === 2);
       const whole = new vscode.Range(0, 0, document.lineCount, 0);
-      const [all] = await codeActions(document.uri, whole, 'source.fixAll.gantrycd');
-      assert.ok(all?.edit);
-      await vscode.workspace.applyEdit(all.edit);
+      await applyAction(document.uri, whole, 'source.fixAll.gantrycd');
       await document.save();
       const fixed = (block('a', 'x') + block('b', 'y')).replaceAll('relam', 'realm');
       assert.equal(read('live/legacy/queues.tf'), fixed);
@@ -106,8 +104,11 @@ export const findings: Test[] = [
         const [first] = vscode.languages.getDiagnostics(document.uri);
         assert.ok(first);
         await codeActions(document.uri, first.range, 'quickfix');
-        await vscode.commands.executeCommand('gantrycd.ignoreUnreached');
-        assert.ok(document.getText().includes(COMMENT), document.getText());
+        // The command asks for another try if a change of an earlier test reaches the server meanwhile.
+        await eventually(async () => {
+          await vscode.commands.executeCommand('gantrycd.ignoreUnreached');
+          assert.ok(document.getText().includes(COMMENT), document.getText());
+        });
         await waitUntil('the resource is ignored', () => !diagnostics(file).some(it => it.includes('does-not-reach')));
         await vscode.commands.executeCommand('workbench.action.files.revert');
       }

@@ -4,7 +4,7 @@ import * as assert from 'node:assert/strict';
 
 import * as vscode from 'vscode';
 
-import { open, type Test, uri, waitUntil } from '../tools';
+import { applyAction, eventually, open, type Test, uri, waitUntil } from '../tools';
 
 const OLD = 'split/old/main.tf';
 const NEW = 'split/new/main.tf';
@@ -33,10 +33,10 @@ export const moves: Test[] = [
     'one fix finishes the move of a table in both stacks',
     async () => {
       await cutAndPaste('aws_dynamodb_table');
-      assert.ok(await findFix(NEW));
-      const fix = await findFix(OLD);
-      assert.ok(fix?.edit);
-      assert.ok(await vscode.workspace.applyEdit(fix.edit));
+      await eventually(async () => assert.ok(await findFix(NEW)));
+      const found = find(OLD);
+      assert.ok(found);
+      await applyAction(uri(OLD), found.range, 'quickfix', 'Finish the move');
       assert.match((await open(OLD)).document.getText(), /from = aws_dynamodb_table.carts\s+lifecycle {\s+destroy = false/);
       assert.match((await open(NEW)).document.getText(), /to = aws_dynamodb_table.carts\s+id = "carts"/);
       await waitUntil('only the order is left', () => !find(OLD) && !find(NEW) && find(OLD, 'apply-order') !== undefined);
@@ -47,7 +47,7 @@ export const moves: Test[] = [
     async () => {
       await cutAndPaste('aws_key_pair');
       for (const file of [OLD, NEW]) {
-        assert.match(find(file)?.message ?? '', /aws_key_pair.deploy.*replace/);
+        await eventually(() => assert.match(find(file)?.message ?? '', /aws_key_pair.deploy.*replace/));
         assert.equal(await findFix(file), undefined);
       }
     },

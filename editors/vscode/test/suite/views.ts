@@ -8,7 +8,7 @@ import * as vscode from 'vscode';
 import { restrictPage } from '../../src/graph';
 import { chooseCommand, formatText } from '../../src/status';
 import type { Node } from '../../src/tree';
-import { collectMessages, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
+import { collectMessages, eventually, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
 
 /** Finds a node of the tree by the labels on the way to it. */
 async function findNode(...labels: string[]): Promise<Node> {
@@ -29,12 +29,13 @@ export const views: Test[] = [
     'the status bar shows numbers of the workspace',
     async () => {
       const { status } = extension();
-      await waitUntil('the status', () => /stacks/.test(status.text) && !/loading/.test(status.text));
-      // A deleted file of an earlier test can still be open, and its resources count.
-      assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates {2}\$\(eye\) 45 of 5\d compared {2}\$\(history\) \d+ (min|h|d)$/);
-      assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
-      assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- 3/m);
-      assert.equal(status.backgroundColor, undefined);
+      await eventually(() => {
+        // A deleted file of an earlier test can still be open, and its resources count.
+        assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates {2}\$\(eye\) 45 of 5\d compared {2}\$\(history\) \d+ (min|h|d)$/);
+        assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
+        assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- 3/m);
+        assert.equal(status.backgroundColor, undefined);
+      });
     },
   ],
   [
@@ -44,7 +45,7 @@ export const views: Test[] = [
       const editor = await open('live/legacy/main.tf');
       await editor.edit(edit => edit.insert(new vscode.Position(4, 12), 'new-'));
       await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction  $(layers)'));
-      await findNode('Next apply', 'The next apply destroys a bucket of live/account');
+      await eventually(() => findNode('Next apply', 'The next apply destroys a bucket of live/account'));
       await vscode.commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
       await waitUntil('the end of the harm', () => status.text.startsWith('$(layers)'));
     },
@@ -155,9 +156,11 @@ export const views: Test[] = [
       const { command } = extension().tree.getTreeItem(node);
       assert.ok(command);
       await vscode.commands.executeCommand(command.command, ...(command.arguments ?? []));
-      const editor = vscode.window.activeTextEditor;
-      assert.equal(editor?.document.uri.fsPath, uri('live/legacy/main.tf').fsPath);
-      assert.deepEqual(editor?.selection.start, new vscode.Position(3, 0));
+      await eventually(() => {
+        const editor = vscode.window.activeTextEditor;
+        assert.equal(editor?.document.uri.fsPath, uri('live/legacy/main.tf').fsPath);
+        assert.deepEqual(editor?.selection.start, new vscode.Position(3, 0));
+      });
     },
   ],
   [
@@ -184,12 +187,14 @@ export const views: Test[] = [
       await waitUntil('the explanation', () => explanationEditor() !== undefined);
       const document = explanationEditor()?.document;
       assert.match(document?.getText() ?? '', /^data\.aws_acm_certificate\.wildcard of live\/web\n─+\n {2}reads /);
-      const links = await vscode.commands.executeCommand<vscode.DocumentLink[]>(
-        'vscode.executeLinkProvider',
-        document?.uri,
-      );
-      const targets = links.map(it => `${path.relative(ROOT, it.target?.fsPath ?? '')}#${it.target?.fragment}`);
-      assert.deepEqual(targets, ['live/web/data.tf#L2,1', 'live/account/dns.tf#L7,1']);
+      await eventually(async () => {
+        const links = await vscode.commands.executeCommand<vscode.DocumentLink[]>(
+          'vscode.executeLinkProvider',
+          document?.uri,
+        );
+        const targets = links.map(it => `${path.relative(ROOT, it.target?.fsPath ?? '')}#${it.target?.fragment}`);
+        assert.deepEqual(targets, ['live/web/data.tf#L2,1', 'live/account/dns.tf#L7,1']);
+      });
     },
   ],
   [
