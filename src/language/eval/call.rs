@@ -41,10 +41,7 @@ impl Evaluator<'_> {
         let Some(function) = functions::find(name) else {
             return Ok(self.unsupported());
         };
-        let (function, call) = match file_argument(call) {
-            Some(file) if name == "yamldecode" => (&functions::yaml::DECODE_FILE, file),
-            _ => (function, call),
-        };
+        let (function, call) = fuse_calls(name, call).unwrap_or((function, call));
         let Some(arguments) = self.eval_arguments(call, frame)? else {
             return Ok(self.unsupported());
         };
@@ -214,10 +211,16 @@ fn count_new_bytes(value: &Value) -> usize {
     keys.chain(value.children().map(count_new_bytes)).sum()
 }
 
-/// The only argument of a call, if it is a call of `file`.
-fn file_argument(call: &Call) -> Option<&Call> {
-    let [argument] = &call.arguments[..] else {
-        return None;
+/// One function in place of `outer(inner(…))`, with the inner call. It keeps what the text between
+/// them would lose: the locations in a file, or the shape of a partly unknown value.
+fn fuse_calls<'a>(outer: &str, call: &'a Call) -> Option<(&'static Function, &'a Call)> {
+    let (inner, fused) = match outer {
+        "yamldecode" => ("file", &functions::yaml::DECODE_FILE),
+        "jsondecode" => ("jsonencode", &functions::json::ROUND_TRIP),
+        _ => return None,
     };
-    argument.call_of("file").filter(|_| !call.expands_last)
+    match &call.arguments[..] {
+        [argument] if !call.expands_last => Some((fused, argument.call_of(inner)?)),
+        _ => None,
+    }
 }

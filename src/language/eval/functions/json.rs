@@ -31,6 +31,28 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
 ];
 
+/// `jsondecode(jsonencode(value))`, the usual way to drop the types of collections.
+pub(in crate::language::eval) const ROUND_TRIP: Function = fixed(
+    "jsondecode",
+    &[NULLABLE.allow(UNKNOWN_CONTENT)],
+    ANY,
+    |_, args| Ok(args[0].map_all(&mut to_json_type)),
+);
+
+fn to_json_type(value: Value) -> Value {
+    match value.data {
+        // Unknown elements have no place in the order of a set.
+        ValueData::Set(..) if !value.is_wholly_known() => Value::unknown(),
+        ValueData::List(_, elements) | ValueData::Set(_, elements) => Value::tuple(elements),
+        ValueData::Map(_, entries) => ValueData::Object(entries).into(),
+        ValueData::Null(_) => Value::null(Type::Any),
+        ValueData::Unknown(ref ty) if !ty.is_primitive() => Value::unknown(),
+        // Its entries may still change their type, or hide behind hashes.
+        ValueData::Partial(_) => Value::unknown(),
+        data => data.into(),
+    }
+}
+
 /// Converts JSON to a value without origins. Numbers that are not whole are unknown, because
 /// `serde_json` rounds them.
 pub fn json_to_value(json: &Json) -> Value {

@@ -33,6 +33,10 @@ fn keys(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             let names = attributes.iter().map(|(name, _)| Value::text(name));
             ValueData::Tuple(names.collect()).into()
         }
+        // A tuple for an object, and a list for a map.
+        ValueData::Partial(partial) if partial.all_keys_known() => {
+            ValueData::List(Type::Unknown, keys.collect()).into()
+        }
         ValueData::Unknown(ty) if !ty.may_be_object() => return Err(EvalError),
         ValueData::Unknown(_) | ValueData::Partial(_) => Value::unknown(),
         _ => return Err(EvalError),
