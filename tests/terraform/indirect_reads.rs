@@ -158,7 +158,7 @@ fn record_the_indirect_reads() {
     );
 }
 
-/// The outputs with an error, or else `gap` or `quiet`.
+/// The outputs with a finding, or else `gap` or `quiet`.
 fn find_answer(workspace: &Example) -> String {
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     check
@@ -170,13 +170,17 @@ fn find_answer(workspace: &Example) -> String {
     let report: Json = serde_json::from_slice(&output.unwrap().stdout).unwrap();
     let mut outputs = Vec::new();
     for finding in report["findings"].as_array().unwrap() {
-        assert_eq!(finding["severity"], "error", "{finding}");
-        outputs.push(
-            finding["address"]
-                .as_str()
-                .unwrap()
-                .trim_start_matches("output."),
-        );
+        let name = finding["address"]
+            .as_str()
+            .unwrap()
+            .trim_start_matches("output.");
+        outputs.push(match finding["severity"].as_str().unwrap() {
+            "error" => name.to_owned(),
+            "warning" if finding.to_string().contains("it is unknown whether") => {
+                format!("{name}?")
+            }
+            _ => panic!("{finding}"),
+        });
     }
     outputs.sort_unstable();
     match outputs[..] {
@@ -187,7 +191,7 @@ fn find_answer(workspace: &Example) -> String {
 }
 
 #[test]
-fn a_reader_that_starts_to_fail_gets_an_error_or_a_gap() {
+fn a_reader_that_starts_to_fail_gets_a_finding_or_a_gap() {
     let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
     let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"] });
     for reader in Reader::all() {
@@ -196,7 +200,8 @@ fn a_reader_that_starts_to_fail_gets_an_error_or_a_gap() {
             "{}",
             reader.code
         );
-        assert!(reader.answer == "gap" || reader.fails != (reader.answer == "quiet"));
+        let has_doubt = reader.answer == "gap" || reader.answer.ends_with('?');
+        assert!(has_doubt || reader.fails != (reader.answer == "quiet"));
         let workspace = Example::empty();
         workspace.write("a/terraform.tfstate", state.to_string());
         reader.write(&workspace);

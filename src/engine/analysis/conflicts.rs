@@ -74,6 +74,7 @@ impl Snapshot {
                 // Each of these victims has a finding of its own.
                 ConflictSubject::Duplicate(_)
                 | ConflictSubject::State
+                | ConflictSubject::UnfitOutputs
                 | ConflictSubject::ReplacedImport
                 | ConflictSubject::Move { .. }
                 | ConflictSubject::Order(_) => {}

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use dashmap::DashMap;
 
 use crate::base::cache::{Cache, Digest};
-use crate::engine::claims::{Conflict, MissingOutput, RowRef};
+use crate::engine::claims::{Conflict, HarmDoubt, MissingOutput, RowRef, Victim};
 use crate::engine::plan::{NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 use crate::inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
 
@@ -42,21 +42,18 @@ impl Snapshot {
         let Some(owner) = self.changing_owner(state) else {
             return;
         };
-        let mut victims: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let (mut victims, mut misfits) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
         for &reader in readers {
-            for ((read, name), verdict) in self.rehearse(reader) {
-                if let ReadVerdict::Fails(mut location) = verdict
-                    && read == *state
+            let mut verdicts = self.rehearse(reader);
+            for ((read, name), verdict) in verdicts.changes {
+                if read == *state
+                    && let Some(victim) = self.to_victim(reader, verdict)
                 {
-                    if let Some(source) = self.source(&location.path) {
-                        location.span = source.first_line(location.span);
-                    }
-                    victims
-                        .entry(name)
-                        .or_default()
-                        .push((reader, self.written_location(location)));
+                    victims.entry(name).or_default().push(victim);
                 }
             }
+            let misfit = verdicts.misfits.remove(state);
+            misfits.extend(misfit.and_then(|verdict| self.to_victim(reader, verdict)));
         }
         let new = victims.into_iter().filter_map(|(name, readers)| {
             let output = MissingOutput {
@@ -75,36 +72,75 @@ impl Snapshot {
                 None => conflicts.push(new),
             }
         }
+        // A conflict that names the output says more.
+        let named = conflicts
+            .iter()
+            .filter(|conflict| conflict.missing_output().is_some());
+        let named = BTreeSet::from_iter(named.flat_map(Conflict::victim_stacks));
+        misfits.retain(|victim| !named.contains(&victim.party.stack));
+        conflicts.extend(self.claims.unfit_outputs(owner, misfits));
+    }
+
+    fn to_victim(&self, reader: StackId, verdict: ReadVerdict) -> Option<Victim> {
+        let ReadVerdict::Fails(mut location, doubt) = verdict else {
+            return None;
+        };
+        if let Some(source) = self.source(&location.path) {
+            location.span = source.first_line(location.span);
+        }
+        Some(Victim {
+            doubt: doubt.map(HarmDoubt::Use),
+            location: Some(self.written_location(location)),
+            ..Victim::new(reader, false)
+        })
     }
 
     /// The changed outputs that may or may not make a stack fail, as `vpc of live/net`.
-    pub(super) fn unknown_reads(&self, reader: StackId) -> impl Iterator<Item = String> {
-        let unknown = self
-            .rehearse(reader)
-            .into_iter()
-            .filter(|(_, it)| *it == ReadVerdict::Unknown);
-        unknown.filter_map(|((state, name), _)| {
-            Some(format!("{name} of {}", self.output_owner(&state)?))
-        })
+    pub(super) fn unknown_reads(&self, reader: StackId) -> Vec<String> {
+        if !self.claims.has_stack(reader) {
+            return Vec::new();
+        }
+        let (facts, verdicts) = (self.claims.facts(reader), self.rehearse(reader));
+        let mut unknown = Vec::new();
+        for state in BTreeSet::from_iter(facts.read_states()) {
+            let Some(owner) = self.output_owner(state) else {
+                continue;
+            };
+            let changes = verdicts.changes.iter();
+            let changes = changes
+                .filter(|((read, _), verdict)| read == state && **verdict == ReadVerdict::Unknown);
+            // The owner's next apply can pass on the change of a third stack.
+            let mut names = self.rehearse(owner).reshaped;
+            names.retain(|name| facts.needs_rehearsal(self.claims.facts(owner), state, name));
+            names.extend(changes.map(|((_, name), _)| name.clone()));
+            if names.is_empty() && verdicts.misfits.get(state) == Some(&ReadVerdict::Unknown) {
+                names.insert("outputs".into());
+            }
+            unknown.extend(names.iter().map(|name| format!("{name} of {owner}")));
+        }
+        unknown
     }
 
     fn rehearse(&self, reader: StackId) -> ReadVerdicts {
         if !self.claims.has_stack(reader) {
-            return ReadVerdicts::new();
+            return ReadVerdicts::default();
         }
-        let (facts, mut changed) = (self.claims.facts(reader), BTreeMap::<_, BTreeSet<_>>::new());
+        let (facts, mut changed) = (self.claims.facts(reader), BTreeMap::new());
         for state in facts.read_states() {
             let Some(owner) = self.changing_owner(state) else {
                 continue;
             };
-            for name in self.output_changes(owner).changed.keys() {
-                if facts.needs_rehearsal(self.claims.facts(owner), state, name) {
-                    changed.entry(state).or_default().insert(name);
-                }
+            let (changes, owner) = (self.output_changes(owner), self.claims.facts(owner));
+            let mut names = BTreeSet::from_iter(changes.changed.keys());
+            names.retain(|name| facts.needs_rehearsal(owner, state, name));
+            if !names.is_empty()
+                || changes.are_pending() && facts.uses_unrecorded_output(owner, state)
+            {
+                changed.insert(state, names);
             }
         }
         if changed.is_empty() {
-            return ReadVerdicts::new();
+            return ReadVerdicts::default();
         }
         let states = BTreeSet::from_iter(facts.read_states())
             .into_iter()

@@ -42,6 +42,8 @@ pub(crate) enum ConflictSubject {
     SearchedObjects,
     /// An output that the victims read.
     Output(MissingOutput),
+    /// The outputs of the cause, with which an expression of each victim fails before and after its apply.
+    UnfitOutputs,
     /// A state that the causes and the victims write.
     State,
     /// Objects that go from one stack to another, without the blocks that keep them.

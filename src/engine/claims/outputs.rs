@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
 use crate::inputs::project::{StackId, StateAddress};
-use crate::language::eval::Location;
 
 use super::{
     ClaimIndex, Conflict, ConflictSubject, HarmDoubt, SharedKey, StackFacts, Usage, Victim, harm,
@@ -92,6 +91,17 @@ impl StackFacts {
         !is_decided
             && !self.state.is_same(&owner.state)
             && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
+    }
+
+    /// Whether the stack refers to an output that the state does not have yet, or will never have.
+    pub(crate) fn uses_unrecorded_output(&self, owner: &Self, state: &StateAddress) -> bool {
+        let is_unrecorded = |used: &OutputUse| {
+            matches!(
+                owner.outputs.actions.get(&used.name),
+                None | Some(Action::Create)
+            ) && *used.state == *state
+        };
+        !self.state.is_same(&owner.state) && self.output_uses.iter().any(is_unrecorded)
     }
 }
 
@@ -186,7 +196,7 @@ impl ClaimIndex {
     pub(crate) fn changed_output(
         &self,
         output: MissingOutput,
-        readers: Vec<(StackId, Location)>,
+        mut readers: Vec<Victim>,
     ) -> Option<Conflict> {
         // The reader's empty state proves a teardown only if the owner's change may be a teardown too.
         let empty_state = if output.shape_change.is_none_or(ShapeChange::may_be_teardown) {
@@ -194,18 +204,27 @@ impl ClaimIndex {
         } else {
             HarmDoubt::Use(Doubt::EmptyState)
         };
-        let victims = readers.into_iter().map(|(reader, location)| Victim {
-            doubt: (self.facts(reader).has_empty_state).then(|| empty_state.clone()),
-            location: Some(location),
-            ..Victim::new(reader, false)
-        });
+        self.doubt_empty_states(&mut readers, &empty_state);
         let (owner, harm) = (output.owner.into(), harm(Action::Destroy, Usage::Reads));
-        Conflict::with_readers(
-            ConflictSubject::Output(output),
-            owner,
-            harm,
-            victims.collect(),
-        )
+        Conflict::with_readers(ConflictSubject::Output(output), owner, harm, readers)
+    }
+
+    /// The conflict about readers that fail with the recorded outputs of `owner`, and with its next ones.
+    pub(crate) fn unfit_outputs(
+        &self,
+        owner: StackId,
+        mut readers: Vec<Victim>,
+    ) -> Option<Conflict> {
+        self.doubt_empty_states(&mut readers, &HarmDoubt::EmptyState);
+        Conflict::with_readers(ConflictSubject::UnfitOutputs, owner.into(), None, readers)
+    }
+
+    fn doubt_empty_states(&self, readers: &mut [Victim], doubt: &HarmDoubt) {
+        for reader in readers {
+            if self.facts(reader.party.stack).has_empty_state {
+                reader.doubt = Some(doubt.clone());
+            }
+        }
     }
 
     /// The keys of the conflicts in which a reader of one of the `owners` takes part. Their severity

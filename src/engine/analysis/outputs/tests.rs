@@ -467,3 +467,78 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
     workspace.reload_paths(&BTreeSet::from([state]));
     assert_eq!(step(&mut workspace), (true, vec![]));
 }
+
+#[test]
+fn an_edited_reader_must_fit_the_next_outputs() {
+    const MISFIT: &str = "warning missing-output: does not fit the outputs of a";
+    let a = [
+        r#"output "new" { value = { host = "h" } }
+output "off" { value = null }"#,
+        r#"output.old={"host":"h"}"#,
+    ];
+    for wiring in WIRINGS {
+        for (read, expected) in [
+            ("remote.new.port", MISFIT),
+            ("remote.off", MISFIT),
+            ("merge(remote, {}).nwe", MISFIT),
+            ("remote.nwe", "warning missing-output: declares no output"),
+            ("remote.new.host", ""),
+            ("try(remote.new.port, remote.off, 80)", ""),
+            (r#"timestamp() == "" ? remote.new.port : 80"#, ""),
+        ] {
+            assert_worst(&stacks(wiring, a, read, ["", "output.y"]), expected);
+        }
+    }
+    // Neither another mistake of the reader nor a guess about a type counts.
+    for b in [
+        "locals { y = [][0] }",
+        r#"resource "aws_x" "r" { key_id = local.x }"#,
+    ] {
+        assert_worst(
+            &stacks(Wiring::RemoteState, a, "remote.new", [b, "output.y"]),
+            "",
+        );
+    }
+}
+
+#[test]
+fn a_stack_behind_a_relay_gets_a_gap() {
+    let relay = r#"output "y" { value = local.x }
+output "z" { value = "z" }
+#- c/main.tf
+terraform {
+  backend "local" {}
+}
+data "terraform_remote_state" "b" {
+  backend = "local"
+  config  = { path = "../b/terraform.tfstate" }
+}
+locals { x = data.terraform_remote_state.b.outputs.NAME }"#;
+    let (kept, removed) = (
+        r#"output "vpc" { value = "v" }"#,
+        r#"output "other" { value = 1 }"#,
+    );
+    for (a, name, expected) in [
+        (removed, "y", &["y of b"][..]),
+        (removed, "z", &[]),
+        (kept, "y", &[]),
+    ] {
+        let b = [
+            &relay.replace("NAME", name),
+            "output.y=\"v\"\noutput.z=\"z\"",
+        ];
+        let text = stacks(
+            Wiring::RemoteState,
+            [a, r#"output.vpc="v""#],
+            "try(remote.vpc, null)",
+            b,
+        );
+        assert_eq!(
+            Fixture::new(&text)
+                .snapshot()
+                .unknown_reads(StackId::new("c")),
+            expected,
+            "{text}"
+        );
+    }
+}

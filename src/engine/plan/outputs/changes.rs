@@ -1,6 +1,6 @@
 //! Compares the recorded shapes of a stack's outputs with their values after its next apply.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::KeyHash;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{Action, Stack};
+use crate::engine::plan::model::{Action, Stack, StackContext};
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
 use crate::identity::IdentityRegistry;
@@ -21,8 +21,8 @@ pub(crate) struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
     pub(crate) lasting: Option<OutputShapes>,
     pub(crate) changed: BTreeMap<ArcStr, OutputChange>,
-    /// The keys, lengths and types of the recorded outputs after the apply. Only needed, and only
-    /// set, if an output changes. Keys can name people, so this is never stored.
+    /// The outputs after the apply. Only needed, and only set, if an output changes. They can have
+    /// secrets, so they are never stored or shown.
     #[serde(skip)]
     pub(super) planned: BTreeMap<ArcStr, Value>,
 }
@@ -90,9 +90,21 @@ impl OutputChanges {
         }
         with_evaluations(stack, registry, |evaluations| {
             for name in names {
-                let value = evaluations.without_defaults.root_output(&name);
-                // Most secrets are texts, and their readers are spared a rehearsal in each run.
-                let Some(value) = value.filter(|it| it.is_collection() || it.is_null()) else {
+                let evaluations = [
+                    (evaluations.without_defaults, false),
+                    (evaluations.with_defaults, true),
+                ];
+                let mut values =
+                    evaluations
+                        .into_iter()
+                        .filter_map(|(evaluation, needs_default)| {
+                            Some((evaluation.root_output(&name)?, needs_default))
+                        });
+                // Most secrets come from a provider, and their readers are spared a rehearsal in each run.
+                let has_type = |value: &Value| value.is_collection() || value.is_primitive();
+                let Some((value, needs_default)) = values.find(|(value, needs_default)| {
+                    has_type(value) || value.is_null() && !needs_default
+                }) else {
                     continue;
                 };
                 let shape = if value.is_null() {
@@ -100,19 +112,23 @@ impl OutputChanges {
                 } else {
                     Some(ShapeChange::Unrecorded)
                 };
-                let value = value
-                    .to_nonsensitive()
-                    .map_all(&mut |it| to_typed_unknown(to_visible_part(it)));
+                let value = value.to_nonsensitive().map_all(&mut to_visible_part);
                 self.planned.insert(name.clone(), value);
                 self.changed.insert(
                     name,
                     OutputChange {
                         shape,
-                        needs_default: false,
+                        needs_default,
                     },
                 );
             }
         });
+    }
+
+    /// Whether the configuration certainly differs from the state. The other changes can last forever.
+    pub(crate) fn are_pending(&self) -> bool {
+        let mut changes = self.changed.values();
+        changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
     }
 
     /// `None` if the readers need the planned values, which are never stored.
@@ -129,7 +145,7 @@ impl OutputChanges {
             .map(|evaluation| evaluation.with_objects(objects.clone()));
         let evaluate = |evaluation: &Evaluation, name: &str| {
             let mut value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
-            // The state has its shape, so only this apply makes it sensitive. No text of it is kept.
+            // The state has its shape, so only this apply makes it sensitive.
             if is_sensitive_output(stack, name) {
                 value = value.to_nonsensitive();
             }
@@ -197,14 +213,41 @@ impl OutputChanges {
             .extend(stack.outputs.removed().map(|name| (name.clone(), removal)));
         if changes.changed.is_empty() {
             changes.planned.clear();
-        }
-        for value in changes.planned.values_mut() {
-            *value = value.map_all(&mut to_typed_unknown);
+        } else {
+            let new = stack
+                .outputs
+                .actions
+                .iter()
+                .filter(|(_, action)| **action == Action::Create);
+            changes
+                .planned
+                .extend(new.filter_map(|(name, _)| Some((name.clone(), certain(name)?))));
         }
         changes.lasting =
             Some(lasting.into_iter().collect()).filter(|it| *it != state.output_shapes);
         changes
     }
+}
+
+/// The outputs of a stack to which an evaluation gives another shape than the recorded one.
+pub(super) fn find_reshaped_outputs(
+    stack: &StackContext,
+    evaluation: &Evaluation,
+) -> BTreeSet<ArcStr> {
+    let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
+        return BTreeSet::new();
+    };
+    let reshaped = state.output_shapes.iter().filter(|(name, shape)| {
+        let mut comparison = ShapeComparison {
+            rows: &state.rows,
+            change: None,
+        };
+        if let Some(value) = evaluation.root_output(name) {
+            comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
+        }
+        comparison.change.is_some()
+    });
+    reshaped.map(|(name, _)| name.clone()).collect()
 }
 
 fn is_sensitive_output(stack: &Stack, name: &str) -> bool {
@@ -220,15 +263,6 @@ pub(super) fn to_visible_part(value: Value) -> Value {
         ValueData::List(Type::Unknown, Arc::default()).into()
     } else {
         value.data.into()
-    }
-}
-
-/// Keeps only the type of a text, a number or a bool.
-fn to_typed_unknown(value: Value) -> Value {
-    if value.is_primitive() {
-        Value::unknown_of(value.ty())
-    } else {
-        value
     }
 }
 

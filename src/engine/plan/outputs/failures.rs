@@ -1,12 +1,14 @@
 //! The tracer's part in a rehearsal: it evaluates the expressions that it visits, and records the
 //! outputs that the evaluation cannot follow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+
+use arcstr::ArcStr;
 
 use crate::base::text::Span;
 use crate::engine::plan::evaluation::InstanceId;
-use crate::engine::plan::model::{PossibleRead, StackContext};
+use crate::engine::plan::model::{Doubt, PossibleRead, StackContext};
 use crate::engine::plan::planner::with_evaluations;
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::StateAddress;
@@ -14,28 +16,46 @@ use crate::inputs::terragrunt::{OutputNeed, Unit};
 use crate::language::eval::{EvalResult, KeyLookup, Location, Value};
 use crate::language::syntax::Expression;
 
+use super::changes::find_reshaped_outputs;
 use super::refusals::is_refused;
 use super::trace::{OutputPart, OutputParts, OutputTrace};
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
 use super::{Rehearsal, ShapeChange};
 
 /// An argument, and the part of it that fails.
-type FailingPart = (Location, Span);
+pub(super) type FailingPart = (Location, Span);
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Failure {
+    /// The reason why Terraform may not evaluate the part.
+    pub doubt: Option<Doubt>,
+    pub kind: FailureKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum FailureKind {
+    /// The expression has no value.
+    Error,
+    /// Its argument does not take the value. That rests on assumptions, such as that `…_id` is a
+    /// text, so it counts only if the recorded value passes.
+    Refusal,
+}
 
 #[derive(Default)]
 pub(super) struct Failures {
-    /// Each with whether Terraform certainly evaluates it.
-    pub expressions: BTreeMap<FailingPart, bool>,
+    pub expressions: BTreeMap<FailingPart, Failure>,
+    /// The reader's own outputs that lose their recorded shape. Only set if it has readers.
+    pub reshaped: BTreeSet<ArcStr>,
     /// The outputs that reach code which is unknown, or which selects by an unknown key.
     lost: OutputParts,
     is_cut_by_limit: bool,
 }
 
 impl Failures {
-    pub fn has(&self, part: &FailingPart, must_be_certain: bool) -> bool {
-        self.expressions
-            .get(part)
-            .is_some_and(|is_certain| *is_certain || !must_be_certain)
+    /// Whether the part fails here too, and with no more doubt.
+    pub fn has(&self, part: &FailingPart, other: &Failure) -> bool {
+        let own = self.expressions.get(part);
+        own.is_some_and(|own| own.doubt.is_none() || other.doubt.is_some())
     }
 
     pub fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
@@ -46,8 +66,22 @@ impl Failures {
                 .any(|(own, output)| **own == *state && output.as_ref().is_none_or(|it| it == name))
     }
 
-    fn add(&mut self, argument: Location, span: Span, is_certain: bool) {
-        *self.expressions.entry((argument, span)).or_default() |= is_certain;
+    /// Of the instances of one part, the most certain failure counts.
+    fn add(&mut self, part: FailingPart, kind: FailureKind, doubt: Option<Doubt>) {
+        let new = Failure { doubt, kind };
+        if self.expressions.get(&part).is_none_or(|known| new < *known) {
+            self.expressions.insert(part, new);
+        }
+    }
+}
+
+impl FailureKind {
+    fn find(result: EvalResult, refuses: impl Fn(&Value) -> bool) -> Option<Self> {
+        match result {
+            Ok(value) if refuses(&value) => Some(Self::Refusal),
+            Ok(_) => None,
+            Err(_) => Some(Self::Error),
+        }
     }
 }
 
@@ -71,10 +105,12 @@ pub(super) fn find_failures(
             open_inputs.inspect(|inputs| tracer.test_open_inputs(unit, inputs));
         }
         tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
-        Some(Failures {
-            is_cut_by_limit: !evaluations.take_footprint().exceeded_limits.is_empty(),
-            ..tracer.failures.take()
-        })
+        let mut failures = tracer.failures.take();
+        if rehearsal.has_readers {
+            failures.reshaped = find_reshaped_outputs(stack, &evaluation);
+        }
+        failures.is_cut_by_limit = !evaluations.take_footprint().exceeded_limits.is_empty();
+        Some(failures)
     });
     failures.flatten().unwrap_or_default()
 }
@@ -92,17 +128,14 @@ impl OutputTracer<'_> {
         refuses: impl Fn(&Value) -> bool,
     ) {
         if self.is_testing(scope)
-            && self
-                .evaluate_with_doubt(expression, scope)
-                .0
-                .ok()
-                .is_none_or(|value| refuses(&value))
+            && let Some(kind) =
+                FailureKind::find(self.evaluate_with_doubt(expression, scope).0, refuses)
         {
             let argument =
                 Location::new(&scope.file.path, scope.argument.unwrap_or(expression.span));
             self.failures
                 .borrow_mut()
-                .add(argument, expression.span, scope.doubt.is_none());
+                .add((argument, expression.span), kind, scope.doubt.clone());
         }
     }
 
@@ -230,12 +263,12 @@ impl OutputTracer<'_> {
         );
         for input in &unit.dependent_inputs {
             let variable = unit.module.variables.get(&input.name);
-            let refuses = |value| {
-                stack.input_variables.needs_outputs(&input.name) && is_refused(variable, &value)
+            let refuses = |value: &Value| {
+                stack.input_variables.needs_outputs(&input.name) && is_refused(variable, value)
             };
             let result = stack.evaluate_dependent_input(input, budget, |it| it.outputs(false));
-            if result.is_some_and(|it| it.ok().is_none_or(refuses)) {
-                failures.add(input.location(), input.location().span, true);
+            if let Some(kind) = result.and_then(|result| FailureKind::find(result, refuses)) {
+                failures.add((input.location(), input.location().span), kind, None);
             }
         }
         // Only inputs are evaluated again, and an unknown condition hides the errors in them.
@@ -261,12 +294,10 @@ impl OutputTracer<'_> {
             match expression
                 .and_then(|it| stack.evaluate_in_unit(it, budget, |it| it.outputs(false)))
             {
-                // A local may have the default of a feature, which is not certain.
-                Some((Err(_), _)) => failures.add(
-                    read.location.clone(),
-                    read.location.span,
-                    unit.inputs_without_defaults.is_none(),
-                ),
+                Some((Err(_), _)) => {
+                    let part = (read.location.clone(), read.location.span);
+                    failures.add(part, FailureKind::Error, find_feature_doubt(unit));
+                }
                 Some((Ok(_), false)) if unit.gap.is_none() => {}
                 _ if read.is_whole => _ = failures.lost.insert(all_outputs(&read.directory)),
                 _ => {}
@@ -291,17 +322,26 @@ impl OutputTracer<'_> {
                 }
             };
             if fails && let Some(argument) = unit.open_inputs.iter().flatten().next_back() {
-                let is_certain = variable.is_complete()
-                    && unit.gap.is_none()
-                    && unit.inputs_without_defaults.is_none();
-                failures.add(
-                    argument.location(),
-                    variable.base().block().span,
-                    is_certain,
-                );
+                let doubt = match unit.gap {
+                    Some(gap) => Some(Doubt::UnreadUnit(gap)),
+                    None if variable.is_complete() => find_feature_doubt(unit),
+                    None => Some(Doubt::for_syntax_error(
+                        self.stack,
+                        &variable.base().file.path,
+                    )),
+                };
+                let part = (argument.location(), variable.base().block().span);
+                failures.add(part, FailureKind::Refusal, doubt);
             }
         }
     }
+}
+
+/// A local may have the default of a feature, which the command line can override.
+fn find_feature_doubt(unit: &Unit) -> Option<Doubt> {
+    unit.inputs_without_defaults
+        .as_ref()
+        .map(|_| Doubt::UnknownCondition)
 }
 
 fn all_outputs(unit: &Path) -> OutputPart {

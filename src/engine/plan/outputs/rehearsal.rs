@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use arcstr::ArcStr;
 
 use crate::engine::plan::LazyStack;
-use crate::engine::plan::model::{StackContext, StackOutputs};
+use crate::engine::plan::model::{Doubt, StackContext, StackOutputs};
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use crate::language::eval::{Location, Value, ValueEntry};
 
 use super::changes::{OutputChange, OutputChanges, ShapeChange};
-use super::failures::{Failures, find_failures};
+use super::failures::{FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
 #[derive(PartialEq)]
@@ -28,22 +28,45 @@ pub(crate) struct NextOutputs {
     owner: StackId,
     values: BTreeMap<ArcStr, Value>,
     is_complete: bool,
+    /// See [`OutputChanges::are_pending`].
+    is_pending: bool,
     /// The changes in question, each with the recorded value.
     pub(super) changed: BTreeMap<ArcStr, (OutputChange, Value)>,
 }
 
-/// The effect of a changed output on a reader.
+/// The effect of the next outputs on a reader.
 #[derive(Clone, PartialEq)]
 pub(crate) enum ReadVerdict {
-    /// Holds the first argument that starts to fail.
-    Fails(Location),
+    /// Holds the first argument that fails, and the reason why Terraform may not evaluate it.
+    Fails(Location, Option<Doubt>),
     Unknown,
 }
 
-/// By state and output. A harmless change has no entry.
-pub(crate) type ReadVerdicts = BTreeMap<(StateAddress, ArcStr), ReadVerdict>;
+/// The answer of one reader. Harmless outputs have no entry.
+#[derive(Clone, Default)]
+pub(crate) struct ReadVerdicts {
+    /// By state and changed output.
+    pub(crate) changes: BTreeMap<(StateAddress, ArcStr), ReadVerdict>,
+    /// The states whose outputs fit the reader neither before nor after the apply.
+    pub(crate) misfits: BTreeMap<StateAddress, ReadVerdict>,
+    /// The reader's own outputs that get another shape because of the changes.
+    pub(crate) reshaped: BTreeSet<ArcStr>,
+}
 
-type OutputName<'a> = (&'a StateAddress, &'a ArcStr);
+/// The outputs that one run gives to the reader.
+#[derive(Clone, Copy)]
+enum OutputVersion<'a> {
+    Next,
+    Recorded,
+    /// Only this output changes.
+    Only(&'a StateAddress, &'a ArcStr),
+    /// All but this output change.
+    Except(&'a StateAddress, &'a ArcStr),
+    /// All change, and nothing is known about this state.
+    Hiding(&'a StateAddress),
+}
+
+type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
@@ -73,6 +96,8 @@ impl NextOutputs {
                 // The mocks of Terragrunt replace a state without any output.
                 Some(_) if outputs.planned().next().is_none() => None,
                 Some(_) => Some(old),
+                // A state has no null outputs.
+                None if new.as_ref().is_some_and(Value::is_null) => None,
                 None => new.or(Some(old)),
             };
             values.extend(value.map(|value| (name.clone(), value)));
@@ -81,7 +106,31 @@ impl NextOutputs {
             owner: owner.id,
             values,
             is_complete: outputs.is_complete,
+            is_pending: changes.are_pending(),
             changed,
+        }
+    }
+
+    /// The object with all outputs of `state`.
+    fn to_value(&self, state: &StateAddress, version: OutputVersion) -> Value {
+        if matches!(version, OutputVersion::Hiding(hidden) if hidden == state) {
+            return Value::partial(Vec::new(), true);
+        }
+        let recorded = self.changed.iter().filter(|(name, _)| match version {
+            OutputVersion::Next | OutputVersion::Hiding(_) => false,
+            OutputVersion::Recorded => true,
+            OutputVersion::Only(other, output) => (other, output) != (state, *name),
+            OutputVersion::Except(other, output) => (other, output) == (state, *name),
+        });
+        let entries = self
+            .values
+            .iter()
+            .chain(recorded.map(|(name, (_, value))| (name, value)));
+        let entries = entries.map(|(name, value)| ValueEntry::new(name, value.clone()));
+        if self.is_complete {
+            Value::object(entries.collect())
+        } else {
+            Value::partial(entries.collect(), true)
         }
     }
 }
@@ -105,40 +154,94 @@ impl LazyStack {
 
 impl Rehearsal {
     fn find_verdicts(&self, reader: &StackInput, registry: &IdentityRegistry) -> ReadVerdicts {
-        let run = |is_changed: &dyn Fn(OutputName) -> bool| self.run(reader, registry, is_changed);
-        let mut after = run(&|_| true);
-        if !after.expressions.is_empty() {
-            let before = run(&|_| false);
-            after
-                .expressions
-                .retain(|at, is_certain| !before.has(at, *is_certain));
+        let run = |version: OutputVersion| self.run(reader, registry, version);
+        let (mut after, mut old) = (run(OutputVersion::Next), BTreeMap::new());
+        if !after.expressions.is_empty() || !after.reshaped.is_empty() {
+            let before = run(OutputVersion::Recorded);
+            let all = std::mem::take(&mut after.expressions).into_iter();
+            (old, after.expressions) = all.partition(|(part, failure)| before.has(part, failure));
+            after.reshaped = &after.reshaped - &before.reshaped;
         }
+        ReadVerdicts {
+            changes: self.blame_changes(&after, &run),
+            misfits: self.blame_states(&old, &run),
+            reshaped: after.reshaped,
+        }
+    }
+
+    /// `new` has only the failures that the recorded outputs do not cause.
+    fn blame_changes(
+        &self,
+        new: &Failures,
+        run: Run,
+    ) -> BTreeMap<(StateAddress, ArcStr), ReadVerdict> {
         let count: usize = self.states.values().map(|it| it.changed.len()).sum();
-        let mut verdicts = ReadVerdicts::new();
+        let mut verdicts = BTreeMap::new();
         for (state, outputs) in &self.states {
             for (name, (change, _)) in &outputs.changed {
-                let mut blamed = Vec::from_iter(&after.expressions);
+                let mut blamed = Vec::from_iter(&new.expressions);
                 if count > 1 && !blamed.is_empty() {
                     // `[x, y]` fails for each change alone, and `try(x, y)` only for both.
-                    let (alone, others) = (
-                        run(&|it| it == (state, name)),
-                        run(&|it| it != (state, name)),
-                    );
-                    blamed.retain(|&(at, &is_certain)| {
-                        alone.has(at, is_certain) || !others.has(at, is_certain)
+                    let alone = run(OutputVersion::Only(state, name));
+                    let others = run(OutputVersion::Except(state, name));
+                    blamed.retain(|(part, failure)| {
+                        alone.has(part, failure) || !others.has(part, failure)
                     });
                 }
-                let verdict = match blamed.iter().find(|(_, is_certain)| **is_certain) {
-                    Some(((argument, _), _)) if !change.needs_default => {
-                        ReadVerdict::Fails(argument.clone())
+                // The shape may be the old one. A warning or a vague gap would then never end.
+                let is_unrecorded = change.shape == Some(ShapeChange::Unrecorded);
+                let verdict = match blamed
+                    .iter()
+                    .min_by_key(|(_, failure)| failure.doubt.is_some())
+                {
+                    Some(_) if change.needs_default => ReadVerdict::Unknown,
+                    Some((_, failure)) if is_unrecorded && failure.doubt.is_some() => {
+                        ReadVerdict::Unknown
                     }
-                    // The shape may be the old one, and a gap would then never end.
-                    _ if change.shape == Some(ShapeChange::Unrecorded) => continue,
-                    _ if !blamed.is_empty() || after.has_lost(state, name) => ReadVerdict::Unknown,
-                    _ => continue,
+                    Some(((argument, _), failure)) => {
+                        ReadVerdict::Fails(argument.clone(), failure.doubt.clone())
+                    }
+                    None if !is_unrecorded && new.has_lost(state, name) => ReadVerdict::Unknown,
+                    None => continue,
                 };
                 verdicts.insert((state.clone(), name.clone()), verdict);
             }
+        }
+        verdicts
+    }
+
+    /// A reader that is edited together with the owner fails with the recorded outputs anyway. So only
+    /// this shows a mistake in that edit before the owner's apply.
+    fn blame_states(
+        &self,
+        old: &BTreeMap<FailingPart, Failure>,
+        run: Run,
+    ) -> BTreeMap<StateAddress, ReadVerdict> {
+        let mut verdicts = BTreeMap::new();
+        if old.is_empty() {
+            return verdicts;
+        }
+        for (state, outputs) in self.states.iter().filter(|(_, outputs)| outputs.is_pending) {
+            let without = run(OutputVersion::Hiding(state));
+            let blamed = old
+                .iter()
+                .filter(|(part, _)| !without.expressions.contains_key(part));
+            let needs_default = outputs
+                .changed
+                .values()
+                .any(|(change, _)| change.needs_default);
+            let verdict = match blamed.min_by_key(|(_, failure)| *failure) {
+                Some((
+                    (argument, _),
+                    Failure {
+                        doubt: None,
+                        kind: FailureKind::Error,
+                    },
+                )) if !needs_default => ReadVerdict::Fails(argument.clone(), None),
+                Some(_) => ReadVerdict::Unknown,
+                None => continue,
+            };
+            verdicts.insert(state.clone(), verdict);
         }
         verdicts
     }
@@ -147,31 +250,14 @@ impl Rehearsal {
         &self,
         reader: &StackInput,
         registry: &IdentityRegistry,
-        is_changed: &dyn Fn(OutputName) -> bool,
+        version: OutputVersion,
     ) -> Failures {
         let mut reader = reader.clone();
         for (state, outputs) in &self.states {
-            let recorded = outputs
-                .changed
-                .iter()
-                .map(|(name, (_, value))| (name, value));
-            let entries = outputs
-                .values
-                .iter()
-                .chain(recorded.filter(|it| !is_changed((state, it.0))));
-            let entries = entries
-                .map(|(name, value)| ValueEntry::new(name, value.clone()))
-                .collect();
-            let object = if outputs.is_complete {
-                Value::object(entries)
-            } else {
-                Value::partial(entries, true)
-            };
-            reader.readable_states.replace_outputs(
-                state,
-                outputs.owner,
-                ReadableOutputs::Planned(object),
-            );
+            let value = ReadableOutputs::Planned(outputs.to_value(state, version));
+            reader
+                .readable_states
+                .replace_outputs(state, outputs.owner, value);
         }
         find_failures(
             &StackContext::without_observed_types(reader),

@@ -63,7 +63,7 @@ use crate::base::text::join_first;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{ClaimIndex, Conflict, MissingOutput, RowOrStack};
+use crate::engine::claims::{ClaimIndex, Conflict, ConflictSubject, MissingOutput, RowOrStack};
 use crate::inputs::project::{StackId, WORKSPACE_FILE};
 use crate::inputs::terragrunt::UnreadOutputs;
 use crate::language::eval::Location;
@@ -81,6 +81,9 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let mut findings = Vec::new();
     for conflict in conflicts {
+        if conflict.subject == ConflictSubject::UnfitOutputs {
+            findings.extend(misfit_findings(snapshot, conflict));
+        }
         let Some(output) = conflict.missing_output() else {
             continue;
         };
@@ -152,6 +155,28 @@ fn reader_findings(
             .with_conflict(snapshot, conflict, readers)
     });
     findings.collect()
+}
+
+fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
+    let (owner, mut locations) = (conflict.causes[0].stack, BTreeMap::<_, Vec<_>>::new());
+    for victim in conflict.victims.iter() {
+        if let Some(location) = &victim.location {
+            locations.entry(location).or_default().push(victim.party);
+        }
+    }
+    locations.into_iter().map(move |(location, readers)| {
+        let names = join_first(1, readers.len(), readers.iter().map(|reader| reader.stack));
+        CHECK
+            .finding(
+                location.clone(),
+                format!("This expression does not fit the outputs of {owner}"),
+            )
+            .with_label(format!("{names} fails here, also once {owner} is applied"))
+            .with_help(format!(
+                "compare its names, keys and types with the `output` blocks of {owner}"
+            ))
+            .with_conflict(snapshot, conflict, readers)
+    })
 }
 
 fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> String {
