@@ -180,7 +180,9 @@ impl ClaimIndex {
     }
 
     fn has_equal_successor(&self, owner: RowRef, key: &ObjectKey) -> bool {
-        let managers = self.managers_of(key);
+        // If another stack creates it again, its users run without it between the two applies.
+        let mut managers = self.managers_of(key);
+        managers.retain(|manager| manager.stack.id == owner.stack);
         let claimant = managers.iter().find(|manager| manager.row() == owner);
         claimant.is_none_or(|claimant| claimant.has_equal_successor(&managers))
     }

@@ -6,10 +6,10 @@ use crate::engine::plan::evaluation::PlannedObject;
 use crate::engine::plan::model::{
     Action, Doubt, ResolvedRow, Successor, SuccessorName, removed_types,
 };
-use crate::identity::Address;
 use crate::identity::naming::is_name_argument;
+use crate::identity::{Address, PlacementPart, ProviderRules};
 use crate::inputs::project::RowId;
-use crate::inputs::state::saved_plan::ID_ATTRIBUTES;
+use crate::inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
 
 use super::new_objects::ObjectResolver;
 
@@ -38,6 +38,7 @@ impl ObjectResolver<'_> {
                 Action::Keep | Action::Update | Action::Import
             );
             if is_new
+                && !leaves_region(entry)
                 && types.contains(resource_type)
                 && let Some(object) = self.placements.object(entry)
             {
@@ -53,6 +54,16 @@ impl ObjectResolver<'_> {
         }
         successors
     }
+}
+
+/// Whether the new object is in another region, where no reader of the old one looks.
+fn leaves_region(entry: &ResourceChange) -> bool {
+    let behavior = ProviderRules::for_type(&entry.address.resource_type).behavior;
+    let regions = [&entry.before, &entry.after].map(|object| {
+        let argument = behavior.placement_argument(PlacementPart::Region)?;
+        object.as_ref()?.argument(argument).to_visible_text()
+    });
+    matches!(regions, [Some(old), Some(new)] if old != new)
 }
 
 /// The object with the name in an argument. `None` if the argument is not set.
