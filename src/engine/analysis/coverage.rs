@@ -1,5 +1,6 @@
 //! Counts the compared resources of a workspace, and gives a reason for the others. This is the
-//! only source of these numbers. It plans only the stacks that change an output.
+//! only source of these numbers. It plans only the stacks that change an output, or have new blocks
+//! while an object is removed.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -118,6 +119,10 @@ impl CoverageSum {
         for output in snapshot.unknown_reads(reader) {
             self.gap(GapReason::UnknownRead, Some(reader))
                 .add_cause(&output);
+        }
+        for unknown in snapshot.unknown_uses(reader) {
+            self.gap(GapReason::UnknownId, Some(reader))
+                .add_cause(&unknown.to_string());
         }
     }
 

@@ -288,7 +288,7 @@ impl Snapshot {
 }
 
 /// `None` for a remote state.
-fn has_state_file(stack: &LazyStack) -> Option<bool> {
+pub(super) fn has_state_file(stack: &LazyStack) -> Option<bool> {
     let is_local = matches!(stack.find_state_address()?, StateAddress::File(_));
     is_local.then(|| stack.local_state().is_some())
 }

@@ -12,7 +12,7 @@ use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
 
 use super::evaluation::Evaluation;
-use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext};
+use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext, UnknownId};
 use super::outline::StackOutline;
 use super::outputs::{OutputChanges, ReadVerdicts, Rehearsal};
 use super::planner::plan_in_context;
@@ -39,6 +39,8 @@ pub(crate) struct LazyStack {
     pub(super) last_rehearsal: Mutex<Option<Box<(Rehearsal, ReadVerdicts)>>>,
     /// The sorted ids of other objects in its arguments. Set when an apply removes one that it may have.
     pub(crate) configured_ids: OnceLock<Box<[IdHash]>>,
+    /// Set when another stack removes an object.
+    pub(crate) unknown_ids: OnceLock<Vec<UnknownId>>,
 }
 
 enum Planning {
@@ -99,6 +101,7 @@ impl LazyStack {
             output_changes: OnceLock::new(),
             last_rehearsal: Mutex::default(),
             configured_ids: OnceLock::new(),
+            unknown_ids: OnceLock::new(),
             possible_ids: OnceLock::new(),
             written_ids: OnceLock::new(),
             absent_ids: OnceLock::new(),

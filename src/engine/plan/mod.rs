@@ -53,7 +53,7 @@ pub(crate) use model::{
     Criterion, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
 };
 pub(crate) use model::{Endpoint, EndpointProof, ResourceEndpoint};
-pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
+pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds, UnknownId};
 pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(crate) use move_signs::MoveSign;
 pub(crate) use outline::StackOutline;

@@ -47,7 +47,7 @@ pub(crate) use gap::{GapReason, KeyGaps, UnidentifiedInstances};
 pub(crate) use ignored_tags::IgnoredTags;
 pub(crate) use imports::{PendingImport, PendingImports};
 pub(crate) use lookup_name::LookupName;
-pub(crate) use mentioned_ids::{FutureUse, LostIds, OwnedIds, RowMention, StackIds};
+pub(crate) use mentioned_ids::{FutureUse, LostIds, OwnedIds, RowMention, StackIds, UnknownId};
 pub(super) use mentioned_ids::{FutureUses, IdArgument, RecordedIds};
 pub(crate) use moved_object::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
 pub(crate) use new_address::{Move, NewAddress, NewAddresses};

@@ -26,6 +26,7 @@ pub(crate) struct StackOutline {
     pub(crate) removes_objects: bool,
     /// Whether the next apply imports an object, and replaces it.
     pub(crate) replaces_imports: bool,
+    pub(crate) has_unnamed_reads: bool,
     pub(crate) move_signs: MoveSigns,
     pub(crate) coverage: StackCoverage,
     /// See [`Stack::read_states`].
@@ -51,6 +52,7 @@ impl StackOutline {
                 .iter()
                 .any(|row| row.change.action.removes_object()),
             replaces_imports: stack.imports.replaced().next().is_some(),
+            has_unnamed_reads: !stack.unnamed_reads.is_empty(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states(),

@@ -28,6 +28,7 @@ mod searchable_objects;
 mod searches;
 mod short_ids;
 mod successors;
+mod unknown_ids;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -191,7 +192,7 @@ impl<'a> Planner<'a> {
             Some(saved) => self.follow_plan(saved),
             None => self.predict_rows(),
         };
-        plan.new_reads = self.find_new_reads(&plan);
+        (plan.new_reads, plan.unnamed_reads) = self.find_new_reads(&plan);
         self.plan_remote_states(&mut plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs

@@ -11,7 +11,7 @@ use crate::language::eval::{Location, Value};
 use super::evaluation::{Evaluation, Evaluations, LiteralEdit};
 use super::model::{
     FutureUse, IdArgument, MovedObject, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
-    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext,
+    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext, UnknownId,
 };
 use super::overlaps::StackConfiguration;
 use super::planner::with_planner;
@@ -179,6 +179,11 @@ pub(crate) fn all_id_arguments<'a>(
         })
         .unwrap_or_default()
     })
+}
+
+/// The arguments of new blocks that may have the id of any object.
+pub(crate) fn unknown_ids(stack: &Stack, registry: &IdentityRegistry) -> Vec<UnknownId> {
+    with_planner(stack, registry, |planner| planner.find_unknown_ids(stack)).unwrap_or_default()
 }
 
 /// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.

@@ -21,6 +21,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         GapReason::UnknownEndpoint => "its cluster, server or organization is unknown",
         GapReason::UnknownValue => "it depends on an unknown value",
         GapReason::UnknownRead => "it may need an output that changes",
+        GapReason::UnknownId => "it may use an object that an apply removes",
         GapReason::InvalidTag => "it has an invalid gantrycd tag",
         GapReason::UnsupportedProvider => "there are no rules for its provider",
         GapReason::NoRule => "no rule finds its id",

@@ -241,6 +241,13 @@ fn describe_size(gap: &Gap) -> String {
                 causes("output")
             );
         }
+        GapReason::UnknownId => {
+            let users = join_briefly(gap.stacks.len(), &gap.stacks);
+            return format!(
+                "{users} may start to use an object that an apply removes, through {}",
+                causes("unknown argument")
+            );
+        }
         GapReason::NoConfiguration => (IN, format!("{stacks} without a configuration")),
         GapReason::ModuleNotInstalled => (IN, modules("not installed")),
         GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
@@ -278,6 +285,7 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         GapReason::UnknownRead => {
             Remedy::advise("keep the output as it is, or read it directly and with known values")
         }
+        GapReason::UnknownId => or_plan("put the value into the code or a variable file"),
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),
         GapReason::ModuleNotInstalled => Remedy::refresh(RefreshScope::Modules),
         GapReason::ModuleNotFound => or_plan("check the `source` of the call"),

@@ -39,6 +39,8 @@ pub(crate) enum GapReason {
     UnknownValue,
     /// An apply removes or reshapes an output, and it is unknown whether a reader then fails.
     UnknownRead,
+    /// An apply removes an object, and a new block of another stack may get its id from outside.
+    UnknownId,
     /// A gantrycd tag has an error, so that the resource has no identity.
     InvalidTag,
     UnsupportedProvider,
@@ -65,6 +67,7 @@ impl GapReason {
             Self::UnknownScope | Self::UnknownEndpoint => "unknown-scope",
             Self::UnknownValue => "unknown-value",
             Self::UnknownRead => "unknown-read",
+            Self::UnknownId => "unknown-id",
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider => "unsupported-provider",
             Self::NoRule => "no-rule",

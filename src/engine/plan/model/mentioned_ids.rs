@@ -1,18 +1,20 @@
 //! The ids by which stacks use each other's objects.
 
+use std::fmt;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::{Address, IdHash, Mention, Realm};
+use crate::identity::{Address, IdHash, Mention, Mode, ProviderRules, Realm, ResourceType};
 use crate::inputs::project::RowId;
-use crate::language::eval::Location;
+use crate::language::eval::{Location, TextPattern};
 
 use super::argument_content::ArgumentContent;
 use super::change::Action;
 use super::doubt::Doubt;
+use super::may_be_named;
 
 /// The ids that a stack owns, mentions and loses.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -78,6 +80,45 @@ pub(crate) enum FutureUse {
 
 /// The future of each recorded mention, with the location of its argument.
 pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Location>)>;
+
+/// An argument of a new block whose value comes from outside of the configuration.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct UnknownId {
+    pub address: Address,
+    pub argument: ArcStr,
+    pub pattern: TextPattern,
+}
+
+impl UnknownId {
+    /// Whether it may be an id of a removed object.
+    pub(crate) fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
+        let (own_type, id) = (self.address.resource_type.as_str(), lost.full_id.as_deref());
+        match self.address.mode {
+            Mode::Data => {
+                let read = ResourceType::find(own_type).reads;
+                read.map_or(own_type, |(object_type, _)| object_type) == resource_type
+                    && id.is_none_or(|id| may_be_named(id, &self.pattern))
+            }
+            Mode::Managed => {
+                std::ptr::eq(
+                    ProviderRules::for_type(own_type),
+                    ProviderRules::for_type(resource_type),
+                ) && (!self.pattern.has_text() || id.is_some_and(|id| self.pattern.may_match(id)))
+            }
+        }
+    }
+}
+
+impl fmt::Display for UnknownId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Address {
+            resource_type,
+            name,
+            ..
+        } = &self.address;
+        write!(f, "{} of {resource_type}.{name}", self.argument)
+    }
+}
 
 /// An argument of a resource evaluates to a value that mentions an id.
 #[derive(Debug)]

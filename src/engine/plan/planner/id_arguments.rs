@@ -71,7 +71,7 @@ impl Planner<'_> {
 }
 
 /// The arguments and nested blocks of a block that may mention an object.
-fn names_with_possible_ids(block: &MergedBlock) -> Vec<Box<str>> {
+pub(super) fn names_with_possible_ids(block: &MergedBlock) -> Vec<Box<str>> {
     let resource = block
         .base()
         .resource()

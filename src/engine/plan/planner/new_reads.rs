@@ -13,6 +13,7 @@ use crate::identity::naming::id_prefixes;
 use crate::identity::{Address, Mode, PlacementPart, ResourceType, StateRow};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{ResourceId, RowId};
+use crate::language::eval::Value;
 
 use super::Planner;
 use super::declarations::has_instance;
@@ -23,8 +24,11 @@ use super::object_names::name_argument;
 type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
 impl Planner<'_> {
-    /// Sorted by address.
-    pub(super) fn find_new_reads(&self, plan: &StackPlan) -> Vec<NewRead> {
+    /// Sorted by address. The second list has the blocks whose name is unknown.
+    pub(super) fn find_new_reads(
+        &self,
+        plan: &StackPlan,
+    ) -> (Vec<NewRead>, Vec<(Address, ReadingBlock)>) {
         let rows = plan
             .rows
             .iter_enumerated()
@@ -39,7 +43,7 @@ impl Planner<'_> {
             let first = values.next()?;
             values.all(|value| value == first).then(|| first.clone())
         };
-        let mut reads = Vec::new();
+        let (mut reads, mut unnamed) = (Vec::new(), Vec::new());
         for (id, row) in rows
             .values()
             .filter(|(_, row)| may_ask_for_unrecorded_object(row))
@@ -57,8 +61,13 @@ impl Planner<'_> {
         for block in self.list_reading_blocks() {
             let modules = self.evaluation.module_instances(block.node());
             for (address, _) in self.instances_in(block.find(self.stack), &modules).0 {
-                if block.data_source().is_none() || !rows.contains_key(&address) {
-                    reads.extend(self.new_read(&address, block, None, &fallback));
+                if block.data_source().is_some() && rows.contains_key(&address) {
+                    continue;
+                }
+                if let Some(read) = self.new_read(&address, block, None, &fallback) {
+                    reads.push(read);
+                } else if !self.stack.is_ignored(block.data_source()) {
+                    unnamed.push((address, block));
                 }
             }
         }
@@ -69,7 +78,7 @@ impl Planner<'_> {
             }
         }
         reads.sort_by(|a, b| a.address.cmp(&b.address));
-        reads
+        (reads, unnamed)
     }
 
     /// The blocks of the types whose names show their object.
@@ -215,13 +224,24 @@ fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
 
 fn find_name(evaluation: &Evaluation, address: &Address, block: &MergedBlock) -> Option<Arc<str>> {
     let instance = find_instance(evaluation, address, block)?;
+    find_name_argument(evaluation, address, &instance)?
+        .1
+        .to_visible_text()
+}
+
+/// The argument by which a block asks for its object, with its value.
+pub(super) fn find_name_argument(
+    evaluation: &Evaluation,
+    address: &Address,
+    instance: &BlockInstance,
+) -> Option<(Box<str>, Value)> {
     match ResourceType::find(&address.resource_type).reads {
-        Some((_, argument)) => evaluation.argument(&instance, argument).to_visible_text(),
-        None => name_argument(evaluation, &instance)?.1.to_visible_text(),
+        Some((_, argument)) => Some((argument.into(), evaluation.argument(instance, argument))),
+        None => name_argument(evaluation, instance),
     }
 }
 
-fn find_instance<'b>(
+pub(super) fn find_instance<'b>(
     evaluation: &Evaluation,
     address: &Address,
     block: &'b MergedBlock,
