@@ -116,6 +116,9 @@ fn answer(
         }
         Some(_) if method == "HEAD" => (200, String::new()),
         Some(body) => (200, body),
+        None if method == "GET" && path.starts_with("/states/") => {
+            (404, "<Error><Code>NoSuchKey</Code></Error>".to_owned())
+        }
         None => (404, String::new()),
     };
     let etag = format!("\"{}\"", crc32fast::hash(body.as_bytes()));

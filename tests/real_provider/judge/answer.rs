@@ -11,8 +11,11 @@ use crate::real_provider::text;
 /// The stack that has the object or the output.
 const OWNER: &str = "a";
 
-/// Gaps that a stack has whatever the change is, so they are about something else.
-const UNRELATED_GAPS: [&str; 3] = ["no-rule", "no-state", "unsupported-provider"];
+/// The gaps of a harmed stack that are about its use of the owner.
+const USE_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
+
+/// The gap of the owner that is about the name of its only object.
+const NAME_GAP: &str = "unknown-value";
 
 /// The words with which a warning names its doubt.
 const DOUBTS: [&str; 4] = [
@@ -95,7 +98,8 @@ impl Answer {
         }
         // These stacks have only one object or read that can be unknown, so the gap is about it.
         let is_related = |(stack, reason): &(String, String)| {
-            (stack == victim || stack == OWNER) && !UNRELATED_GAPS.contains(&reason.as_str())
+            stack == victim && USE_GAPS.contains(&reason.as_str())
+                || stack == OWNER && reason == NAME_GAP
         };
         if self.gaps.iter().any(is_related) {
             return Verdict::Gap;

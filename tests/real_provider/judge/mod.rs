@@ -29,7 +29,7 @@ const RECORDING: &str = "generated_changes";
 /// The single seeds have rare kinds of changes that have had a wrong answer.
 const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
     objects-102 objects-200 objects-241 objects-261 objects-277 objects-285 \
-    outputs-902 outputs-1012 outputs-1463 outputs-1576";
+    outputs-398 outputs-902 outputs-1012 outputs-1463 outputs-1576";
 
 /// Both tools, Terragrunt and the provider record these again in each test run.
 const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
@@ -141,12 +141,7 @@ fn recorded_changes_get_right_answers() {
         cases.eq(&replayed_cases()),
         "run record_the_replayed_changes"
     );
-    let wrong = report(&recordings, &judge(&recordings, Laws::All));
-    let known = case_directory().with_file_name("known_wrong.txt");
-    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
-        fs::write(&known, &wrong).unwrap();
-    }
-    assert_eq!(wrong, fs::read_to_string(known).unwrap());
+    assert_eq!(report(&recordings, &judge(&recordings, Laws::All)), "");
 }
 
 #[test]

@@ -94,7 +94,6 @@ impl<'a> Workspace<'a> {
         let bucket = StateBucket::start(objects.collect());
         let mut refresh = self.binary(&["refresh"]);
         refresh
-            .args(states.iter().map(|(name, _)| name))
             .env_remove("PATH")
             .env("AWS_ENDPOINT_URL_S3", format!("http://{}", bucket.0.host))
             .env("AWS_ACCESS_KEY_ID", "dummy")
