@@ -120,7 +120,7 @@ fn the_tests_of_the_security_page_exist() {
 fn the_help_and_the_manual_list_all_commands() {
     let run = |arguments: &[&str]| crate::cli::run(repository(), arguments).out;
     let (help, script) = (run(&["--help"]), run(&["completions", "fish"]));
-    let page = prose(&repository().join("docs/command-line.md"));
+    let page = prose(&repository().join("docs/reference/command-line.md"));
     let command = Regex::new(r#"needs_command" -f -a "([a-z-]+)" -d '(.*)'"#).unwrap();
     let commands = command.captures_iter(&script).map(|it| it.extract::<2>().1);
     let commands = Vec::from_iter(commands.filter(|[name, _]| !["help", "replay"].contains(name)));
@@ -159,7 +159,7 @@ fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {
 
 #[test]
 fn the_page_about_json_has_all_fields() {
-    let page = fs::read_to_string(repository().join("docs/json.md")).unwrap();
+    let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     let words: BTreeSet<_> = page
         .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
         .collect();
@@ -189,7 +189,7 @@ fn the_page_about_json_has_all_fields() {
 
 #[test]
 fn the_page_about_json_has_all_reasons() {
-    let page = fs::read_to_string(repository().join("docs/json.md")).unwrap();
+    let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     let name = Regex::new(r#"(?:PlanReason|NoIdentity)::\S+ => "([a-z-]+)","#).unwrap();
     for file in ["src/engine/plan/model/reason.rs", "src/identity/mod.rs"] {
         let code = fs::read_to_string(repository().join(file)).unwrap();

@@ -1,4 +1,4 @@
-//! `docs/settings.md` and the settings of the VS Code extension are generated from the table of
+//! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the table of
 //! settings.
 //!
 //! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`.
@@ -57,7 +57,7 @@ fn editor_example() -> Value {
 
 #[test]
 fn the_page_says_what_can_be_set() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/settings.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/settings.md");
     let page = page();
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &page).unwrap();
@@ -67,7 +67,7 @@ fn the_page_says_what_can_be_set() {
 
 #[test]
 fn the_page_about_github_ends_with_all_keys() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/github.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
     let (text, _) = old.split_once("-->\n").unwrap();
     let rows = table_rows(gantrycd_ls::inputs::github::file::keys::keys(), "");
@@ -249,7 +249,7 @@ fn page() -> String {
     format!(
         "# Settings\n\n\
          <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
-         The optional file `gantrycd.hcl` at [the root](repository.md#the-root) configures the editor \
+         The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor \
          and the command line. Files of this name in other directories are not read.\n\n\
          ```hcl\n{FILE_EXAMPLE}```\n\n\
          Values must be constant. A mistake is reported and ignored, and so is a block with a syntax \

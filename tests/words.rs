@@ -240,7 +240,13 @@ fn help_texts(command: &[&str]) -> Vec<String> {
 #[test]
 fn no_text_for_users_says_claim_or_row() {
     const NAMES_IN_JSON: [&str; 3] = [r#""claims""#, r#""rows""#, r#""will-claim""#];
-    const NOT_FOR_USERS: [&str; 4] = ["test", "fixture", "architecture.md", "CHANGELOG"];
+    const NOT_FOR_USERS: [&str; 5] = [
+        "test",
+        "fixture",
+        "architecture.md",
+        "contributing",
+        "CHANGELOG",
+    ];
     let word = Regex::new(r"(?i)\b(claim(s|ed|ing|ants?)?|rows?)\b").unwrap();
     let mut files = texts();
     files.retain(|file, _| !NOT_FOR_USERS.iter().any(|part| file.contains(part)));

@@ -1,6 +1,6 @@
 //! The limits of the analysis. They bound its time, its memory and the depth of its recursion.
 //!
-//! Everything beyond a limit is unknown, and the user gets a note. `docs/limits.md` has the same
+//! Everything beyond a limit is unknown, and the user gets a note. `docs/reference/limits.md` has the same
 //! table; a test compares them.
 
 use std::fmt;
@@ -134,8 +134,11 @@ mod tests {
             ScriptSize, ScriptDepth, ExternalFiles,
         ];
         assert_eq!(all.len(), ExternalFiles as usize + 1);
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/limits.md"))
-            .unwrap();
+        let page = std::fs::read_to_string(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/docs/reference/limits.md"
+        ))
+        .unwrap();
         let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));
         let rows = rows.skip(2).map_while(|it| it.split('|').nth(1));
         assert_eq!(

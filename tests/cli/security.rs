@@ -1,4 +1,4 @@
-//! The promises of `docs/security.md` about repositories and states.
+//! The promises of `docs/reference/security.md` about repositories and states.
 
 use std::collections::BTreeSet;
 use std::fs;

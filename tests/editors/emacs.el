@@ -1,4 +1,4 @@
-;; Emacs with eglot, set up as docs/editors.md says: diagnostics, hover, a fix and a definition.
+;; Emacs with eglot, set up as docs/guide/editors.md says: diagnostics, hover, a fix and a definition.
 ;;
 ;; The real `terraform-mode' is in an archive that tests do not use. Only its name matters.
 (define-derived-mode terraform-mode prog-mode "Terraform")

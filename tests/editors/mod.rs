@@ -1,6 +1,6 @@
 //! The language server in real editors, and the graph page in a real browser.
 //!
-//! Each editor is set up as `docs/editors.md` says. Tests whose editor is missing are skipped.
+//! Each editor is set up as `docs/guide/editors.md` says. Tests whose editor is missing are skipped.
 
 #![cfg(unix)]
 
@@ -25,16 +25,16 @@ use crate::support::{client::PATIENCE, example::Example, states::StateServer, to
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The code blocks of `docs/editors.md` in one language.
+/// The code blocks of `docs/guide/editors.md` in one language.
 fn configuration(language: &str) -> String {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/editors.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/editors.md");
     let page = fs::read_to_string(page).unwrap();
     let start = format!("```{language}\n");
     let blocks = page.split(&start).skip(1);
     let blocks: Vec<_> = blocks.filter_map(|it| it.split("```").next()).collect();
     assert!(
         !blocks.is_empty(),
-        "docs/editors.md has no code for {language}"
+        "docs/guide/editors.md has no code for {language}"
     );
     blocks.concat()
 }

@@ -1,4 +1,4 @@
-" Vim with ALE, set up as docs/editors.md says: diagnostics, hover and a fix.
+" Vim with ALE, set up as docs/guide/editors.md says: diagnostics, hover and a fix.
 set nocompatible hidden
 let g:ale_disable_lsp = 0
 let g:ale_hover_to_preview = 1

@@ -217,9 +217,9 @@ fn numbered_variables(count: usize) -> String {
     format!("variables:\n{}", String::from_iter(items))
 }
 
-/// The rest of the first block of code in `docs/github.md` with this start.
+/// The rest of the first block of code in `docs/guide/github.md` with this start.
 fn documented_block(start: &str) -> String {
-    let page = include_str!("../../docs/github.md");
+    let page = include_str!("../../docs/guide/github.md");
     let (_, rest) = page.split_once(&format!("```{start}\n")).unwrap();
     rest.split("```").next().unwrap().to_owned()
 }

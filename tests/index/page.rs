@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/organization-index.md`.
+//! Runs the commands of `docs/guide/organization-index.md`.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +16,7 @@ use crate::support::programs::Tool;
 use crate::support::states::StateServer;
 use crate::support::tools;
 
-const PAGE: &str = include_str!("../../docs/organization-index.md");
+const PAGE: &str = include_str!("../../docs/guide/organization-index.md");
 
 fn code_blocks(language: &str) -> Vec<&'static str> {
     let blocks = PAGE.split("```").skip(1).step_by(2);

@@ -157,7 +157,7 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
 
 #[test]
 fn the_docs_name_all_inputs_and_outputs() {
-    let (action, page) = (yaml::parse(&read("action.yml")), read("docs/ci.md"));
+    let (action, page) = (yaml::parse(&read("action.yml")), read("docs/guide/ci.md"));
     for (name, _) in members(&action["inputs"]).chain(members(&action["outputs"])) {
         assert!(page.contains(&format!("`{name}`")), "{name}");
     }

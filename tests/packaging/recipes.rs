@@ -22,9 +22,9 @@ fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
     starts.map(|rest| rest.split("```").next().unwrap())
 }
 
-/// The first block of YAML below a heading of `docs/start.md` or `docs/ci.md`.
+/// The first block of YAML below a heading of `docs/guide/start.md` or `docs/guide/ci.md`.
 fn recipe(heading: &str) -> Value {
-    let page = read("docs/start.md") + &read("docs/ci.md");
+    let page = read("docs/guide/start.md") + &read("docs/guide/ci.md");
     let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
     yaml::parse(yaml_blocks(section).next().unwrap())
 }
@@ -147,7 +147,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     let Some(repository) = Repository::new() else {
         return;
     };
-    let (files, page) = (&repository.files, read("docs/start.md"));
+    let (files, page) = (&repository.files, read("docs/guide/start.md"));
     let blocks = page.split("```sh\n").skip(1);
     let blocks = blocks.map(|rest| json!({ "run": rest.split("```").next() }));
     let [version, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {

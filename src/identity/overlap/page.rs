@@ -1,4 +1,4 @@
-//! Writes `docs/types.md`, which lists what is compared for each resource type.
+//! Writes `docs/reference/types.md`, which lists what is compared for each resource type.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -17,9 +17,9 @@ const INTRODUCTION: &str = "\
 <!-- Generated from the tables in src/identity. CONTRIBUTING.md has the command. -->
 
 This page lists the types for which gantrycd-ls knows more than a recorded [identity](identity.md). \
-[Overlaps](overlaps.md) explains slots, lists and parents.
+[Overlaps](harm.md#shared-settings-lists-and-parents) explains slots, lists and parents.
 
-- **New id**: the identity of a new resource is [known before its first apply](next-apply.md).
+- **New id**: the identity of a new resource is [known before its first apply](../guide/next-apply.md).
 - **Slot**: the attributes that name the slot, and the result of a second resource.
 - **List**: the argument that owns all children, or the types that can own this child.
 - **Parent**: whether other types are inside of it, and the types that it is inside of.
@@ -65,7 +65,7 @@ fn the_page_of_types_is_up_to_date() {
     for (name, row) in BTreeMap::from_iter(rows) {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/types.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         fs::write(&path, &page).unwrap();
     }

@@ -2,7 +2,7 @@
 --
 -- Options in `vim.g.gantrycd`, with their defaults:
 --   cmd       = { 'gantrycd-ls' }  the server and its arguments
---   settings  = {}                 see docs/settings.md
+--   settings  = {}                 see docs/reference/settings.md
 --   autostart = true               start the server automatically
 --   code_lens = true               show code lenses
 --   harm_lines = true              show the harm of the next apply on a line of its own

@@ -10,7 +10,7 @@
 //!   the directory of the stack. This leaves no unencrypted copy on the disk.
 //! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
 //! - If resources are malformed in an inventory that you wrote, compare them with
-//!   [the format](../json.md#inventories).
+//!   [the format](../reference/json.md#inventories).
 //! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
 //!
 //! # Example

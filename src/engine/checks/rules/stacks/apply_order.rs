@@ -18,8 +18,8 @@
 //! If two stacks must wait for each other, split the change. First add the new objects and outputs,
 //! and move their users. Remove the old ones in a second change.
 //!
-//! [`affected --order`](../command-line.md#the-order-of-applies) prints the order.
-//! [`check --before-apply`](../ci.md#before-each-apply) makes this finding an error for the stack that
+//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order.
+//! [`check --before-apply`](../guide/ci.md#before-each-apply) makes this finding an error for the stack that
 //! is about to be applied.
 //!
 //! # Example

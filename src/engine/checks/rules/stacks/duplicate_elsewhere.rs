@@ -1,7 +1,7 @@
 //! A stack of another repository manages the same object.
 //!
 //! It is `duplicate-identity` between repositories, and needs the
-//! [organization index](../organization-index.md). The finding rests on what the other repository has
+//! [organization index](../guide/organization-index.md). The finding rests on what the other repository has
 //! published, so it is never an error.
 //!
 //! - If both states have the object already, it is information: the pipeline of another repository

@@ -15,7 +15,7 @@
 //!   object for both stacks. A `removed` block with `destroy = false` prevents this.
 //! - The same happens if you delete a resource that another stack takes over with an `import` block.
 //! - If you change a name, the apply replaces the object. A quick fix restores the recorded name.
-//!   [An opt-out does not hide this](../next-apply.md#no-fix-hides-a-harm).
+//!   [An opt-out does not hide this](../guide/next-apply.md#no-fix-hides-a-harm).
 //! - If a new resource has the name of an existing object, the message says whether the apply fails
 //!   or takes over the object.
 //! - If your edit resolves the duplicate, the finding becomes information until you apply.

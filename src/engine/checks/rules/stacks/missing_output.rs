@@ -10,7 +10,7 @@
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
 //! Only a certain failure is reported, or one whose condition the finding
-//! [names](../terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also warns of a
+//! [names](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also warns of a
 //! possible one. There is no finding:
 //!
 //! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
