@@ -114,14 +114,6 @@ impl Check {
         self.page.split("\n\n").nth(1).unwrap_or_default()
     }
 
-    /// What the check finds and why it matters: the introduction of its help page, in Markdown.
-    pub(crate) fn description(&self) -> &'static str {
-        let page = self.standalone_page();
-        let text = page.split_once("\n\n").map_or("", |(_, it)| it);
-        let end = text.find("\n\nIts severity is");
-        &text[..end.unwrap_or(text.len())]
-    }
-
     /// The check with this code.
     pub fn by_code(code: &str) -> Option<&'static Check> {
         ALL.iter().find(|check| check.code == code)

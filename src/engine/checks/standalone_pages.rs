@@ -16,7 +16,23 @@ static PAGES: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
     pages.collect()
 });
 
+static DESCRIPTIONS: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
+    let descriptions = ALL.iter().map(|check| {
+        let paragraphs = check.standalone_page().split("\n\n");
+        let details = paragraphs.skip_while(|it| *it != "## Details").skip(1);
+        let mut parts = vec![check.summary()];
+        parts.extend(details.take_while(|it| !it.starts_with("Its severity is")));
+        (check.code, parts.join("\n\n"))
+    });
+    descriptions.collect()
+});
+
 impl Check {
+    /// The summary and the details of the help page, in Markdown, without the example between them.
+    pub(crate) fn description(&self) -> &'static str {
+        DESCRIPTIONS[self.code].as_str()
+    }
+
     /// The help page for a terminal, an editor or a report. A relative link leads nowhere there, so
     /// the text names the page of the manual instead.
     pub(crate) fn standalone_page(&self) -> &'static str {
@@ -26,7 +42,16 @@ impl Check {
 
 #[cfg(test)]
 mod tests {
-    use super::ALL;
+    use super::{ALL, Check};
+
+    #[test]
+    fn the_description_leaves_out_the_example_and_the_severity() {
+        let check = Check::by_code("bare-null").unwrap();
+        let paragraphs = Vec::from_iter(check.description().split("\n\n"));
+        assert_eq!(paragraphs.len(), 2, "{paragraphs:?}");
+        assert_eq!(paragraphs[0], check.summary());
+        assert!(paragraphs[1].starts_with("Terraform ignores a tag"));
+    }
 
     #[test]
     fn each_link_becomes_the_name_of_its_page() {

@@ -3,7 +3,7 @@
 //!
 //! The doc comment starts with one sentence that says what the check finds. More paragraphs say why
 //! it matters and what to do. `# Example` has a fixture with findings. `# Fixed` has the files that
-//! must change so that nothing is found.
+//! must change so that nothing is found. The page shows both directly after the first sentence.
 //!
 //! `GANTRYCD_REGENERATE=1 cargo test --lib help_pages` writes the pages and the tables of codes.
 //! Before a new check compiles, create its page: `touch docs/checks/CODE.md`.
@@ -158,13 +158,8 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
         };
         in_file.map(quote).collect()
     };
-    let mut parts = vec![format!("# {}", check.code)];
-    parts.extend(doc.meaning.clone());
-    parts.push(format!(
-        "Its severity is {} by default. You can \
-         [change that, or accept a finding](../checks.md#accept-a-finding).",
-        describe_severity(check)
-    ));
+    let (summary, details) = doc.meaning.split_first().unwrap();
+    let mut parts = vec![format!("# {}", check.code), summary.clone()];
     parts.push("## Example".into());
     parts.extend(render_section(&doc.example, quoted_findings));
     parts.push("## Fixed".into());
@@ -186,6 +181,13 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
         parts.push("In the example:".into());
         parts.push(Vec::from_iter(titles).join("\n"));
     }
+    parts.push("## Details".into());
+    parts.extend_from_slice(details);
+    parts.push(format!(
+        "Its severity is {} by default. You can \
+         [change that, or accept a finding](../checks.md#accept-a-finding).",
+        describe_severity(check)
+    ));
     parts.join("\n\n") + "\n"
 }
 

@@ -2,6 +2,8 @@
 //!
 //! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
 //! [keep the object](../guide/next-apply.md#the-fix-keep-the-object).
+//! The guide has the steps to [replace an object](../guide/replace-a-shared-object.md) and to
+//! [retire an output](../guide/retire-an-output.md).
 //!
 //! For objects, this is reported in five cases:
 //!

@@ -8,6 +8,7 @@
 //!
 //! The quick fix "Read it here, manage it in STACK" turns the resource into a data source, changes
 //! the references, and adds a `removed` block, so that the next apply keeps the object.
+//! [End a duplicate](../guide/end-a-duplicate.md) has all steps.
 //!
 //! You see the result of an edit before you apply it:
 //!

@@ -7,7 +7,7 @@
 //!
 //! One move has one finding in each stack. Without a loss of data or a failing apply, it is only
 //! information. To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
-//! [Move a resource](../guide/move-a-resource.md) has all steps and rules.
+//! [Move a resource](../guide/move-a-resource.md) has all steps.
 //!
 //! # Example
 //!

@@ -4,6 +4,7 @@
 //! realm, the objects in your emulator and in that of a colleague look like duplicates. Set a realm
 //! in the `default_tags` of the provider. The same holds for a `*_custom_endpoint` of Google, where
 //! the realm belongs in `default_labels`.
+//! [Keep emulators apart](../guide/keep-emulators-apart.md) has all steps.
 //!
 //! # Example
 //!
