@@ -1,5 +1,5 @@
-//! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the table of
-//! settings.
+//! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the
+//! table of settings.
 //!
 //! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`.
 

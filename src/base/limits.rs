@@ -1,7 +1,7 @@
 //! The limits of the analysis. They bound its time, its memory and the depth of its recursion.
 //!
-//! Everything beyond a limit is unknown, and the user gets a note. `docs/reference/limits.md` has the same
-//! table; a test compares them.
+//! Everything beyond a limit is unknown, and the user gets a note. `docs/reference/limits.md` has the
+//! same table; a test compares them.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! A provider without identities, which is one JSON file. docs/reference/provider-files.md has the format.
+//! A provider without identities, which is one JSON file. docs/reference/provider-files.md has the
+//! format.
 
 mod mistakes;
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The table of all settings. Reading, checking, completion, hover and `docs/reference/settings.md` use it.
-//! The keys of `.github/settings.hcl` are described in the same way, in `github::file::keys`.
+//! The table of all settings. Reading, checking, completion, hover and `docs/reference/settings.md`
+//! use it. The keys of `.github/settings.hcl` are described in the same way, in `github::file::keys`.
 
 use std::ops::RangeInclusive;
 

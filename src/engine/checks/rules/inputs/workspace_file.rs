@@ -5,8 +5,8 @@
 //!
 //! A value of `scopes` is reported as a warning if a provider block or a state contradicts it.
 //!
-//! A mistake in one of your [provider files](../reference/provider-files.md) is reported there. No rule of that
-//! file counts.
+//! A mistake in one of your [provider files](../reference/provider-files.md) is reported there. No
+//! rule of that file counts.
 //!
 //! # Example
 //!

@@ -5,12 +5,13 @@
 //! then starts with an empty state and gives no warning. The apply creates everything a second time,
 //! or fails at the first name that exists.
 //!
-//! [Move the state](../guide/states.md#move-a-state) before the next apply, and run `gantrycd-ls refresh`.
-//! If the stack should start empty, accept the finding. The old objects then stay, without a stack.
+//! [Move the state](../guide/states.md#move-a-state) before the next apply, and run
+//! `gantrycd-ls refresh`. If the stack should start empty, accept the finding. The old objects then
+//! stay, without a stack.
 //!
-//! The old address comes from [`check --since`](../reference/since.md), or from a copy that `refresh` has
-//! stored. The title says "may" if the content of the new address is not stored, and no plan shows it.
-//! These cases have no finding:
+//! The old address comes from [`check --since`](../reference/since.md), or from a copy that `refresh`
+//! has stored. The title says "may" if the content of the new address is not stored, and no plan
+//! shows it. These cases have no finding:
 //!
 //! - The new state has resources, or `import` blocks cover all of them. After a split, one state with
 //!   resources is enough.

@@ -19,8 +19,8 @@
 //! and move their users. Remove the old ones in a second change.
 //!
 //! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order.
-//! [`check --before-apply`](../guide/ci.md#before-each-apply) makes this finding an error for the stack that
-//! is about to be applied.
+//! [`check --before-apply`](../guide/ci.md#before-each-apply) makes this finding an error for the
+//! stack that is about to be applied.
 //!
 //! # Example
 //!

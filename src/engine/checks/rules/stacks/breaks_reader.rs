@@ -10,22 +10,24 @@
 //! - A data source reads the object by its name or id. It is not reported if its block is deleted or
 //!   asks for another object, or if a new object certainly gets the same name. A data source that asks
 //!   for a KMS key by an alias also needs that alias.
-//! - A data source of [another provider](../guide/providers.md) reads it, such as a Kubernetes secret. This
-//!   is a warning if the data source then gives empty values, because no plan fails.
-//! - A resource [uses the object](../reference/harm.md#an-id-that-another-stack-uses): its state or its configuration has the id. This is a
-//!   warning, because no plan fails.
-//! - A data source [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters, and will find nothing. This is a
-//!   warning, because an object outside of the workspace may match.
-//! - An object that [holds data](../reference/harm.md#objects-that-hold-data) is destroyed and created with
-//!   the same id, while another stack reads or uses it. This is a warning, because no plan fails.
+//! - A data source of [another provider](../guide/providers.md) reads it, such as a Kubernetes
+//!   secret. This is a warning if the data source then gives empty values, because no plan fails.
+//! - A resource [uses the object](../reference/harm.md#an-id-that-another-stack-uses): its state or
+//!   its configuration has the id. This is a warning, because no plan fails.
+//! - A data source [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters,
+//!   and will find nothing. This is a warning, because an object outside of the workspace may match.
+//! - An object that [holds data](../reference/harm.md#objects-that-hold-data) is destroyed and
+//!   created with the same id, while another stack reads or uses it. This is a warning, because no
+//!   plan fails.
 //!
 //! An output is reported if the state has it, and the configuration no longer declares it. The same
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
 //! readers. Apply the owner before them. A reader that takes all outputs as one value, as in `merge`,
 //! [is evaluated](../reference/harm.md#a-removed-output).
 //!
-//! It is also reported if the output gets [another shape](../reference/harm.md#a-new-shape), and an expression
-//! of the reader then certainly fails. For example, the reader needs an attribute that the output loses.
+//! It is also reported if the output gets [another shape](../reference/harm.md#a-new-shape), and an
+//! expression of the reader then certainly fails. For example, the reader needs an attribute that the
+//! output loses.
 //!
 //! A reader counts until its configuration proves that it is gone or asks for something else. If that
 //! is unknown, the finding is a warning, and a note says why:
@@ -47,7 +49,8 @@
 //!
 //! A reader whose state exists and is empty was destroyed, so the finding is only information. A stack
 //! that was never applied has no state, and its reads of outputs count. A new data source and an
-//! `ephemeral` block count if [their arguments show the object](../reference/prediction.md#new-readers).
+//! `ephemeral` block count if
+//! [their arguments show the object](../reference/prediction.md#new-readers).
 //!
 //! A `terraform_remote_state` inside a module that is not installed gives no finding, because
 //! gantrycd-ls does not store which state it has read.

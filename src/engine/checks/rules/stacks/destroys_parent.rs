@@ -5,8 +5,8 @@
 //! the apply fails halfway. The message says which, or names both. If no state has the contents yet,
 //! the finding is a warning.
 //!
-//! [Keep the parent](../guide/next-apply.md#the-fix-keep-the-object), or delete the contents first. If you
-//! give them another parent, read the plan: most types are then replaced, and lose their data.
+//! [Keep the parent](../guide/next-apply.md#the-fix-keep-the-object), or delete the contents first.
+//! If you give them another parent, read the plan: most types are then replaced, and lose their data.
 //!
 //! # Example
 //!

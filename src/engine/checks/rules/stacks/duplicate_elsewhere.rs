@@ -1,8 +1,8 @@
 //! A stack of another repository manages the same object.
 //!
 //! It is `duplicate-identity` between repositories, and needs the
-//! [organization index](../guide/organization-index.md). The finding rests on what the other repository has
-//! published, so it is never an error.
+//! [organization index](../guide/organization-index.md). The finding rests on what the other
+//! repository has published, so it is never an error.
 //!
 //! - If both states have the object already, it is information: the pipeline of another repository
 //!   must not fail yours.

@@ -10,8 +10,8 @@
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
 //! Only a certain failure is reported, or one whose condition the finding
-//! [names](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also warns of a
-//! possible one. There is no finding:
+//! [names](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also
+//! warns of a possible one. There is no finding:
 //!
 //! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
 //! - in a branch, loop or block that Terraform skips, or may skip because a value is unknown

@@ -12,8 +12,8 @@
 //!   reader gets outdated outputs, or fails once the old state is deleted.
 //!
 //! The second case needs proof that a stack had the address: a state that `refresh` has stored, or the
-//! older revision of [`check --since`](../reference/since.md). So a state of another repository is never
-//! reported. The finding ends when `refresh` replaces or deletes that copy.
+//! older revision of [`check --since`](../reference/since.md). So a state of another repository is
+//! never reported. The finding ends when `refresh` replaces or deletes that copy.
 //!
 //! `check --since` also reports a data source that reads an object of a deleted stack, unless another
 //! stack manages that object.

@@ -24,8 +24,8 @@
 //! Each directory has a finding. The text output of `check` has one report for a state, and counts
 //! it once.
 //!
-//! The [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also finds
-//! a copy in another repository.
+//! The [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also
+//! finds a copy in another repository.
 //!
 //! # Example
 //!
@@ -56,8 +56,8 @@
 //!
 //! Give the copy its own state, and run `init -reconfigure` in it. Do not use `-migrate-state`: it
 //! copies the state, so the next apply still destroys the resources of the original. If the copy was
-//! applied already, [move its resources](../guide/states.md#move-a-state) into its own state and out of the
-//! shared one. Otherwise the next apply of the original destroys them.
+//! applied already, [move its resources](../guide/states.md#move-a-state) into its own state and out
+//! of the shared one. Otherwise the next apply of the original destroys them.
 //!
 //! ```hcl
 //! #- search/main.tf
