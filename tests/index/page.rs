@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::index::editor::IndexEditor;
 use crate::index::titles;
 use crate::support::example::Example;
+use crate::support::manual;
 use crate::support::organization::{
     FIRST_COMMIT, Outcome, Repository, can_test_index, topic, topic_attributes,
 };
@@ -19,10 +20,8 @@ use crate::support::tools;
 const PAGE: &str = include_str!("../../docs/guide/organization-index.md");
 
 fn code_blocks(language: &str) -> Vec<&'static str> {
-    let blocks = PAGE.split("```").skip(1).step_by(2);
-    blocks
-        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
-        .collect()
+    let blocks = manual::code_blocks(PAGE).filter(|block| block.language == language);
+    blocks.map(|block| block.code).collect()
 }
 
 /// Moves the state of `live/sales` to a backend, from which `refresh` fetches it.

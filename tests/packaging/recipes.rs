@@ -11,20 +11,22 @@ use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
 use crate::refresh::mock::{StateBucket, state};
 use crate::support::example::Example;
+use crate::support::manual;
 use crate::support::programs::{self, Tool};
 use crate::support::tools;
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
 const FIRST_WORKFLOW: &str = "Protect your pull requests";
+const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
 fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
-    let starts = page.split("```yaml\n").skip(1);
-    starts.map(|rest| rest.split("```").next().unwrap())
+    let blocks = manual::code_blocks(page).filter(|block| block.language == "yaml");
+    blocks.map(|block| block.code)
 }
 
-/// The first block of YAML below a heading of `docs/guide/start.md` or `docs/guide/ci.md`.
+/// The first block of YAML below a heading of the two pages about CI.
 fn recipe(heading: &str) -> Value {
-    let page = read("docs/guide/start.md") + &read("docs/guide/ci.md");
+    let page = read(FIRST_WORKFLOW_PAGE) + &read("docs/guide/ci.md");
     let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
     yaml::parse(yaml_blocks(section).next().unwrap())
 }
@@ -147,9 +149,12 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     let Some(repository) = Repository::new() else {
         return;
     };
-    let (files, page) = (&repository.files, read("docs/guide/start.md"));
-    let blocks = page.split("```sh\n").skip(1);
-    let blocks = blocks.map(|rest| json!({ "run": rest.split("```").next() }));
+    let files = &repository.files;
+    let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
+    // `real_provider::guide` runs the rest, which needs a cloud.
+    let (page, _) = pages.split_once("## When the check fails").unwrap();
+    let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
+    let blocks = blocks.map(|block| json!({ "run": block.code }));
     let [version, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
         panic!("the page has other commands than this test runs");
     };
@@ -181,7 +186,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     };
     files.write(
         ".github/workflows/gantrycd.yml",
-        yaml_blocks(&page).next().unwrap(),
+        yaml_blocks(page).next().unwrap(),
     );
     assert_eq!(user.run_script(commit), 0, "{}", user.log);
     check_fresh_checkout(true);

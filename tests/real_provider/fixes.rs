@@ -51,7 +51,7 @@ fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
     Some(())
 }
 
-fn apply_edits(workspace: &Example, fix: &Json) {
+pub fn apply_edits(workspace: &Example, fix: &Json) {
     let mut edits = items(&fix["edits"]).to_vec();
     edits.sort_by_key(edited_range);
     for edit in edits.iter().rev() {

@@ -6,6 +6,7 @@ mod arn_forms;
 mod cloud;
 mod edits;
 mod fixes;
+mod guide;
 mod imports;
 mod judge;
 mod moves;

@@ -6,6 +6,7 @@ pub mod client;
 pub mod editor;
 pub mod example;
 pub mod index_client;
+pub mod manual;
 pub mod names;
 pub mod organization;
 pub mod postgres;
