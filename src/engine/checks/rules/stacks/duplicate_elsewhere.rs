@@ -31,12 +31,20 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/web` removed the queue from its state without destroying it, and reads it now.
+//! The stack `live/web` has applied this code. Without the `removed` block, that apply would
+//! destroy the queue.
 //!
 //! ```hcl
 //! #- live/web/main.tf
 //! data "aws_sqs_queue" "orders" {
 //!   name = "orders"
+//! }
+//!
+//! removed {
+//!   from = aws_sqs_queue.orders
+//!   lifecycle {
+//!     destroy = false
+//!   }
 //! }
 //! #- live/web/terraform.tfstate
 //! data.aws_sqs_queue.orders arn=arn:aws:sqs:eu-west-1:111122223333:orders

@@ -52,13 +52,20 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/legacy` removed the bucket from its state without destroying it, and reads it
-//! now.
+//! The stack `live/legacy` has applied this code. Without the `removed` block, that apply would
+//! destroy the bucket.
 //!
 //! ```hcl
 //! #- live/legacy/main.tf
 //! data "aws_s3_bucket" "files" {
 //!   bucket = "shop-uploads"
+//! }
+//!
+//! removed {
+//!   from = aws_s3_bucket.files
+//!   lifecycle {
+//!     destroy = false
+//!   }
 //! }
 //! #- live/legacy/terraform.tfstate
 //! data.aws_s3_bucket.files arn=arn:aws:s3:::shop-uploads
