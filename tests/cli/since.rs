@@ -1,6 +1,7 @@
 //! The option `--since`, in real git repositories.
 
 mod assumed_states;
+mod edited_reads;
 mod edited_users;
 mod git;
 mod moved_stacks;

@@ -122,7 +122,7 @@ impl CoverageSum {
         }
         for unknown in snapshot.unknown_uses(reader) {
             self.gap(GapReason::UnknownId, Some(reader))
-                .add_cause(&unknown.to_string());
+                .add_cause(&unknown.argument);
         }
     }
 

@@ -9,20 +9,26 @@ use std::sync::Arc;
 use dashmap::DashMap;
 
 use crate::base::cache::{Cache, Digest};
-use crate::engine::claims::{Conflict, HarmDoubt, MissingOutput, RowRef, Victim};
-use crate::engine::plan::{NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
+use crate::engine::claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
+use crate::engine::plan::{
+    NextOutputs, OutputChanges, OutputPrediction, ReadVerdict, ReadVerdicts, Rehearsal,
+};
 use crate::inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
 
-use super::Snapshot;
+use super::{Snapshot, SnapshotDiff};
 
 /// The outputs that the stacks of a snapshot read from each other.
 #[derive(Clone, Default)]
 pub(super) struct SharedOutputs {
     pub(super) states: ReadableStates,
     pub(super) cache: Option<Arc<Cache>>,
+    /// With an older revision: the readers of each state, if they or its owner are edited.
+    pub(super) reviewed: Arc<ReviewedReads>,
     /// The results so far. They are valid for one snapshot.
     pub(super) unstable_rows: Arc<DashMap<StackId, Arc<UnstableRows>>>,
 }
+
+pub(super) type ReviewedReads = BTreeMap<StateAddress, BTreeSet<StackId>>;
 
 /// The rows of a stack whose plan needs a part of an output that an apply may change.
 #[derive(Default)]
@@ -39,11 +45,15 @@ impl Snapshot {
         if readers.is_empty() {
             return;
         }
-        let Some(owner) = self.changing_owner(state) else {
+        let Some(owner) = self.applied_owner(state) else {
             return;
         };
         let (mut victims, mut misfits) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-        for &reader in readers {
+        let has_changes = !self.output_changes(owner).changed.is_empty();
+        for &reader in readers
+            .iter()
+            .filter(|reader| has_changes || self.is_reviewed(state, **reader))
+        {
             let mut verdicts = self.rehearse(reader);
             for ((read, name), verdict) in verdicts.changes {
                 if read == *state
@@ -126,17 +136,22 @@ impl Snapshot {
             return ReadVerdicts::default();
         }
         let (facts, mut changed) = (self.claims.facts(reader), BTreeMap::new());
+        let mut edited = BTreeSet::new();
         for state in facts.read_states() {
-            let Some(owner) = self.changing_owner(state) else {
+            let Some(owner) = self.applied_owner(state) else {
                 continue;
             };
             let (changes, owner) = (self.output_changes(owner), self.claims.facts(owner));
             let mut names = BTreeSet::from_iter(changes.changed.keys());
             names.retain(|name| facts.needs_rehearsal(owner, state, name));
-            if !names.is_empty()
-                || changes.are_pending() && facts.uses_unrecorded_output(owner, state)
-            {
+            let is_reviewed = self.is_reviewed(state, reader);
+            let is_concerned = !names.is_empty()
+                || changes.are_pending() && facts.uses_unrecorded_output(owner, state);
+            if (is_reviewed || is_concerned) && !facts.state.is_same(&owner.state) {
                 changed.insert(state, names);
+                if is_reviewed || changes.are_pending() {
+                    edited.insert(state.clone());
+                }
             }
         }
         if changed.is_empty() {
@@ -149,20 +164,61 @@ impl Snapshot {
                     self.output_owner(state)?,
                     changed.remove(state).unwrap_or_default(),
                 );
-                let (stack, outputs) = (self.stacks.lazy(owner), &self.claims.facts(owner).outputs);
                 Some((
                     state.clone(),
-                    NextOutputs::new(stack, outputs, self.output_changes(owner), &names),
+                    NextOutputs::new(
+                        self.stacks.lazy(owner),
+                        &self.registry,
+                        self.output_changes(owner),
+                        &names,
+                    ),
                 ))
             });
         let rehearsal = Rehearsal {
             states: states.collect(),
+            edited,
             has_readers: facts
                 .state
                 .addresses()
                 .any(|it| !self.claims.states.readers(it).is_empty()),
         };
         self.stacks.lazy(reader).rehearse(rehearsal, &self.registry)
+    }
+
+    /// An edited owner may be applied already, and an edited reader needs no change of its owner to
+    /// fail. So these reads get a rehearsal even if no output changes.
+    pub(super) fn find_reviewed_reads(
+        &self,
+        edited: impl Iterator<Item = StackId>,
+    ) -> ReviewedReads {
+        let mut reads = ReviewedReads::new();
+        for stack in edited.filter(|stack| self.claims.has_stack(*stack)) {
+            let facts = self.claims.facts(stack);
+            for state in facts.read_states() {
+                reads.entry(state.clone()).or_default().insert(stack);
+            }
+            for state in facts.state.addresses() {
+                reads
+                    .entry(state.clone())
+                    .or_default()
+                    .extend(self.claims.states.readers(state));
+            }
+        }
+        reads.retain(|state, readers| !readers.is_empty() && self.applied_owner(state).is_some());
+        reads
+    }
+
+    pub(super) fn review_reads(&mut self, reads: Arc<ReviewedReads>, diff: &mut SnapshotDiff) {
+        diff.shared
+            .extend(reads.keys().cloned().map(SharedKey::State));
+        self.outputs.reviewed = reads;
+    }
+
+    fn is_reviewed(&self, state: &StateAddress, reader: StackId) -> bool {
+        self.outputs
+            .reviewed
+            .get(state)
+            .is_some_and(|readers| readers.contains(&reader))
     }
 
     /// `None` also if several stacks write the state, because the last apply then decides.
@@ -173,12 +229,11 @@ impl Snapshot {
         }
     }
 
-    /// The owner of a state, if its next apply removes or reshapes an output.
-    fn changing_owner(&self, state: &StateAddress) -> Option<StackId> {
+    /// The owner of a state, if its recorded outputs are known.
+    fn applied_owner(&self, state: &StateAddress) -> Option<StackId> {
         self.output_owner(state).filter(|&owner| {
             let outputs = &self.claims.facts(owner).outputs;
-            (outputs.are_recorded || self.stacks.lazy(owner).plan.is_some())
-                && !self.output_changes(owner).changed.is_empty()
+            outputs.are_recorded || self.stacks.lazy(owner).plan.is_some()
         })
     }
 
@@ -216,15 +271,12 @@ impl Snapshot {
         })
     }
 
-    /// Plans a cached stack only if one of its outputs is removed or gets another shape.
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
-        let compute = || OutputChanges::new(stack.force(), &self.registry);
-        stack.output_changes.get_or_init(|| {
-            let mut computed = None;
-            let stored = self.query("outputs", stack, || computed.insert(compute()).to_stored());
-            computed.or(stored).unwrap_or_else(compute)
-        })
+        let compute = || OutputPrediction::new(stack.force(), &self.registry).changes;
+        stack
+            .output_changes
+            .get_or_init(|| self.query("outputs", stack, compute))
     }
 
     /// The digest of the stacks whose outputs a stack reads. `None` if one of them cannot be cached.

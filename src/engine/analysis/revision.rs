@@ -67,8 +67,10 @@ impl Analyzer {
         let readers = readers.map(|stack| stack.id);
         workspace.pending_changes.stacks.extend(readers);
         workspace.use_overlay(overlay);
-        let (snapshot, diff) = self.clone().update(workspace);
+        let (mut snapshot, mut diff) = self.clone().update(workspace);
         let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        let reads = current.find_reviewed_reads(revision.edited.keys().copied());
+        snapshot.review_reads(reads.into(), &mut diff);
         OlderSnapshot {
             snapshot,
             diff,
@@ -88,6 +90,7 @@ impl Analyzer {
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
         snapshot.overview = Arc::default();
+        snapshot.review_reads(older.snapshot.outputs.reviewed.clone(), &mut diff);
         // The harm of a loss depends on the revision.
         let losses = snapshot.claims.losses();
         diff.shared

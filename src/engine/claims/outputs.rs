@@ -88,9 +88,7 @@ impl StackFacts {
                     .possible_reads
                     .iter()
                     .any(|read| read.may_read(state, name)));
-        !is_decided
-            && !self.state.is_same(&owner.state)
-            && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
+        !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 
     /// Whether the stack refers to an output that the state does not have yet, or will never have.
@@ -101,7 +99,7 @@ impl StackFacts {
                 None | Some(Action::Create)
             ) && *used.state == *state
         };
-        !self.state.is_same(&owner.state) && self.output_uses.iter().any(is_unrecorded)
+        self.output_uses.iter().any(is_unrecorded)
     }
 }
 

@@ -14,7 +14,7 @@ use crate::inputs::project::{StackInput, StackTool};
 use super::evaluation::Evaluation;
 use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext, UnknownId};
 use super::outline::StackOutline;
-use super::outputs::{OutputChanges, ReadVerdicts, Rehearsal};
+use super::outputs::{OutputChanges, PlannedOutputs, ReadVerdicts, Rehearsal};
 use super::planner::plan_in_context;
 use super::possible_ids::{find_possible_ids, find_written_ids};
 
@@ -35,6 +35,8 @@ pub(crate) struct LazyStack {
     logins: OnceLock<Box<[ProviderLogin]>>,
     /// Set when a stack that reads its outputs first needs them.
     pub(crate) output_changes: OnceLock<OutputChanges>,
+    /// Set by the first rehearsal of a reader.
+    pub(super) planned_outputs: OnceLock<PlannedOutputs>,
     /// Most edits of an owner leave the question to its readers as it is.
     pub(super) last_rehearsal: Mutex<Option<Box<(Rehearsal, ReadVerdicts)>>>,
     /// The sorted ids of other objects in its arguments. Set when an apply removes one that it may have.
@@ -99,6 +101,7 @@ impl LazyStack {
             digest,
             planning,
             output_changes: OnceLock::new(),
+            planned_outputs: OnceLock::new(),
             last_rehearsal: Mutex::default(),
             configured_ids: OnceLock::new(),
             unknown_ids: OnceLock::new(),

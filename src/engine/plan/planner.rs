@@ -130,7 +130,10 @@ pub(super) fn with_planner<T>(
     action: impl FnOnce(Planner) -> T,
 ) -> Option<T> {
     let tree = stack.tree.as_ref()?;
-    let inputs = &*stack.input_variables;
+    // A real plan has the variables of the pipeline. In a unit, they may be outputs that change.
+    let plan = stack.saved_plan().filter(|_| stack.unit.is_none());
+    let given = plan.map(|plan| super::real_plan::inputs_of_plan(stack, plan));
+    let inputs = given.as_ref().unwrap_or(&stack.input_variables);
     let known_inputs = inputs.without_defaults(tree.root_module());
     let evaluation = &Evaluation::new(tree, inputs, stack);
     let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));

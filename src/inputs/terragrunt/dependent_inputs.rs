@@ -85,6 +85,15 @@ impl DependentInput {
     }
 }
 
+impl Unit {
+    /// Whether mocks make the outputs of the unit in a directory unknown.
+    pub(crate) fn may_mock_outputs(&self, directory: &Path) -> bool {
+        let mut dependencies = self.dependencies.iter();
+        dependencies
+            .any(|it| *it.directory == *directory && it.mocks.apply(Value::unknown()).is_none())
+    }
+}
+
 /// The dependent inputs that one file sets.
 pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
     let inputs = body.attribute("inputs");

@@ -237,7 +237,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnknownRead => {
             let readers = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "{readers} may need {} that an apply removes or changes",
+                "{readers} may need {} that an apply may remove or change",
                 causes("output")
             );
         }
@@ -283,7 +283,7 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         GapReason::NoState | GapReason::OldState => advisor.state_remedy(&gap.stacks),
         GapReason::UnknownUses => Remedy::refresh(RefreshScope::Changed),
         GapReason::UnknownRead => {
-            Remedy::advise("keep the output as it is, or read it directly and with known values")
+            or_plan("compare each use with the output, set the variables of both stacks")
         }
         GapReason::UnknownId => or_plan("put the value into the code or a variable file"),
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),

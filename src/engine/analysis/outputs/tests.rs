@@ -542,3 +542,44 @@ locals { x = data.terraform_remote_state.b.outputs.NAME }"#;
         );
     }
 }
+
+#[test]
+fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
+    let b = [r#"variable "env" { default = "dev" }"#, "output.y"];
+    let (plain, secret) = (
+        r#"output "s" { value = { prod = 1 } }"#,
+        "output \"s\" {\nvalue = { prod = 1 }\nsensitive = true\n}",
+    );
+    for (a, read, expected) in [
+        (
+            [plain, r#"output.s={"prod":1,"dev":1}"#],
+            "remote.s[var.env]",
+            "error breaks-reader",
+        ),
+        (
+            [plain, r#"output.s={"prod":1,"old":1}"#],
+            "remote.s[var.env]",
+            "",
+        ),
+        (
+            [plain, r#"output.s={"prod":1,"old":1}"#],
+            r#"var.env == "prod" ? remote.s.old : 0"#,
+            "",
+        ),
+        (
+            [
+                secret,
+                r#"{"version":4,"outputs":{"s":{"value":{"prod":1},"sensitive":true}}}"#,
+            ],
+            "remote.s[var.env]",
+            "",
+        ),
+    ] {
+        let text = stacks(Wiring::RemoteState, a, read, b);
+        assert_worst(&text, expected);
+        let gaps = Fixture::new(&text)
+            .snapshot()
+            .unknown_reads(StackId::new("b"));
+        assert_eq!(gaps.is_empty(), !expected.is_empty(), "{text}");
+    }
+}

@@ -1,6 +1,5 @@
 //! The ids by which stacks use each other's objects.
 
-use std::fmt;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -85,7 +84,8 @@ pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Loca
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct UnknownId {
     pub address: Address,
-    pub argument: ArcStr,
+    /// Such as `data.aws_sns_topic.sales.name`.
+    pub argument: String,
     pub pattern: TextPattern,
 }
 
@@ -106,17 +106,6 @@ impl UnknownId {
                 ) && (!self.pattern.has_text() || id.is_some_and(|id| self.pattern.may_match(id)))
             }
         }
-    }
-}
-
-impl fmt::Display for UnknownId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Address {
-            resource_type,
-            name,
-            ..
-        } = &self.address;
-        write!(f, "{} of {resource_type}.{name}", self.argument)
     }
 }
 

@@ -21,10 +21,15 @@ pub(crate) struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
     pub(crate) lasting: Option<OutputShapes>,
     pub(crate) changed: BTreeMap<ArcStr, OutputChange>,
-    /// The outputs after the apply. Only needed, and only set, if an output changes. They can have
-    /// secrets, so they are never stored or shown.
-    #[serde(skip)]
-    pub(super) planned: BTreeMap<ArcStr, Value>,
+}
+
+/// The outputs after the next apply. They can have secrets, so they are never stored or shown.
+pub(crate) type PlannedOutputs = BTreeMap<ArcStr, Value>;
+
+#[derive(Default)]
+pub(crate) struct OutputPrediction {
+    pub(crate) changes: OutputChanges,
+    pub(crate) planned: PlannedOutputs,
 }
 
 /// A change of one output that can make a reader fail.
@@ -58,20 +63,28 @@ impl ShapeChange {
 }
 
 impl OutputChanges {
+    /// Whether the configuration certainly differs from the state. The other changes can last forever.
+    pub(crate) fn are_pending(&self) -> bool {
+        let mut changes = self.changed.values();
+        changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
+    }
+}
+
+impl OutputPrediction {
     pub(crate) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
         let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
             return Self::default();
         };
-        let changes = match stack.saved_plan() {
+        let prediction = match stack.saved_plan() {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
                 Some(Self::compare(stack, state, planned, |_| None))
             }
             None => with_evaluations(stack, registry, |it| Self::predict(stack, state, it)),
         };
-        let mut changes = changes.unwrap_or_default();
-        changes.add_sensitive_outputs(stack, state, registry);
-        changes
+        let mut prediction = prediction.unwrap_or_default();
+        prediction.add_sensitive_outputs(stack, state, registry);
+        prediction
     }
 
     /// Neither a state nor a plan gives their shapes, but the configuration does.
@@ -81,7 +94,7 @@ impl OutputChanges {
             // An older inventory has no shapes at all.
             let was_sensitive = !shapes.is_empty() && shapes.get(name).is_none();
             matches!(action, Action::Keep | Action::Update)
-                && !self.changed.contains_key(*name)
+                && !self.changes.changed.contains_key(*name)
                 && (was_sensitive || is_sensitive_output(stack, name))
         });
         let names = Vec::from_iter(sensitive.map(|(name, _)| name.clone()));
@@ -114,7 +127,7 @@ impl OutputChanges {
                 };
                 let value = value.to_nonsensitive().map_all(&mut to_visible_part);
                 self.planned.insert(name.clone(), value);
-                self.changed.insert(
+                self.changes.changed.insert(
                     name,
                     OutputChange {
                         shape,
@@ -123,17 +136,6 @@ impl OutputChanges {
                 );
             }
         });
-    }
-
-    /// Whether the configuration certainly differs from the state. The other changes can last forever.
-    pub(crate) fn are_pending(&self) -> bool {
-        let mut changes = self.changed.values();
-        changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
-    }
-
-    /// `None` if the readers need the planned values, which are never stored.
-    pub(crate) fn to_stored(&self) -> Option<Self> {
-        self.changed.is_empty().then(|| self.clone())
     }
 
     /// A default proves no other shape, because the user may override it. But if it gives the
@@ -168,11 +170,17 @@ impl OutputChanges {
         certain: impl Fn(&str) -> Option<Value>,
         likely: impl Fn(&str) -> Option<Value>,
     ) -> Self {
-        let (mut changes, mut lasting) = (Self::default(), Vec::new());
+        let (
+            Self {
+                mut changes,
+                mut planned,
+            },
+            mut lasting,
+        ) = (Self::default(), Vec::new());
         for (name, shape) in state.output_shapes.iter() {
             let Some(mut value) = certain(name) else {
                 lasting.push((name.clone(), shape.clone()));
-                (changes.planned).insert(name.clone(), shape.to_value(&state.rows, true));
+                planned.insert(name.clone(), shape.to_value(&state.rows, true));
                 continue;
             };
             let examine = |value: &Value, needs_default| {
@@ -202,7 +210,7 @@ impl OutputChanges {
                 .changed
                 .extend(change.map(|change| (name.clone(), change)));
             lasting.push((name.clone(), parts));
-            changes.planned.insert(name.clone(), value);
+            planned.insert(name.clone(), value);
         }
         let removal = OutputChange {
             shape: None,
@@ -211,25 +219,19 @@ impl OutputChanges {
         changes
             .changed
             .extend(stack.outputs.removed().map(|name| (name.clone(), removal)));
-        if changes.changed.is_empty() {
-            changes.planned.clear();
-        } else {
-            let new = stack
-                .outputs
-                .actions
-                .iter()
-                .filter(|(_, action)| **action == Action::Create);
-            changes
-                .planned
-                .extend(new.filter_map(|(name, _)| Some((name.clone(), certain(name)?))));
-        }
+        let new = stack
+            .outputs
+            .actions
+            .iter()
+            .filter(|(_, action)| **action == Action::Create);
+        planned.extend(new.filter_map(|(name, _)| Some((name.clone(), certain(name)?))));
         changes.lasting =
             Some(lasting.into_iter().collect()).filter(|it| *it != state.output_shapes);
-        changes
+        Self { changes, planned }
     }
 }
 
-/// The outputs of a stack to which an evaluation gives another shape than the recorded one.
+/// The outputs of a stack that lose a part of their recorded shape in an evaluation.
 pub(super) fn find_reshaped_outputs(
     stack: &StackContext,
     evaluation: &Evaluation,
@@ -245,7 +247,9 @@ pub(super) fn find_reshaped_outputs(
         if let Some(value) = evaluation.root_output(name) {
             comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
         }
-        comparison.change.is_some()
+        comparison
+            .change
+            .is_some_and(|change| change != ShapeChange::MoreEntries)
     });
     reshaped.map(|(name, _)| name.clone()).collect()
 }

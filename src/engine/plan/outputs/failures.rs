@@ -85,13 +85,24 @@ impl FailureKind {
     }
 }
 
+/// The value of a root variable that has only a default.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Defaults {
+    Assumed,
+    Unknown,
+}
+
 pub(super) fn find_failures(
     stack: &StackContext,
     rehearsal: &Rehearsal,
     registry: &IdentityRegistry,
+    defaults: Defaults,
 ) -> Failures {
     let failures = with_evaluations(stack, registry, |evaluations| {
-        let evaluation = if evaluations.have_defaults() && evaluations.accepts(false) {
+        let evaluation = if defaults == Defaults::Assumed
+            && evaluations.have_defaults()
+            && evaluations.accepts(false)
+        {
             evaluations.with_defaults
         } else {
             evaluations.without_defaults
@@ -282,7 +293,10 @@ impl OutputTracer<'_> {
                 .chain(unit.dependent_inputs.iter())
                 .map(|it| it.location());
             let is_input = inputs.any(|it| it.path == at.path && it.span.contains(at.span));
-            if read.need != OutputNeed::Always || !is_input {
+            if read.need != OutputNeed::Always
+                || !is_input
+                || unit.may_mock_outputs(&read.directory)
+            {
                 let (state, _) = all_outputs(&read.directory);
                 failures
                     .lost

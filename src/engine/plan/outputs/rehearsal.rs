@@ -6,18 +6,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use arcstr::ArcStr;
 
 use crate::engine::plan::LazyStack;
-use crate::engine::plan::model::{Doubt, StackContext, StackOutputs};
+use crate::engine::plan::model::{Doubt, StackContext};
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use crate::language::eval::{Location, Value, ValueEntry};
 
-use super::changes::{OutputChange, OutputChanges, ShapeChange};
-use super::failures::{FailingPart, Failure, FailureKind, Failures, find_failures};
+use super::changes::{OutputChange, OutputChanges, OutputPrediction, ShapeChange};
+use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
 #[derive(PartialEq)]
 pub(crate) struct Rehearsal {
     pub(crate) states: BTreeMap<StateAddress, NextOutputs>,
+    /// The states whose owner or reader is known to be edited. Only these are searched for misfits.
+    pub(crate) edited: BTreeSet<StateAddress>,
     /// Whether further stacks read the outputs of the reader.
     pub(crate) has_readers: bool,
 }
@@ -28,8 +30,6 @@ pub(crate) struct NextOutputs {
     owner: StackId,
     values: BTreeMap<ArcStr, Value>,
     is_complete: bool,
-    /// See [`OutputChanges::are_pending`].
-    is_pending: bool,
     /// The changes in question, each with the recorded value.
     pub(super) changed: BTreeMap<ArcStr, (OutputChange, Value)>,
 }
@@ -71,23 +71,23 @@ type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
     pub(crate) fn new(
-        owner: &StackInput,
-        outputs: &StackOutputs,
+        owner: &LazyStack,
+        registry: &IdentityRegistry,
         changes: &OutputChanges,
         names: &BTreeSet<&ArcStr>,
     ) -> Self {
+        let (stack, outputs) = (owner.force(), &owner.force().outputs);
+        let planned = owner
+            .planned_outputs
+            .get_or_init(|| OutputPrediction::new(stack, registry).planned);
         let recorded = |name: &str| {
             let state = &owner.state.as_ref()?.file;
-            let shapes = match &changes.lasting {
-                Some(lasting) if !changes.changed.contains_key(name) => lasting,
-                _ => &state.output_shapes,
-            };
-            Some(shapes.get(name)?.to_value(&state.rows, true))
+            Some(state.output_shapes.get(name)?.to_value(&state.rows, true))
         };
         let (mut values, mut changed) = (BTreeMap::new(), BTreeMap::new());
         for name in outputs.actions.keys() {
             let old = recorded(name).unwrap_or_else(Value::unknown);
-            let new = changes.planned.get(name).cloned();
+            let new = planned.get(name).cloned();
             let value = match changes.changed.get(name) {
                 Some(change) if names.contains(name) => {
                     changed.insert(name.clone(), (*change, old));
@@ -106,7 +106,6 @@ impl NextOutputs {
             owner: owner.id,
             values,
             is_complete: outputs.is_complete,
-            is_pending: changes.are_pending(),
             changed,
         }
     }
@@ -153,8 +152,51 @@ impl LazyStack {
 }
 
 impl Rehearsal {
+    /// A pipeline may override the defaults of the reader's variables. They count if the recorded
+    /// outputs fit them. Without that evidence, a result that needs them is only a doubt.
     fn find_verdicts(&self, reader: &StackInput, registry: &IdentityRegistry) -> ReadVerdicts {
-        let run = |version: OutputVersion| self.run(reader, registry, version);
+        let find = |defaults| self.judge(&|version| self.run(reader, registry, version, defaults));
+        let (mut verdicts, inputs) = (find(Defaults::Assumed), &*reader.input_variables);
+        if reader
+            .module()
+            .is_none_or(|root| inputs.without_defaults(root) == *inputs)
+        {
+            return verdicts;
+        }
+        let certain = find(Defaults::Unknown);
+        let is_unrecorded = |(state, name): &(StateAddress, ArcStr)| {
+            self.states[state].changed[name].0.shape == Some(ShapeChange::Unrecorded)
+        };
+        for (state, verdict) in &mut verdicts.misfits {
+            *verdict = certain
+                .misfits
+                .get(state)
+                .cloned()
+                .unwrap_or(ReadVerdict::Unknown);
+        }
+        for (output, verdict) in &mut verdicts.changes {
+            if is_unrecorded(output) {
+                *verdict = certain
+                    .changes
+                    .get(output)
+                    .cloned()
+                    .unwrap_or(ReadVerdict::Unknown);
+            }
+        }
+        for output in certain
+            .changes
+            .into_keys()
+            .filter(|output| !is_unrecorded(output))
+        {
+            verdicts
+                .changes
+                .entry(output)
+                .or_insert(ReadVerdict::Unknown);
+        }
+        verdicts
+    }
+
+    fn judge(&self, run: Run) -> ReadVerdicts {
         let (mut after, mut old) = (run(OutputVersion::Next), BTreeMap::new());
         if !after.expressions.is_empty() || !after.reshaped.is_empty() {
             let before = run(OutputVersion::Recorded);
@@ -163,8 +205,8 @@ impl Rehearsal {
             after.reshaped = &after.reshaped - &before.reshaped;
         }
         ReadVerdicts {
-            changes: self.blame_changes(&after, &run),
-            misfits: self.blame_states(&old, &run),
+            changes: self.blame_changes(&after, run),
+            misfits: self.blame_states(&old, run),
             reshaped: after.reshaped,
         }
     }
@@ -221,7 +263,11 @@ impl Rehearsal {
         if old.is_empty() {
             return verdicts;
         }
-        for (state, outputs) in self.states.iter().filter(|(_, outputs)| outputs.is_pending) {
+        for (state, outputs) in self
+            .states
+            .iter()
+            .filter(|(state, _)| self.edited.contains(state))
+        {
             let without = run(OutputVersion::Hiding(state));
             let blamed = old
                 .iter()
@@ -251,6 +297,7 @@ impl Rehearsal {
         reader: &StackInput,
         registry: &IdentityRegistry,
         version: OutputVersion,
+        defaults: Defaults,
     ) -> Failures {
         let mut reader = reader.clone();
         for (state, outputs) in &self.states {
@@ -263,6 +310,7 @@ impl Rehearsal {
             &StackContext::without_observed_types(reader),
             self,
             registry,
+            defaults,
         )
     }
 }

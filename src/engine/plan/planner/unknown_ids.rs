@@ -74,9 +74,14 @@ impl Planner<'_> {
             .evaluation
             .argument_pattern(instance, argument)
             .filter(|text| !text.contains('{'));
+        let keyword = instance.block.base().block().keyword;
+        let argument = format!(
+            "{keyword}.{}.{}.{argument}",
+            address.resource_type, address.name
+        );
         Some(UnknownId {
             address: address.clone(),
-            argument: argument.into(),
+            argument: argument.trim_start_matches("resource.").to_owned(),
             pattern: pattern.unwrap_or_else(TextPattern::unknown),
         })
     }

@@ -20,6 +20,8 @@
 //!   code is unknown
 //!
 //! A declared output counts as present, even if its value is null or `nonsensitive_values` hides it.
+//! But while the owner removes or reshapes an output, [its readers are evaluated](../reference/harm.md#a-removed-output).
+//! An expression that fails both before and after that apply then gets this warning too.
 //!
 //! # Example
 //!

@@ -1,0 +1,50 @@
+//! A reader fails with outputs that are applied already.
+
+use super::*;
+
+const MISFIT: [&str; 1] = ["warning missing-output b"];
+
+/// `b` reads the key `read` of an output. The owner declares the key `declared`, and has applied `new`.
+fn with_keys(declared: &str, read: &str) -> Repository {
+    let owner = format!(r#"output "id" {{ value = {{ {declared} = 1 }} }}"#);
+    let reader = remote_state("a").replace("outputs.id", &format!("outputs.id{read}"));
+    let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
+    let outputs = json!({ "id": { "value": { "new": 1 } } });
+    let state =
+        json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": outputs });
+    repository.write("a.tfstate", state.to_string());
+    assert_eq!(repository.run("import-state a a.tfstate").code, Some(0));
+    repository.remove("a.tfstate");
+    repository
+}
+
+#[test]
+fn an_apply_before_the_merge_hides_no_broken_reader() {
+    let repository = with_keys("old", ".old");
+    repository.edit("a/main.tf", "old", "new");
+    assert_eq!(repository.new_findings(), MISFIT);
+    repository.edit("b/main.tf", ".old", ".new");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_wrong_key_is_reported_only_by_the_change_that_adds_it() {
+    let repository = with_keys("new", ".new");
+    repository.edit("b/main.tf", ".new", ".nwe");
+    assert_eq!(repository.new_findings(), MISFIT);
+    repository.commit();
+    repository.write("a/bucket.tf", BUCKET);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn the_plan_of_a_reader_overrides_its_defaults() {
+    let repository = with_keys("new", "[var.key]");
+    repository.write("b/key.tf", r#"variable "key" { default = "new" }"#);
+    repository.edit("a/main.tf", "new", "other");
+    assert_eq!(repository.findings(""), ["error breaks-reader a"]);
+    let variables = json!({ "key": { "value": "other" } });
+    let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [], "variables": variables });
+    repository.write("b.plan", plan.to_string());
+    assert_eq!(repository.findings("--plan=b=b.plan"), NOTHING);
+}
