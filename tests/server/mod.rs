@@ -11,4 +11,5 @@ mod protocol;
 mod provider_files;
 mod released;
 mod scopes;
+mod secrets;
 mod shared_module;

@@ -1,4 +1,4 @@
-//! Recognises secrets by their names.
+//! Recognises secrets by their names, and in texts.
 
 use std::sync::LazyLock;
 
@@ -19,6 +19,7 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
 /// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
 pub(crate) fn holds_secret(name: &str) -> bool {
     let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
+    let last_word = last_word.to_ascii_lowercase();
     let descriptions = [
         "arn",
         "name",
@@ -30,6 +31,24 @@ pub(crate) fn holds_secret(name: &str) -> bool {
         "ttl",
         "length",
     ];
-    last_word == "pass"
+    matches!(&*last_word, "pass" | "pw")
+        || name.ends_with("Pass")
         || is_secret_name(name) && !descriptions.contains(&last_word.trim_end_matches('s'))
+}
+
+/// Whether a text has a private key, a URL with a password, or a setting with a secret's name.
+pub(crate) fn contains_secret(text: &str) -> bool {
+    /// If a pattern has a group, that name decides.
+    static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+        [
+            r"PRIVATE KEY(?: BLOCK)?-----|://[^/:@ \n]*:[^/@ \n]+@",
+            // `a=b`, `a: b` and `"a":"b"`, but not the `a:b` of an ARN.
+            r#"([A-Za-z0-9_.-]+)(?:["']? *=|["'] *:|:[ \t\r\n])"#,
+            // The environment of a container, in JSON or YAML.
+            r#"name["': ]+([A-Za-z0-9_.-]+)["', \t\r\n]+value["' ]*:"#,
+        ]
+        .map(|pattern| Regex::new(pattern).expect("the pattern is valid"))
+    });
+    let mut matches = PATTERNS.iter().flat_map(|it| it.captures_iter(text));
+    matches.any(|found| found.get(1).is_none_or(|name| holds_secret(name.as_str())))
 }

@@ -11,10 +11,10 @@ use crate::engine::plan::{LazyStack, Stacks};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::{
-    BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitFiles, may_be_terragrunt_file,
+    BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitFiles, UnitQuestion,
+    may_be_terragrunt_file,
 };
 use crate::language::eval::{Location, Value};
-use crate::language::syntax::Expression;
 
 use super::Snapshot;
 use super::snapshot::PathMap;
@@ -182,21 +182,20 @@ impl Snapshot {
         &self.units.broken_files
     }
 
-    /// The value that an expression of a Terragrunt file has in those of the stacks that evaluate it.
+    /// The answer in those of the stacks that are units, and evaluate the values in question.
     pub(crate) fn inspect_units(
         &self,
         stacks: &[StackId],
-        file: &Path,
-        expression: &Expression,
+        question: UnitQuestion,
     ) -> Vec<(StackId, Value)> {
         let units = stacks
             .iter()
             .filter_map(|it| Some((*it, self.stacks.lazy(*it).unit.as_deref()?)));
         let (stacks, units): (Vec<_>, Vec<_>) = units.unzip();
-        let values = self
-            .units
-            .files
-            .inspect(&self.root, &units, file, expression);
+        if units.is_empty() {
+            return Vec::new();
+        }
+        let values = self.units.files.inspect(&self.root, &units, question);
         stacks
             .into_iter()
             .zip(values)

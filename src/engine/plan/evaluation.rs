@@ -125,6 +125,8 @@ pub(crate) struct Evaluation<'a> {
     limits: Rc<StackLimits>,
     /// Whether a user will read the values.
     is_inspection: bool,
+    /// For the inspection of a unit: its `inputs`, with a mark on each secret.
+    marked_inputs: Option<Value>,
     /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
     rehearsed_inputs: Option<Value>,
 }
@@ -176,6 +178,7 @@ impl<'a> Evaluation<'a> {
             cut_count: Cell::new(0),
             limits: Rc::default(),
             is_inspection: false,
+            marked_inputs: None,
             rehearsed_inputs: None,
         }
     }

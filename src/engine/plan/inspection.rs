@@ -2,23 +2,26 @@
 
 use crate::identity::ModulePath;
 use crate::inputs::project::NodeId;
+use crate::language::eval::Value;
 
 use super::evaluation::{BlockInstances, Evaluation, InspectedExpression, InspectedValue};
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
-    /// The values of an expression in the first `limit` instances of a module node.
+    /// The values of an expression in the first `limit` instances of a module node. `unit_inputs`
+    /// have the marks of the secrets that Terragrunt passes.
     pub(crate) fn inspect(
         &self,
         node: NodeId,
         inspected: &InspectedExpression,
+        unit_inputs: Option<&Value>,
         limit: usize,
     ) -> Vec<InspectedValue> {
         let context = self.evaluation_context();
         let evaluation =
             (self.tree.as_ref()).map(|tree| Evaluation::new(tree, &self.input_variables, &context));
         evaluation
-            .map(|it| it.inspect(node, inspected, limit))
+            .map(|it| it.inspect(node, inspected, unit_inputs, limit))
             .unwrap_or_default()
     }
 

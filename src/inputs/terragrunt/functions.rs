@@ -155,7 +155,7 @@ fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
         let value = scope.context.environment_variable(name);
         Ok(value.map_or_else(
             || Value::unknown_of(crate::language::eval::Type::Text),
-            Value::text,
+            |text| scope.hide_secrets(name, Value::text(text)),
         ))
     })
 }

@@ -1,34 +1,101 @@
-//! Records the value that one expression of a Terragrunt file has in each unit.
+//! Evaluates units again for a user who reads their values, so that secrets get a mark.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use dashmap::DashMap;
 
+use crate::base::text::secrets::holds_secret;
 use crate::language::eval::Value;
 use crate::language::syntax::Expression;
 
 use super::scope::FileScope;
+use super::unit::Unit;
 
-/// An expression that a user asks about.
+/// Shorter secrets are not searched for in other values, because they would match by chance.
+const MIN_SECRET_LENGTH: usize = 4;
+
+/// The values that a user asks about.
+#[derive(Clone, Copy)]
+pub(crate) enum UnitQuestion<'a> {
+    /// The merged `inputs`.
+    Inputs,
+    /// An expression of the file with this path.
+    Expression(&'a Path, &'a Expression),
+}
+
 pub(super) struct UnitInspection<'a> {
-    pub(super) file: &'a Path,
-    pub(super) expression: &'a Expression,
+    question: UnitQuestion<'a>,
+    /// Those of all inspected units, because units share the files that they read.
+    pub(super) secret_texts: Vec<String>,
     /// By the directory of the unit or of the stack file.
     pub(super) values: DashMap<PathBuf, Value>,
+}
+
+impl<'a> UnitInspection<'a> {
+    pub(super) fn new(question: UnitQuestion<'a>, units: &[&Unit]) -> Self {
+        let mut texts = BTreeSet::new();
+        for unit in units {
+            for input in unit.inputs.entries() {
+                if unit.has_sensitive_variable(&input.key) || holds_secret(&input.key) {
+                    collect_texts(&input.value, &mut texts);
+                }
+            }
+        }
+        Self {
+            question,
+            secret_texts: Vec::from_iter(texts),
+            values: DashMap::new(),
+        }
+    }
+
+    pub(super) fn record_inputs(&self, unit: &Unit) {
+        if let UnitQuestion::Inputs = self.question {
+            self.values
+                .insert(unit.directory.to_path_buf(), unit.inputs.clone());
+        }
+    }
+}
+
+fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {
+    match value.as_text() {
+        Some(text) if text.len() >= MIN_SECRET_LENGTH => _ = texts.insert(text.to_owned()),
+        _ => value
+            .children()
+            .for_each(|child| collect_texts(child, texts)),
+    }
+}
+
+impl Unit {
+    /// Terragrunt has no sensitive values, but the variables that get them are marked.
+    pub(crate) fn has_sensitive_variable(&self, name: &str) -> bool {
+        let variable = self.module.variables.get(name);
+        variable.is_some_and(|block| block.secret_mark().is_sensitive())
+    }
 }
 
 impl FileScope<'_> {
     /// Records the value if this is the inspected file.
     pub(super) fn inspect(&self) {
-        let inspection = self.context.shared.inspection;
-        if let Some(inspection) = inspection.filter(|it| *it.file == *self.file.path) {
+        if let Some(inspection) = self.context.shared.inspection
+            && let UnitQuestion::Expression(file, expression) = inspection.question
+            && *file == *self.file.path
+        {
             // Otherwise the next unit would reuse the file, and get no value.
             self.context.mark_unit_specific();
             let directory = self.context.directory;
             if !inspection.values.contains_key(directory) {
-                let value = self.evaluate(inspection.expression);
+                let value = self.evaluate(expression);
                 inspection.values.insert(directory.to_owned(), value);
             }
+        }
+    }
+
+    /// In an inspection, marks the secrets of a value that has this name.
+    pub(super) fn hide_secrets(&self, name: &str, value: Value) -> Value {
+        match self.context.shared.inspection {
+            Some(_) => value.hidden_by_name(name),
+            None => value,
         }
     }
 }

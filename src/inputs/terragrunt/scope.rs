@@ -195,10 +195,7 @@ impl<'a> FileScope<'a> {
             Ok(position) => return self.results.borrow()[position].1.clone(),
             Err(position) => self.results.borrow_mut().insert(position, (key, None)),
         }
-        let mut value = self.evaluate(&attribute.value);
-        if self.is_inspection() {
-            value = value.hidden_by_name(&attribute.name.text);
-        }
+        let value = self.hide_secrets(&attribute.name.text, self.evaluate(&attribute.value));
         let value = Some(value).filter(|it| self.context.budget.keep(it));
         let position = find().ok()?;
         self.results.borrow_mut()[position].1.clone_from(&value);
@@ -252,7 +249,7 @@ impl<'a> FileScope<'a> {
             entry.exists().then(value)
         });
         self.lacks_values.set(values.is_none());
-        values
+        Some(self.hide_secrets("values", values?))
     }
 
     /// Whether the file fails without the `values` of a stack file. Call it after the evaluation.
@@ -280,9 +277,10 @@ impl Scope for FileScope<'_> {
         match (root, names) {
             ("local", [name, ..]) => self.resolve_local(name, 0),
             ("include", _) => self.resolve_include(names),
-            ("feature", [name, "value", ..]) => {
-                Some(ResolvedReference::new(self.feature(name)?, 2))
-            }
+            ("feature", [name, "value", ..]) => Some(ResolvedReference::new(
+                self.hide_secrets(name, self.feature(name)?),
+                2,
+            )),
             ("values", _) => Some(ResolvedReference::new(self.values()?, 0)),
             ("unit" | "stack", _) => {
                 let components = self.components.get()?.entry_value(root)?;
@@ -334,6 +332,11 @@ impl Scope for FileScope<'_> {
 
     fn is_inspection(&self) -> bool {
         self.context.shared.inspection.is_some()
+    }
+
+    fn secret_texts(&self) -> &[String] {
+        let inspection = self.context.shared.inspection;
+        inspection.map_or(&[], |inspection| &inspection.secret_texts)
     }
 
     fn generates_code(&self) -> bool {

@@ -6,7 +6,6 @@ use std::hash::BuildHasher;
 use std::path::Path;
 use std::sync::Arc;
 
-use dashmap::DashMap;
 use rayon::prelude::*;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
@@ -16,13 +15,12 @@ use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
 use crate::language::eval::{Location, Value};
-use crate::language::syntax::Expression;
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
 use super::gap::UnitGap;
-use super::inspection::UnitInspection;
+use super::inspection::{UnitInspection, UnitQuestion};
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
 
@@ -321,33 +319,30 @@ impl UnitFiles {
         paths.any(|path| self.files.entry(&path).is_file())
     }
 
-    /// The value that an expression of a file has in each unit. `None` if the unit does not evaluate
-    /// the file.
+    /// The answer in each unit. `None` if the unit does not evaluate the file of the expression.
     pub(crate) fn inspect(
         &self,
         root: &Path,
         units: &[&Unit],
-        file: &Path,
-        expression: &Expression,
+        question: UnitQuestion,
     ) -> Vec<Option<Value>> {
-        let inspection = UnitInspection {
-            file,
-            expression,
-            values: DashMap::new(),
-        };
+        let inspection = UnitInspection::new(question, units);
         let mut shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
         shared.inspection = Some(&inspection);
         let paths = units.iter().flat_map(|unit| unit.read_files());
         let entries = BTreeSet::from_iter(paths.filter(|it| is_entry_file(file_name(it))));
         entries
             .into_par_iter()
-            .for_each(|path| _ = EntryFile::read(&shared, path));
-        let value = |directory: &Path| Some(inspection.values.get(directory)?.clone());
-        // A stack file has one value for all units below it.
-        let levels = if file_name(file) == STACK_FILE {
-            usize::MAX
-        } else {
-            1
+            .flat_map_iter(|path| EntryFile::read(&shared, path).units)
+            .for_each(|unit| inspection.record_inputs(&unit));
+        let value = |directory: &Path| {
+            let value = inspection.values.get(directory)?;
+            Some(value.hidden_by_content(&inspection.secret_texts))
+        };
+        let levels = match question {
+            // A stack file has one value for all units below it.
+            UnitQuestion::Expression(file, _) if file_name(file) == STACK_FILE => usize::MAX,
+            _ => 1,
         };
         units
             .iter()

@@ -97,6 +97,7 @@ impl Evaluator<'_> {
                 _ => return Err(EvalError),
             }
         }
+        self.mark_secret_arguments(&call.name.text, &mut arguments);
         Ok(Some(arguments))
     }
 

@@ -239,7 +239,9 @@ impl Evaluator<'_> {
                 None => self.eval_template(template, span, frame),
             },
             ExpressionKind::Tuple(elements) => self.eval_tuple(elements, frame),
-            ExpressionKind::Object(entries) => self.eval_object(entries, frame),
+            ExpressionKind::Object(entries) => {
+                self.mark_secret_entries(self.eval_object(entries, frame))
+            }
             ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
                 self.eval_traversal(expression, frame)
             }
@@ -279,16 +281,16 @@ impl Evaluator<'_> {
     }
 
     /// Notes a possible error if the result of an operation is not known. Sets the origin to `span`
-    /// if there is one.
+    /// if there is one. The operations without a span can build objects.
     fn finish_operation(&self, result: EvalResult, span: Option<Span>) -> EvalResult {
         let value = result?;
         if !value.is_known() {
             self.note_possible_error();
         }
-        Ok(match span {
-            Some(span) => self.fill_origins(value, span),
-            None => value,
-        })
+        match span {
+            Some(span) => Ok(self.fill_origins(value, span)),
+            None => self.mark_secret_entries(Ok(value)),
+        }
     }
 
     fn eval_tuple(&self, elements: &[Expression], frame: Frame<'_>) -> EvalResult {

@@ -20,6 +20,7 @@ mod operators;
 mod preview;
 mod repetition;
 pub mod scope;
+mod secrets;
 mod set;
 mod template;
 mod text_pattern;

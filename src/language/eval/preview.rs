@@ -1,51 +1,19 @@
-//! Writes a value on one line, for a user to read. It never has a secret.
+//! Writes a value on one line, for a user to read. It hides the marked parts.
 
-use crate::base::text::secrets::holds_secret;
 use crate::language::syntax::string_literal;
 
 use super::composition::TextPiece;
-use super::value::{Marks, Value, ValueData};
+use super::value::{Value, ValueData};
 
 /// Stands for the unknown part of a text, and for the keys that an object may have.
 const GAP: &str = "…";
 const HIDDEN: &str = "sensitive";
 
 impl Value {
-    /// Marks its texts as sensitive if `name` says that they are secrets. Many modules forget that mark.
-    pub(crate) fn hidden_by_name(self, name: &str) -> Self {
-        let is_secret = holds_secret(name);
-        let mut keys = self.entries().iter().map(|entry| &*entry.key);
-        let data = self.map_children(&mut |child| {
-            let key = keys.next().filter(|_| !is_secret);
-            child.clone().hidden_by_name(key.unwrap_or(name))
-        });
-        match self.with_data(data) {
-            value @ Self {
-                data: ValueData::Text(_) | ValueData::Unknown(_),
-                ..
-            } if is_secret => value.with_marks(Marks::SENSITIVE),
-            value => {
-                // The environment of a container is a list of names and values.
-                let name = value.entry_value("name").and_then(Self::as_text);
-                value.with_hidden_entries(|key| key == "value" && name.is_some_and(holds_secret))
-            }
-        }
-    }
-
-    /// Marks the values of some keys as sensitive.
-    pub(crate) fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
-        let mut keys = self.entries().iter().map(|entry| &*entry.key);
-        self.with_data(self.map_children(&mut |child| match keys.next() {
-            Some(key) if is_hidden(key) => child.clone().with_marks(Marks::SENSITIVE),
-            _ => child.clone(),
-        }))
-    }
-
     /// The value in HCL. `unknown` and `sensitive` replace such parts, and `${…}` does so within a text.
     pub(crate) fn preview(&self) -> String {
         match &self.data {
             _ if self.is_sensitive() => HIDDEN.to_owned(),
-            ValueData::Text(text) if text.contains("PRIVATE KEY-----") => HIDDEN.to_owned(),
             ValueData::Null(_) => "null".to_owned(),
             ValueData::Bool(value) => value.to_string(),
             ValueData::Number(number) => number.to_string(),

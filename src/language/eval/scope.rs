@@ -92,9 +92,15 @@ pub trait Scope {
         false
     }
 
-    /// Whether a user will read the values, so that an unknown text keeps its known pieces.
+    /// Whether a user will read the values, so that secrets get a mark, and an unknown text keeps its
+    /// known pieces.
     fn is_inspection(&self) -> bool {
         false
+    }
+
+    /// For an inspection: texts that are secrets wherever they occur.
+    fn secret_texts(&self) -> &[String] {
+        &[]
     }
 
     /// Whether the question is if the apply fails, when all values are known. An entry with an unknown

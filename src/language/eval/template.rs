@@ -312,6 +312,14 @@ impl Scope for TemplateScope<'_> {
         self.files.asks_for_failures()
     }
 
+    fn is_inspection(&self) -> bool {
+        self.files.is_inspection()
+    }
+
+    fn secret_texts(&self) -> &[String] {
+        self.files.secret_texts()
+    }
+
     fn generates_code(&self) -> bool {
         self.keeps_locations
     }

@@ -1,12 +1,11 @@
 //! The value of one expression in each stack. The hover and `explain` print it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 use serde_json::json;
 
 use crate::base::files::file_name;
-use crate::base::text::secrets::holds_secret;
 use crate::base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
@@ -15,6 +14,7 @@ use crate::engine::plan::{InspectedExpression, InspectedValue, LazyStack};
 use crate::identity::stand_in::has_stand_in;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{NodeId, StackId};
+use crate::inputs::terragrunt::UnitQuestion;
 use crate::language::eval::{Location, Marks, Value};
 use crate::language::syntax::{Expression, parse_expression};
 
@@ -28,8 +28,6 @@ const MAX_INSTANCES: usize = 20;
 const MAX_VALUE_LENGTH: usize = 200;
 /// The most variables that a line names.
 const MAX_INPUTS: usize = 3;
-/// Shorter secrets are not searched for in other values, because they would match by chance.
-const MIN_SECRET_LENGTH: usize = 4;
 
 /// Makes a link from its label and its target.
 pub(crate) type Linker<'a> = &'a dyn Fn(String, &Location) -> String;
@@ -66,14 +64,18 @@ impl<'a> ValueReport<'a> {
         inspected: &InspectedExpression,
         marks: Marks,
     ) -> Self {
+        let stacks = Vec::from_iter(nodes.iter().take(MAX_NODES).map(|at| at.stack));
+        let inputs = BTreeMap::from_iter(snapshot.inspect_units(&stacks, UnitQuestion::Inputs));
         let evaluated = nodes.par_iter().take(MAX_NODES);
         let values = evaluated.map(|at| {
             (
                 at.stack,
-                snapshot
-                    .stacks
-                    .lazy(at.stack)
-                    .inspect(at.node, inspected, MAX_INSTANCES + 1),
+                snapshot.stacks.lazy(at.stack).inspect(
+                    at.node,
+                    inspected,
+                    inputs.get(&at.stack),
+                    MAX_INSTANCES + 1,
+                ),
             )
         });
         let mut values: Vec<_> = values.collect();
@@ -114,7 +116,8 @@ impl<'a> ValueReport<'a> {
     ) -> Self {
         let mut report = Self::new(snapshot, subject, stacks.len());
         let evaluated = &stacks[..stacks.len().min(MAX_NODES)];
-        for (stack, value) in snapshot.inspect_units(evaluated, &file.path, expression) {
+        let question = UnitQuestion::Expression(&file.path, expression);
+        for (stack, value) in snapshot.inspect_units(evaluated, question) {
             let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), subject, &value);
             report.add_stack(stack, vec![value.into()], Marks::default());
         }
@@ -216,6 +219,7 @@ impl<'a> ValueReport<'a> {
             _ => part,
         });
         let text = real
+            .hidden_by_content(&[])
             .hidden_by_name(&self.subject)
             .with_marks(marks)
             .preview();
@@ -353,35 +357,11 @@ fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
     Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" ")
 }
 
-/// Terragrunt has no sensitive values, but the variables that get them are marked. Hides their
-/// entries in `inputs`, and their texts anywhere.
+/// Hides the entries that have the name of a sensitive variable, also short and partly known ones.
 fn hide_sensitive_inputs(stack: &LazyStack, subject: &str, value: &Value) -> Value {
-    let is_marked = |name: &str| {
-        let variable = stack.module().and_then(|module| module.variables.get(name));
-        variable.is_some_and(|block| block.secret_mark().is_sensitive())
-    };
+    let is_marked = |name: &str| stack.unit.iter().any(|it| it.has_sensitive_variable(name));
     if subject.split('.').any(is_marked) {
         return Value::unknown().with_marks(Marks::SENSITIVE);
     }
-    let mut secrets = Vec::new();
-    let inputs = stack.unit.iter().flat_map(|unit| unit.inputs.entries());
-    for input in inputs.filter(|it| is_marked(&it.key) || holds_secret(&it.key)) {
-        input.value.map_all(&mut |part| {
-            secrets.extend(
-                part.as_text()
-                    .filter(|it| it.len() >= MIN_SECRET_LENGTH)
-                    .map(String::from),
-            );
-            part
-        });
-    }
-    value.map_all(&mut |part| {
-        let is_leaf = part.children().next().is_none();
-        let text = is_leaf.then(|| part.as_text().map_or_else(|| part.preview(), String::from));
-        if text.is_some_and(|text| secrets.iter().any(|secret| text.contains(secret))) {
-            part.with_marks(Marks::SENSITIVE)
-        } else {
-            part.with_hidden_entries(is_marked)
-        }
-    })
+    value.map_all(&mut |part| part.with_hidden_entries(is_marked))
 }

@@ -60,9 +60,11 @@ impl Evaluation<'_> {
         mut self,
         node: NodeId,
         inspected: &InspectedExpression,
+        unit_inputs: Option<&Value>,
         limit: usize,
     ) -> Vec<InspectedValue> {
         self.is_inspection = true;
+        self.marked_inputs = unit_inputs.cloned();
         self.collect_unknown_references();
         let this = &self;
         let modules = this.module_instances(node).unwrap_or_else(|| {
@@ -189,8 +191,14 @@ impl Evaluation<'_> {
     pub(super) fn hide_secrets(
         &self,
         (instance, symbol): &(InstanceId, ModuleSymbol),
-        value: Value,
+        mut value: Value,
     ) -> Value {
+        if let (Some(inputs), ModuleSymbol::Variable(name)) = (&self.marked_inputs, symbol)
+            && *instance == InstanceId::ROOT
+            && let Some(input) = inputs.entry_value(name)
+        {
+            value = value.hidden_like(&input.clone().with_marks(inputs.marks));
+        }
         let module = &self.tree.nodes()[self.module_node(*instance)].module;
         let (name, block) = match symbol {
             ModuleSymbol::Variable(name) => (name, module.variables.get(name)),

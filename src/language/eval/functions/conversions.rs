@@ -58,9 +58,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         "nonsensitive",
         &[VERBATIM.allow(UNKNOWN_CONTENT)],
         ANY,
-        |_, args| {
+        |evaluator, args| {
             let mut value = args[0].clone();
-            value.marks = value.marks.only_references();
+            // Users also unmark real secrets, for example to loop over them.
+            if !evaluator.scope.is_inspection() || value.ty() == Type::Bool {
+                value.marks = value.marks.only_references();
+            }
             Ok(value)
         },
     ),

@@ -149,7 +149,9 @@ pub(super) fn encode_file(
         return Ok(evaluator.unsupported());
     }
     let bytes = read_file(evaluator, &args[0])?;
-    or_unknown(evaluator, bytes.map(|bytes| Value::text(&encode(&bytes))))
+    let encoded =
+        bytes.map(|bytes| Value::text(&encode(&bytes)).with_marks(evaluator.file_mark(&bytes)));
+    or_unknown(evaluator, encoded)
 }
 
 /// The text of a path. `None` if it is unknown, or starts at the home directory.

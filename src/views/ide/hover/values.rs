@@ -2,6 +2,7 @@
 
 use crate::base::files::file_name;
 use crate::base::text::Span;
+use crate::base::text::secrets::holds_secret;
 use crate::engine::analysis::ModuleNodeRef;
 use crate::engine::plan::InspectedExpression;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, is_variables_file};
@@ -36,11 +37,7 @@ impl HoverPrinter<'_> {
             {
                 self.input(file, &path.attribute.name.text)
             }
-            _ if path
-                .parents
-                .iter()
-                .any(|it| it.call_of("sensitive").is_some()) =>
-            {
+            _ if is_in_secret(&hovered.path) => {
                 Some(format!("{}  \n`sensitive`", code(&hovered.subject)))
             }
             _ if self.snapshot.is_terragrunt_file(&file.path) => self.unit_value(file, &hovered),
@@ -252,6 +249,29 @@ impl<'a> HoveredValue<'a> {
             path,
         })
     }
+}
+
+/// Whether the code around an expression says that it is a secret: `sensitive(…)`, or the `value`
+/// beside `name = "DB_PASSWORD"`.
+fn is_in_secret(path: &SyntaxPath) -> bool {
+    let names_secret =
+        |name: &Expression| name.literal().is_some_and(|(text, _)| holds_secret(text));
+    if path.attribute.name.text == "value"
+        && let Some(name) = path.blocks.last().and_then(|it| it.body.attribute("name"))
+        && names_secret(name)
+    {
+        return true;
+    }
+    path.steps().any(|(parent, child)| {
+        let find = |key: &str| {
+            let mut entries = parent.entries().iter();
+            let entry = entries.find(|entry| entry.key.literal().is_some_and(|it| it.0 == key));
+            entry.map(|entry| &entry.value)
+        };
+        parent.call_of("sensitive").is_some()
+            || find("value").is_some_and(|value| value.span == child.span)
+                && find("name").is_some_and(names_secret)
+    })
 }
 
 /// The first names of the references in an expression. `None` if it depends on a `for` or a splat
