@@ -14,7 +14,7 @@ use crate::views::ide::{self, OfferedFix};
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
-use super::workspace_edit::workspace_edit;
+use super::workspace_edit::{can_apply, workspace_edit};
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
@@ -132,6 +132,7 @@ fn offered_actions<'a>(
         let fix = ide::fix_all(file.snapshot, findings(), &file.path);
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
+    offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
     offered
 }
 

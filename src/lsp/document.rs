@@ -1,7 +1,10 @@
 //! An open document and the client's edits of it.
 
+use std::path::Path;
+
 use tower_lsp::ls_types::{self as lsp, TextDocumentContentChangeEvent, Uri};
 
+use crate::base::files::{self, FileStamp};
 use crate::base::text::{Encoding, Position, Source};
 
 #[derive(Clone)]
@@ -12,12 +15,48 @@ pub(super) struct Document {
     pub(super) opening_id: u64,
     pub(super) version: i32,
     pub(super) source: Source,
+    /// The last text that the document and its file had in common.
+    saved_source: Option<Source>,
+    /// The stamp of the file with that text. It saves a read at each key press.
+    saved_stamp: Option<FileStamp>,
+    /// Whether the file was changed or deleted, and the document has no unsaved edit. The disk then
+    /// counts: after a branch switch, editors keep the old text of hidden and deleted files.
+    pub(super) is_outdated: bool,
 }
 
 /// An edit does not fit the text: the client's text differs from the server's.
 pub(super) struct Desynced;
 
 impl Document {
+    pub(super) fn new(item: lsp::TextDocumentItem, opening_id: u64) -> Self {
+        Self {
+            uri: item.uri,
+            opening_id,
+            version: item.version,
+            source: Source::new(&item.text),
+            saved_source: None,
+            saved_stamp: None,
+            is_outdated: false,
+        }
+    }
+
+    /// Updates [`Self::is_outdated`], and returns whether that changed. The protocol does not say if a
+    /// document is saved, and a revert looks like any edit.
+    pub(super) fn compare_with_file(&mut self, path: &Path) -> bool {
+        let was_outdated = self.is_outdated;
+        let stamp = FileStamp::from_path(path);
+        if stamp.is_some() && stamp == self.saved_stamp {
+            self.is_outdated = false;
+        } else if has_text(path, self.source.text()) {
+            self.saved_stamp = stamp;
+            self.saved_source = Some(self.source.clone());
+            self.is_outdated = false;
+        } else {
+            self.is_outdated = self.saved_source.iter().any(|it| it.is_same(&self.source));
+        }
+        self.is_outdated != was_outdated
+    }
+
     /// The document after these edits, each applied to the result of the one before.
     pub(super) fn with_edits(
         &self,
@@ -64,6 +103,14 @@ impl Document {
     }
 }
 
+/// Editors can change the byte order mark and the line ends when they save a text.
+fn has_text(path: &Path, text: &str) -> bool {
+    files::read_text(path).is_ok_and(|saved| {
+        let saved = saved.trim_start_matches('\u{feff}');
+        saved.lines().eq(text.lines())
+    })
+}
+
 fn replace_range(
     source: &Source,
     range: lsp::Range,
@@ -100,6 +147,9 @@ mod tests {
             opening_id: 0,
             version: 1,
             source: Source::new(text),
+            saved_source: None,
+            saved_stamp: None,
+            is_outdated: false,
         }
     }
 

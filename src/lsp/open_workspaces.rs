@@ -85,11 +85,11 @@ impl OpenWorkspaces {
         }
         let folders_changed = self.update_folders(session, &changes);
         let mut directories_changed = self.reload_files(&changes.files) || folders_changed;
-        for path in &changes.documents {
+        result.changed_files = &changes.documents | &changes.compared_documents;
+        for path in &result.changed_files {
             let document = session.documents.get(path).map(|document| document.clone());
             self.update_document(path, document);
         }
-        result.changed_files.clone_from(&changes.documents);
         result.edited_documents = changes.documents;
         result.replaces_preview = changes.has_sent_preview;
         result.all_files_changed = folders_changed;
@@ -213,16 +213,19 @@ impl OpenWorkspaces {
 
     fn update_document(&mut self, path: &Arc<Path>, document: Option<Document>) {
         let workspaces = self.workspaces.iter_mut().map(|it| &mut it.workspace);
-        if let Some(Document {
-            version, source, ..
-        }) = document
-        {
-            self.view.document_versions.insert(path.clone(), version);
-            workspaces.for_each(|workspace| _ = workspace.open_document(path, source.clone()));
-        } else {
-            self.view.document_versions.remove(path);
-            workspaces.for_each(|workspace| workspace.close_document(path));
+        self.view.document_versions.remove(path);
+        self.view.outdated_documents.remove(path);
+        if let Some(document) = document {
+            self.view
+                .document_versions
+                .insert(path.clone(), document.version);
+            if !document.is_outdated {
+                return workspaces
+                    .for_each(|it| _ = it.open_document(path, document.source.clone()));
+            }
+            self.view.outdated_documents.insert(path.clone());
         }
+        workspaces.for_each(|workspace| workspace.close_document(path));
     }
 
     /// Closes all workspaces after a panic. The next update opens them again.

@@ -22,6 +22,9 @@ pub(super) async fn diagnostics(
     path: &Arc<Path>,
     document: &Document,
 ) -> Option<Vec<Diagnostic>> {
+    if document.is_outdated {
+        return None;
+    }
     let (view, source) = (session.view.borrow().clone(), &document.source);
     let mut workspaces = view.workspaces.iter().filter(|_| !view.is_partial);
     let workspace = workspaces.find(|it| it.snapshot.is_widely_shared(path))?;

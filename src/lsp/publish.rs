@@ -37,6 +37,8 @@ struct PublishedList {
     /// Editors forget the diagnostics of a file when it is closed, so that they must be sent again
     /// when it is opened.
     opening_id: Option<u64>,
+    /// Neovim also drops them from its list for the whole workspace, so they are sent again at once.
+    is_closed_since: bool,
 }
 
 impl Publisher {
@@ -65,6 +67,11 @@ impl Publisher {
             files.append(&mut paths.cloned().collect());
         }
         if !capabilities.pull_diagnostics {
+            for path in &result.edited_documents {
+                if let Some(list) = self.published.get_mut(path) {
+                    list.is_closed_since |= !view.document_versions.contains_key(path);
+                }
+            }
             // Open files come first, because thousands of files can have findings at the start.
             let is_open = |path: &&Arc<Path>| view.document_versions.contains_key(*path);
             let (open, closed): (Vec<_>, Vec<_>) = files.iter().partition(is_open);
@@ -135,6 +142,7 @@ impl Publisher {
         let is_known = match self.published.get(path) {
             Some(list) => {
                 list.diagnostics == diagnostics
+                    && !list.is_closed_since
                     && (opening_id.is_none() || list.opening_id == opening_id)
             }
             None => diagnostics.is_empty(),
@@ -157,6 +165,7 @@ impl Publisher {
             let list = PublishedList {
                 diagnostics,
                 opening_id,
+                is_closed_since: false,
             };
             self.published.insert(path.clone(), list);
         }

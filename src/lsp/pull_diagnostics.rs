@@ -3,9 +3,11 @@
 //! Each list has an id, the hash of its content. If the client already has the list, the response
 //! is only that nothing changed.
 
-use std::path::Path;
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::actions::hash_text;
@@ -13,15 +15,39 @@ use super::session::Session;
 use super::uri::path_of;
 use super::view::AnalysisView;
 
+/// The files that had a report of their own: since the last report of the workspace, and before it.
+///
+/// When a tab closes, VS Code requests its diagnostics, drops the answer and its id, and keeps the
+/// old list. It also drops a report of the workspace that overtakes this answer. So the next two
+/// reports of the workspace have the whole list, even an empty one.
+#[derive(Default)]
+pub(super) struct PulledDocuments(Mutex<[HashSet<PathBuf>; 2]>);
+
+impl PulledDocuments {
+    fn add(&self, path: &Path) {
+        self.0.lock()[0].insert(path.to_owned());
+    }
+
+    fn take_due(&self) -> HashSet<PathBuf> {
+        let [recent, earlier] = &mut *self.0.lock();
+        let due = &*recent | &*earlier;
+        *earlier = std::mem::take(recent);
+        due
+    }
+}
+
 pub(super) async fn document_report(
     session: &Session,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
     let path = path_of(&params.text_document.uri).unwrap_or_default();
+    // Also before the wait, in which the client can cancel the request.
+    session.pulled_documents.add(&path);
     let items = match preview(session, &path).await {
         Some(preview) => preview,
         None => session.view().await.diagnostics(session, &path),
     };
+    session.pulled_documents.add(&path);
     let id = result_id(&items);
     let report = if params.previous_result_id.as_ref() == Some(&id) {
         lsp::RelatedUnchangedDocumentDiagnosticReport {
@@ -52,9 +78,11 @@ pub(super) fn workspace_report(
         .iter()
         .flat_map(|workspace| workspace.findings.files());
     let mut uris: Vec<_> = files.filter_map(|(path, _)| session.uri_of(path)).collect();
-    for result in previous {
-        if !uris.contains(&result.uri) {
-            uris.push(result.uri.clone());
+    let pulled = session.pulled_documents.take_due();
+    let known = previous.iter().map(|result| result.uri.clone());
+    for uri in known.chain(pulled.iter().filter_map(|path| session.uri_of(path))) {
+        if !uris.contains(&uri) {
+            uris.push(uri);
         }
     }
     let to_report = |uri: Uri| {
@@ -67,7 +95,8 @@ pub(super) fn workspace_report(
         let version = version.map(|version| i64::from(*version));
         let is_same_file = |other: &Uri| *other == uri || path.is_some() && path_of(other) == path;
         let last = previous.iter().find(|result| is_same_file(&result.uri));
-        if last.is_some_and(|result| result.value == id) {
+        let is_pulled = path.as_ref().is_some_and(|path| pulled.contains(path));
+        if !is_pulled && last.is_some_and(|result| result.value == id) {
             lsp::WorkspaceUnchangedDocumentDiagnosticReport {
                 uri,
                 version,

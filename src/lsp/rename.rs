@@ -3,17 +3,19 @@
 //! A refusal is an error, because editors show its message. Without a name at the cursor, the result
 //! is null, so that an editor can ask another server.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
 
-use crate::views::ide::{self, RenameRefusal};
+use crate::views::ide;
 
 use super::notice::{notice_text, show_notice};
 use super::run_blocking;
 use super::session::Session;
-use super::view::OpenFile;
+use super::uri::path_of;
+use super::view::{AnalysisView, OpenFile};
 use super::workspace_edit::workspace_edit;
 
 /// The protocol's code for a valid request that has failed.
@@ -28,7 +30,7 @@ pub(super) async fn prepare(
     at: lsp::TextDocumentPositionParams,
 ) -> Result<Option<lsp::PrepareRenameResponse>> {
     respond(session, at, |file, offset| {
-        let span = ide::prepare_rename(file.snapshot, &file.path, offset)?;
+        let span = ide::prepare_rename(file.snapshot, &file.path, offset).map_err(refusal)?;
         Ok(span.map(|span| lsp::PrepareRenameResponse::Range(file.range(span))))
     })
     .await
@@ -44,7 +46,10 @@ pub(super) async fn rename(
             params.new_name.clone(),
         );
         respond(session.clone(), at, move |file, offset| {
-            let rename = ide::rename(file.snapshot, &file.path, offset, &name)?;
+            let rename = ide::rename(file.snapshot, &file.path, offset, &name).map_err(refusal)?;
+            for edit in rename.iter().flat_map(|rename| &rename.edits) {
+                check_current(file.view, &edit.location.path)?;
+            }
             Ok(rename.and_then(|it| Some((workspace_edit(file, &it.edits)?, it))))
         })
     };
@@ -72,16 +77,26 @@ pub(super) async fn rename(
 async fn respond<T: Send + 'static>(
     session: Arc<Session>,
     at: lsp::TextDocumentPositionParams,
-    answer: impl FnOnce(&OpenFile, u32) -> std::result::Result<Option<T>, RenameRefusal>
-    + Send
-    + 'static,
+    answer: impl FnOnce(&OpenFile, u32) -> Result<Option<T>> + Send + 'static,
 ) -> Result<Option<T>> {
     let view = session.complete_view().await;
+    check_current(&view, &path_of(&at.text_document.uri).unwrap_or_default())?;
     let result = run_blocking(move || {
         let file = OpenFile::new(&session, &view, &at.text_document.uri)?;
         answer(&file, file.offset(at.position)).transpose()
     });
-    result.await.transpose().map_err(refusal)
+    result.await.transpose()
+}
+
+/// The client would apply the edits of the file to the older text of its document.
+fn check_current(view: &AnalysisView, path: &Path) -> Result<()> {
+    if view.outdated_documents.contains(path) {
+        return Err(refusal(format!(
+            "Cannot rename: {} has changed on disk. Reload or close it in the editor.",
+            path.display()
+        )));
+    }
+    Ok(())
 }
 
 fn refusal(message: impl ToString) -> Error {

@@ -18,7 +18,6 @@ use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
 use crate::base::durations::adjustable;
-use crate::base::text::Source;
 use crate::inputs::settings::Settings;
 
 use super::capabilities::{ClientCapabilities, server_capabilities};
@@ -27,6 +26,7 @@ use super::editor_settings::ReceivedSettings;
 use super::file_watcher::{FileChanges, FileEventDebouncer};
 use super::loading::LoadingStatus;
 use super::organization_index::IndexChannel;
+use super::pull_diagnostics::PulledDocuments;
 use super::state_fetch::StateFetcher;
 use super::uri::{path_of, uri_of};
 use super::view::AnalysisView;
@@ -53,6 +53,7 @@ pub(super) struct Session {
     pub(super) loading: LoadingStatus,
     pub(super) state_fetcher: StateFetcher,
     pub(super) index: IndexChannel,
+    pub(super) pulled_documents: PulledDocuments,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
@@ -65,6 +66,8 @@ pub(super) struct SessionChanges {
     pub(super) revision: u64,
     /// Documents that were opened, edited or closed.
     pub(super) documents: BTreeSet<Arc<Path>>,
+    /// Documents that became outdated, or current again, through a change on disk.
+    pub(super) compared_documents: BTreeSet<Arc<Path>>,
     /// Files that changed on disk.
     pub(super) files: FileChanges,
     pub(super) added_folders: Vec<PathBuf>,
@@ -98,6 +101,7 @@ impl Session {
             loading: LoadingStatus::default(),
             state_fetcher: StateFetcher::default(),
             index: IndexChannel::default(),
+            pulled_documents: PulledDocuments::default(),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),
@@ -127,13 +131,7 @@ impl Session {
         let Some(path) = path_of(&document.uri) else {
             return;
         };
-        let opened = Document {
-            uri: document.uri,
-            opening_id: self.revision(),
-            version: document.version,
-            source: Source::new(&document.text),
-        };
-        self.set_document(path.into(), opened);
+        self.set_document(path.into(), Document::new(document, self.revision()));
     }
 
     /// Applies the edits of `didChange` to the document.
@@ -161,7 +159,11 @@ impl Session {
 
     fn set_document(&self, path: Arc<Path>, document: Document) {
         self.desynced_documents.remove(&path);
-        self.documents.insert(path.clone(), document);
+        // The entry stays locked, so that this comparison cannot replace a newer one.
+        self.documents
+            .entry(path.clone())
+            .insert(document)
+            .compare_with_file(&path);
         self.record_change(|changes| _ = changes.documents.insert(path));
     }
 
@@ -224,7 +226,18 @@ impl Session {
     }
 
     pub(super) fn add_file_changes(&self, files: FileChanges) {
-        self.record_change(|changes| changes.files.merge(files));
+        let mut compared = BTreeSet::new();
+        // The changed path can also be a directory, or the target of a link.
+        for mut entry in self.documents.iter_mut() {
+            let (path, document) = entry.pair_mut();
+            if document.compare_with_file(path) {
+                compared.insert(path.clone());
+            }
+        }
+        self.record_change(|changes| {
+            changes.files.merge(files);
+            changes.compared_documents.append(&mut compared);
+        });
     }
 
     pub(super) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {

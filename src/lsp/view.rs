@@ -1,7 +1,7 @@
 //! The result of the latest analysis, from which requests are answered.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -28,6 +28,8 @@ pub(super) struct AnalysisView {
     pub(super) editor_settings: Arc<Settings>,
     /// The versions of the open documents that were analysed.
     pub(super) document_versions: HashMap<Arc<Path>, i32>,
+    /// The open documents in place of which the disk was analysed.
+    pub(super) outdated_documents: HashSet<Arc<Path>>,
 }
 
 pub(super) struct WorkspaceView {
@@ -97,6 +99,10 @@ pub(super) struct OpenFile<'a> {
 impl<'a> OpenFile<'a> {
     pub(super) fn new(session: &'a Session, view: &'a AnalysisView, uri: &'a Uri) -> Option<Self> {
         let path = path_of(uri)?;
+        if view.outdated_documents.contains(&*path) {
+            // The positions of the client belong to another text.
+            return None;
+        }
         let mut workspaces = view.workspaces.iter();
         let workspace = workspaces.find(|workspace| workspace.snapshot.file(&path).is_some())?;
         Some(Self {

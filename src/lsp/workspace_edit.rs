@@ -10,8 +10,21 @@ use crate::engine::checks::Edit;
 use super::convert;
 use super::view::OpenFile;
 
-/// `None` if the client cannot create a file that the edits need.
+/// Whether the client can create all new files, and has the text that the edits were made for.
+pub(super) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
+    let capabilities = file.session.capabilities();
+    let creates_files = capabilities.creates_files && capabilities.document_changes;
+    edits.iter().map(|edit| &edit.location.path).all(|path| {
+        !file.view.outdated_documents.contains(path)
+            && (creates_files || file.snapshot.source(path).is_some())
+    })
+}
+
+/// `None` unless the client [can apply](can_apply) the edits.
 pub(super) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::WorkspaceEdit> {
+    if !can_apply(file, edits) {
+        return None;
+    }
     let (session, capabilities) = (file.session, file.session.capabilities());
     let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
     let mut positions = HashMap::new();
@@ -20,11 +33,10 @@ pub(super) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
         let path = &*edit.location.path;
         let range = match file.snapshot.source(path) {
             Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
-            None if capabilities.creates_files && capabilities.document_changes => {
+            None => {
                 new_files.push(create_file(session.uri_of(path)?));
                 lsp::Range::default()
             }
-            None => return None,
         };
         let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
         let position = *positions.entry(path).or_insert_with(|| {

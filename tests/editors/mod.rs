@@ -10,6 +10,7 @@ mod graph_page;
 mod helix;
 mod neovim;
 mod neovim_screen;
+mod session;
 mod vim;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod vscode;

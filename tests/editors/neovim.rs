@@ -130,6 +130,13 @@ fn values_are_shown_and_a_rename_adds_a_moved_block() {
 }
 
 #[test]
+fn a_random_session_shows_the_diagnostics_of_a_new_server() {
+    if let Some(neovim) = neovim() {
+        run_with_plugin_in(&super::session::generate(4), "session", &neovim, &[]);
+    }
+}
+
+#[test]
 fn hover_shows_the_identity() {
     run_without_plugin("hover", &Example::copy());
 }

@@ -248,6 +248,11 @@ fn diagnostics_hover_fixes_and_commands_work() {
 }
 
 #[test]
+fn a_random_session_shows_the_diagnostics_of_a_new_server() {
+    run_suite("session", &super::session::generate(1), "");
+}
+
+#[test]
 fn definitions_and_lenses_lead_to_other_stacks() {
     run_suite("across", &Example::with_remote_state(), "");
 }

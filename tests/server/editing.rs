@@ -283,7 +283,7 @@ fn diagnostics_of_an_open_document_have_its_version() {
 }
 
 #[test]
-fn a_file_gets_its_diagnostics_each_time_it_is_opened() {
+fn a_file_gets_its_diagnostics_each_time_it_is_opened_or_closed() {
     let (_example, mut client) = start(modern_capabilities());
     for _ in 0..3 {
         client.open(MAIN);
@@ -291,6 +291,7 @@ fn a_file_gets_its_diagnostics_each_time_it_is_opened() {
         assert_eq!(pushed.version, Some(1));
         assert_eq!(pushed.to_string(), expected_diagnostics(MAIN));
         client.close(MAIN);
+        assert_eq!(client.receive_diagnostics(MAIN).version, None);
     }
     client.finish();
 }
@@ -458,6 +459,7 @@ fn invalid_edits_are_reported_and_the_saved_text_is_used() {
         client.edit(MAIN, 3, &[([0, 0, 0, 0], "\n\n")]);
         let text = client.receive_log_message();
         assert!(text.contains(" do not fit the text "), "{text}");
+        assert_eq!(client.receive_diagnostics(MAIN).version, None);
         let (_, at) = client.hover(MAIN, 5, 0).unwrap();
         assert_eq!(format_range(&at), "5:0-5:30");
         client.close(MAIN);
@@ -933,6 +935,7 @@ fn a_fix_is_refused_after_the_text_changed() {
 
     // another text with the version for which the fix was offered
     client.close(MAIN);
+    assert_eq!(client.receive_diagnostics(MAIN).version, None);
     client.open_with(MAIN, &format!("{}# below\n", example.read(MAIN)));
     let refused = client.request_error("codeAction/resolve", offered);
     assert_eq!(refused, CONTENT_MODIFIED);

@@ -15,6 +15,14 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
         );
         workspace.write(&format!("{name}/main.tf"), text);
     }
+    let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
+    let mut without_files = Client::start(
+        workspace.root(),
+        json!({ "textDocument": { "codeAction": resolves } }),
+    );
+    let offered = json!(without_files.code_actions("b/main.tf", [1, 3, 1, 3], None));
+    assert!(!offered.to_string().contains("Declare"), "{offered}");
+
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
     let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
     let mut client = Client::start(workspace.root(), capabilities);

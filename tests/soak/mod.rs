@@ -88,6 +88,7 @@ fn number_from_environment(name: &str, default: usize) -> usize {
 /// Compares the client's diagnostics with those of a new server.
 fn compare(script: &mut Script) {
     script.repair_states();
+    script.edit_differing_documents();
     let mut fresh = script.fresh();
     let warm = &mut script.editor;
     for editor in [&mut *warm, &mut fresh] {

@@ -106,6 +106,20 @@ impl Script {
         }
     }
 
+    /// Gives an unsaved edit to each document that differs from its file. A new server cannot know
+    /// that such a document is only outdated.
+    pub fn edit_differing_documents(&mut self) {
+        let documents = self.editor.documents();
+        let differing = documents.filter(|(file, _, text)| {
+            fs::read(self.disk.path(file)).ok().as_deref() != Some(text.as_bytes())
+        });
+        for (file, version) in Vec::from_iter(differing.map(|it| (it.0.to_owned(), it.1))) {
+            let end = self.editor.text(&file).len();
+            self.editor
+                .replace(&file, end..end, &format!("\n# {version}\n"));
+        }
+    }
+
     /// An open document. Opens one if there is none.
     pub(super) fn document(&mut self) -> Option<String> {
         if self.editor.documents().next().is_none() {

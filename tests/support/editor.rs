@@ -40,6 +40,8 @@ pub struct Editor {
 
 /// An open document.
 struct Document {
+    /// Whether its file has changed. Diagnostics can then belong to the text on disk.
+    may_be_outdated: bool,
     version: i64,
     text: String,
     /// The texts of older versions that the server may still send diagnostics for.
@@ -105,6 +107,7 @@ impl Editor {
             version,
             text: text.to_owned(),
             earlier: BTreeMap::new(),
+            may_be_outdated: false,
         };
         self.documents.insert(file.to_owned(), document);
         self.diagnostics.entry(file.to_owned()).or_default().version = None;
@@ -171,6 +174,9 @@ impl Editor {
 
     /// Reports changed files, if the editor watches files.
     pub fn disk_changed(&mut self, files: &[(&str, u32)]) {
+        for (name, document) in &mut self.documents {
+            document.may_be_outdated |= files.iter().any(|(path, _)| name.starts_with(path));
+        }
         if !self.watches_files {
             return;
         }
@@ -382,7 +388,9 @@ impl Editor {
         if report["kind"] == "full" && is_current {
             let list = report["items"].as_array().cloned();
             let list = list.expect("diagnostics are a list");
-            if let Some(document) = document {
+            if let Some(document) = document
+                && !document.may_be_outdated
+            {
                 for it in &list {
                     assert!(fits(it, &document.text), "{file}: {it} does not fit");
                 }
@@ -421,7 +429,9 @@ impl Editor {
                 diagnostics.version,
                 document.version
             );
-            if let Some(version) = version {
+            if let Some(version) = version
+                && !document.may_be_outdated
+            {
                 document.earlier.retain(|it, _| *it >= version);
                 let text = if version == document.version {
                     &document.text

@@ -5,7 +5,7 @@ import type { Location, Position } from 'vscode-languageclient/node';
 
 import type { Explanations } from './explain';
 import type { GraphPanel } from './graph';
-import type { Explanation, Graph } from './protocol';
+import type { Explanation } from './protocol';
 import { renameAtCursor } from './rename';
 import type { Session } from './session';
 import type { Node, StackTree } from './tree';
@@ -31,7 +31,7 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
       executeCommand('workbench.action.openWalkthrough', `${context.extension.id}#start`, false),
     'gantrycd.showFindings': () => executeCommand('workbench.actions.view.problems'),
     'gantrycd.refreshState': () => session.execute('gantrycd.refresh', 'refresh cached states'),
-    'gantrycd.openGraph': () => openGraph(parts),
+    'gantrycd.openGraph': () => parts.graph.show(),
     'gantrycd.explainResource': () => explainAtCursor(parts),
     'gantrycd.explainSubject': (subject?: string) => explainSubject(parts, subject),
     'gantrycd.rename': (name?: unknown) => renameAtCursor(session, name),
@@ -43,14 +43,6 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.tree.explain': (node: Node) => explainNode(parts, node),
   };
   return Object.entries(commands).map(([name, run]) => vscode.commands.registerCommand(name, run));
-}
-
-async function openGraph({ session, graph }: Parts): Promise<void> {
-  const options = { format: 'html', open: false };
-  const answer = await session.execute<Graph>('gantrycd.showGraph', 'draw the stack graph', options);
-  if (answer?.format === 'html') {
-    graph.show(answer);
-  }
 }
 
 async function explain({ session, explanations }: Parts, query: ExplainQuery): Promise<void> {

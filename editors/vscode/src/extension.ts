@@ -15,6 +15,7 @@ let stopServer: (() => Promise<void>) | undefined;
 export interface Exports {
   status: vscode.StatusBarItem;
   tree: StackTree;
+  graph: GraphPanel;
   isRunning(): boolean;
 }
 
@@ -24,7 +25,7 @@ export function activate(context: vscode.ExtensionContext): Exports {
   const status = new StatusBar(session);
   const tree = new StackTree(session);
   const explanations = new Explanations();
-  const graph = new GraphPanel(vscode.Uri.joinPath(context.extensionUri, 'icon.png'));
+  const graph = new GraphPanel(session, vscode.Uri.joinPath(context.extensionUri, 'icon.png'));
   context.subscriptions.push(
     session,
     status,
@@ -44,7 +45,7 @@ export function activate(context: vscode.ExtensionContext): Exports {
     }),
   );
   void session.start();
-  return { status: status.item, tree, isRunning: () => session.running !== undefined };
+  return { status: status.item, tree, graph, isRunning: () => session.running !== undefined };
 }
 
 export async function deactivate(): Promise<void> {

@@ -6,6 +6,7 @@ import * as path from 'node:path';
 import * as vscode from 'vscode';
 
 import type { Graph } from './protocol';
+import type { Session } from './session';
 
 /** The message that the page sends to open a file. Line and character are counted from 0. */
 interface OpenMessage {
@@ -21,15 +22,64 @@ interface RefreshMessage {
   argument: object;
 }
 
+/** The graph is drawn again when the stacks have not changed for this long. */
+const REDRAW_DELAY_IN_MS = 500;
+
 export class GraphPanel implements vscode.Disposable {
   private panel: vscode.WebviewPanel | undefined;
+  /** The page in the panel, as the server wrote it. */
+  page: string | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  private requestCount = 0;
+  private readonly registration: vscode.Disposable;
 
-  constructor(private readonly icon: vscode.Uri) {}
+  constructor(private readonly session: Session, private readonly icon: vscode.Uri) {
+    this.registration = session.onStatus(() => this.scheduleRedraw());
+  }
 
-  show(graph: Graph): void {
-    this.panel ??= this.create();
-    this.panel.webview.html = restrictPage(graph.text, randomBytes(18).toString('base64'));
-    this.panel.reveal();
+  async show(): Promise<void> {
+    const page = await this.requestPage();
+    if (page !== undefined) {
+      this.panel ??= this.create();
+      this.draw(page);
+      this.panel.reveal();
+      // The stacks may have changed during the request.
+      this.scheduleRedraw();
+    }
+  }
+
+  private async requestPage(): Promise<string | undefined> {
+    const options = { format: 'html', open: false };
+    const answer = await this.session.execute<Graph>('gantrycd.showGraph', 'draw the stack graph', options);
+    return answer?.format === 'html' ? answer.text : undefined;
+  }
+
+  private scheduleRedraw(): void {
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => void this.redraw(), REDRAW_DELAY_IN_MS);
+  }
+
+  private async redraw(): Promise<void> {
+    if (!this.panel?.visible || this.session.running === undefined) {
+      return;
+    }
+    const number = ++this.requestCount;
+    try {
+      const page = await this.requestPage();
+      if (page !== undefined && number === this.requestCount) {
+        this.draw(page);
+      }
+    } catch (error) {
+      this.session.log.warn(`cannot draw the stack graph: ${(error as Error).message}`);
+    }
+  }
+
+  private draw(page: string): void {
+    // A new page loses the user's zoom and selection.
+    if (this.panel !== undefined && page !== this.page) {
+      this.page = page;
+      this.panel.webview.html = restrictPage(page, randomBytes(18).toString('base64'));
+    }
   }
 
   private create(): vscode.WebviewPanel {
@@ -43,11 +93,17 @@ export class GraphPanel implements vscode.Disposable {
     panel.webview.onDidReceiveMessage((message: OpenMessage | RefreshMessage) =>
       message.type === 'refresh' ? refreshAndRedraw(message) : openSource(message),
     );
-    panel.onDidDispose(() => (this.panel = undefined));
+    panel.onDidChangeViewState(() => this.scheduleRedraw());
+    panel.onDidDispose(() => {
+      this.panel = undefined;
+      this.page = undefined;
+    });
     return panel;
   }
 
   dispose(): void {
+    clearTimeout(this.timer);
+    this.registration.dispose();
     this.panel?.dispose();
   }
 }

@@ -13,6 +13,7 @@ import { github } from './suite/github';
 import { moves } from './suite/moves';
 import { names } from './suite/names';
 import { server } from './suite/server';
+import { session } from './suite/session';
 import { terragrunt } from './suite/terragrunt';
 import { views } from './suite/views';
 import { type Test, waitUntil } from './tools';
@@ -26,6 +27,7 @@ const SUITES: Record<string, Test[]> = {
   backend,
   beside,
   github,
+  session,
   terragrunt,
 };
 const TESTS = SUITES[process.env['GANTRYCD_SUITE'] ?? 'one'] ?? [];

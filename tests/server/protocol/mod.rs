@@ -4,6 +4,7 @@ mod commands;
 mod documents;
 mod ends;
 mod faults;
+mod outdated;
 mod permissions;
 mod pulled;
 mod recording;

@@ -106,6 +106,24 @@ fn the_workspace_report_has_all_files_and_deleted_ones() {
 }
 
 #[test]
+fn the_workspace_report_clears_a_closed_document_whose_id_the_client_forgot() {
+    let example = Example::empty();
+    let mut client = Client::start(example.root(), pulling_capabilities());
+    client.open_with("a.tf", TEXT);
+    let report = document_report(&mut client, &example, "a.tf", &Value::Null);
+    assert_eq!(report["items"][0]["code"], CODE);
+    client.close("a.tf");
+    let first = workspace_report(&mut client, &[]);
+    assert_eq!(format_items(&first), ["a.tf: "]);
+    for expected in ["a.tf: ", "a.tf: unchanged"] {
+        assert_eq!(
+            format_items(&workspace_report(&mut client, &result_ids(&first))),
+            [expected]
+        );
+    }
+}
+
+#[test]
 fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
     let example = Example::copy();
     let mut client = Client::start(example.root(), pulling_capabilities());
