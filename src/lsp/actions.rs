@@ -77,7 +77,7 @@ fn link_action(
     if !is_requested || !file.session.capabilities().shows_documents {
         return None;
     }
-    let findings = file.workspace.findings.in_file(&file.path);
+    let findings = file.workspace.findings.with_relocated(&file.path);
     let (finding, url) = findings
         .filter(|it| it.location.span.start <= span.end && span.start <= it.location.span.end)
         .find_map(|finding| Some((finding, finding.link_elsewhere()?)))?;
@@ -119,7 +119,7 @@ fn offered_actions<'a>(
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
-    let findings = || file.workspace.findings.in_file(&file.path);
+    let findings = || file.workspace.findings.with_relocated(&file.path);
     let actions = ide::actions(file.snapshot, findings(), &file.path, span).into_iter();
     let actions = actions.map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, action),

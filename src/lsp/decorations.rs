@@ -87,7 +87,7 @@ impl SentHeadlines {
     pub(super) fn update(&mut self, findings: &FindingsByFile) -> bool {
         let mut has_changed = false;
         for path in std::mem::take(&mut self.changed_files) {
-            let headlines = findings.in_file(&path).filter_map(Finding::headline);
+            let headlines = findings.with_relocated(&path).filter_map(Finding::headline);
             let headlines = Vec::from_iter(headlines.map(str::to_owned));
             has_changed |= headlines != self.by_file.remove(&path).unwrap_or_default();
             if !headlines.is_empty() {

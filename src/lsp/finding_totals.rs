@@ -76,7 +76,8 @@ impl FindingTotals {
         let findings = view
             .workspaces
             .iter()
-            .flat_map(|it| it.findings.in_file(path));
+            .flat_map(|it| it.findings.with_relocated(path))
+            .filter(|it| !it.is_repeated_at_cause());
         let harms = harmful_findings(findings).into_iter();
         let harms = Vec::from_iter(harms.filter_map(|it| Some((it.harm()?, it.title.clone()))));
         self.has_new_harm |= self.harms.remove(path).unwrap_or_default() != harms;

@@ -32,7 +32,7 @@ pub(super) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
-    let findings = file.workspace.findings.in_file(&file.path);
+    let findings = file.workspace.findings.with_relocated(&file.path);
     targets.extend(ide::victims_at(file.snapshot, findings, offset));
     targets.sort();
     targets.dedup();

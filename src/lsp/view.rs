@@ -50,7 +50,7 @@ impl WorkspaceView {
         &'a self,
         path: &'a Path,
     ) -> impl Iterator<Item = Cow<'a, Finding>> {
-        join_findings(&self.snapshot, self.findings.in_file(path))
+        join_findings(&self.snapshot, self.findings.with_relocated(path))
     }
 
     /// The view while some states are not loaded. Leaves out the findings that those states could

@@ -3,6 +3,7 @@
 mod affected;
 mod cache;
 mod cases;
+mod cause_sites;
 mod conflicts;
 mod coverage;
 mod explain;

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::engine::checks::Severity;
+use crate::engine::checks::{Severity, join_at_causes};
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
@@ -17,7 +17,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
     // GitHub shows only the first 10 annotations of a step, so each problem gets one of those
     let first = checked.problems.iter().map(|problem| problem.main);
     let others = checked.problems.iter().flat_map(|problem| &problem.others);
-    for finding in first.chain(others.copied()) {
+    for finding in &join_at_causes(first.chain(others.copied())) {
         let command = match finding.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",

@@ -17,14 +17,19 @@ pub(super) fn issues(report: &CheckReport) -> Value {
     let fingerprints = fingerprints(report.snapshot, report.findings);
     let findings = report.findings.iter().zip(fingerprints);
     let issues = findings.map(|(finding, fingerprint)| {
-        let region = paths.region(&finding.location);
+        let relocated = finding.relocate();
+        let shown = match &relocated[..] {
+            [only] if finding.is_caused_elsewhere() => only,
+            _ => finding,
+        };
+        let region = paths.region(&shown.location);
         json!({
             "check_name": finding.code,
-            "description": finding.message(),
+            "description": shown.message(),
             "fingerprint": with_harm(&fingerprint, finding),
             "severity": severity(finding),
             "location": {
-                "path": paths.path(&finding.location),
+                "path": paths.path(&shown.location),
                 "lines": { "begin": region.start_line, "end": region.end_line },
             },
         })

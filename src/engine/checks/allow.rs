@@ -13,6 +13,9 @@ use super::{Edit, Finding, Fix};
 impl Finding {
     /// Whether a comment hides the finding.
     pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
+        if let Some(original) = &self.original {
+            return original.is_allowed(snapshot);
+        }
         // An allowed duplicate is still reported if an apply destroys or renames its object.
         if self.is_loss_of_shared_object() {
             return false;
@@ -31,7 +34,7 @@ impl Finding {
 
     /// Whether comments in other files can hide the finding.
     pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
-        self.victim_locations().is_some()
+        self.is_relocated() || self.victim_locations().is_some()
     }
 
     fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {

@@ -14,6 +14,7 @@ use crate::inputs::project::StackId;
 use crate::inputs::published::IndexRow;
 use crate::language::eval::Location;
 
+use super::cause_sites::CauseSite;
 use super::{Check, Fix};
 
 /// How serious a finding is.
@@ -84,6 +85,11 @@ pub struct Finding {
     pub(super) fix_data: FixData,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(super) link: Option<Arc<Path>>,
+    /// The texts outside of its module that cause the harm.
+    pub(super) cause_sites: Vec<CauseSite>,
+    /// For a copy at a cause site: the finding at the resource.
+    #[serde(skip)]
+    pub(super) original: Option<Arc<Finding>>,
 }
 
 /// The code of a check. With the type written out, serde would borrow it from its input.
@@ -169,6 +175,8 @@ impl Check {
             has_custom_severity: false,
             fix_data: FixData::None,
             link: None,
+            cause_sites: Vec::new(),
+            original: None,
         }
     }
 }
@@ -228,6 +236,9 @@ impl Finding {
         finding
             .related
             .retain_mut(|it| move_location(&mut it.location).is_some());
+        if let Some(original) = &mut finding.original {
+            *original = Arc::new(original.moved(path, change)?);
+        }
         // A prepared fix belongs to the old text.
         if matches!(finding.fix_data, FixData::Prepared(_) | FixData::Choices(_)) {
             finding.fix_data = FixData::None;
@@ -275,6 +286,10 @@ impl Finding {
 
     /// The severity in an editor.
     pub fn severity_in_editor(&self) -> Severity {
+        // Without the history, an edit of the module cannot be ruled out. So a hint stays there.
+        if self.is_caused_elsewhere() {
+            return Severity::Hint;
+        }
         match Check::by_code(self.code) {
             Some(check) if !self.has_custom_severity => {
                 self.severity.min(check.severity_in_editor())

@@ -48,6 +48,11 @@ impl FindingsByFile {
 
     /// The findings of one file.
     pub(crate) fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
+        self.with_relocated(path).filter(|it| !it.is_relocated())
+    }
+
+    /// The same, with the copies of the findings that this file causes elsewhere.
+    pub(crate) fn with_relocated(&self, path: &Path) -> impl Iterator<Item = &Finding> {
         self.list(path).iter().map(Arc::as_ref)
     }
 
@@ -55,13 +60,23 @@ impl FindingsByFile {
         self.0.get(path).map_or(&[], |it| it)
     }
 
-    /// The files that have findings, sorted by path.
+    /// The files that have findings, sorted by path. The lists include relocated copies.
     pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Arc<Finding>])> {
         self.0.iter().map(|(path, findings)| (path, &**findings))
     }
 
     /// All findings, sorted by file and location.
     pub fn all(&self) -> impl Iterator<Item = &Finding> {
+        self.all_with_relocated().filter(|it| !it.is_relocated())
+    }
+
+    /// All findings. A relocated copy takes the place of its original.
+    pub(crate) fn all_at_causes(&self) -> impl Iterator<Item = &Finding> {
+        self.all_with_relocated()
+            .filter(|it| !it.is_repeated_at_cause())
+    }
+
+    fn all_with_relocated(&self) -> impl Iterator<Item = &Finding> {
         self.0.values().flat_map(|it| &**it).map(Arc::as_ref)
     }
 }
@@ -111,7 +126,9 @@ impl FindingStore {
             return;
         }
         let (source, mut files) = (Arc::new(source.clone()), Vec::new());
-        for finding in findings {
+        let originals = findings.iter().filter(|it| !it.is_copy());
+        let relocated = Vec::from_iter(originals.flat_map(Finding::relocate));
+        for finding in findings.into_iter().chain(relocated) {
             let path = finding.location.path.clone();
             let sources = self.by_source.entry(path.clone()).or_default();
             // Nearly all sources have one finding in a file.

@@ -109,7 +109,12 @@ impl Findings {
     /// All findings, sorted by file and location.
     pub(crate) fn into_vec(self) -> Vec<Finding> {
         let lists = self.store.by_file.files();
-        let all = Vec::from_iter(lists.flat_map(|(_, findings)| findings).cloned());
+        let all = Vec::from_iter(
+            lists
+                .flat_map(|(_, findings)| findings)
+                .filter(|it| !it.is_relocated())
+                .cloned(),
+        );
         // Dropping `self` leaves one `Arc` for each finding, so none is cloned.
         drop(self);
         all.into_iter().map(Arc::unwrap_or_clone).collect()

@@ -3,6 +3,7 @@
 //! The store keeps them apart, because baselines and comments accept each stack on its own.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::Hash;
 use std::iter::once;
@@ -31,6 +32,14 @@ enum EditKey<'a> {
     Cause(Span, &'a str, Option<Harm>),
     /// The references to an output.
     Reads(OutputBlockKey<'a>),
+}
+
+#[derive(PartialEq, Eq, Hash)]
+enum JoinKey<'a> {
+    /// All harm that one module call or input causes.
+    CauseSite(Span),
+    /// With the code and the severity.
+    Edit(EditKey<'a>, &'static str, &'static str),
 }
 
 impl Finding {
@@ -68,11 +77,19 @@ impl Finding {
         for party in &self.parties {
             stacks.remove(&party.stack);
         }
+        let in_stack = others.iter().filter(|other| other.stack() == self.stack());
+        let mut resources = BTreeSet::from_iter(in_stack.map(|other| &other.address));
+        resources.remove(&self.address);
+        if !resources.is_empty() {
+            joined.title += &format!(" (and {})", count_noun(resources.len(), "more resource"));
+        }
         if !stacks.is_empty() {
             joined.title += &format!(" (likewise in {})", count_noun(stacks.len(), "more stack"));
         }
 
-        let notes = others.iter().flat_map(|other| &other.notes);
+        // The notes about other resources would seem to describe this one.
+        let alike = others.iter().filter(|other| other.address == self.address);
+        let notes = alike.flat_map(|other| &other.notes);
         let notes =
             notes.filter(|note| note.audience == Audience::All && !self.notes.contains(note));
         joined.notes.extend(
@@ -97,26 +114,76 @@ impl Finding {
         joined.related = limit_related(distinct, |related| related);
         joined
     }
+
+    /// The stack of the resource, if other stacks use the file too.
+    fn stack_in_shared_file(&self, snapshot: &Snapshot) -> Option<StackId> {
+        self.conflict.as_ref()?;
+        let stack = self.parties[0].row()?.stack;
+        let nodes = snapshot.nodes_of_file(snapshot.file(&self.location.path)?);
+        let is_shared = nodes.first()?.stack != nodes.last()?.stack;
+        is_shared.then_some(stack)
+    }
+
+    /// Whether the same file shows it better, as in the call of an installed module.
+    fn is_caused_nearby(&self) -> bool {
+        self.is_caused_elsewhere()
+            && self
+                .cause_sites
+                .iter()
+                .all(|site| site.location.path == self.location.path)
+    }
 }
 
-/// The findings of one file as an editor shows them. Different severities stay apart.
+/// The findings of one file as an editor shows them.
 pub(crate) fn join_findings<'a>(
     snapshot: &'a Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
 ) -> impl Iterator<Item = Cow<'a, Finding>> {
     let key = |finding: &'a Finding| {
-        Some((
+        if finding.is_at_cause_site() {
+            return Some(JoinKey::CauseSite(finding.location.span));
+        }
+        let severity = finding.severity_in_editor().as_str();
+        Some(JoinKey::Edit(
             finding.edit_key(snapshot)?,
             finding.code,
-            finding.severity.as_str(),
+            severity,
         ))
     };
-    group_by_key(findings, key)
+    let shown = findings.into_iter().filter(|it| !it.is_caused_nearby());
+    group_by_key(shown, key).into_iter().map(|group| {
+        let mut joined = join_group(group);
+        if let Some(stack) = joined.stack_in_shared_file(snapshot) {
+            joined.to_mut().title.insert_str(0, &format!("{stack}: "));
+        }
+        joined
+    })
+}
+
+/// The findings as a pull request shows them: one for each cause site, in place of those that it causes.
+pub(crate) fn join_at_causes<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<Finding> {
+    let mut all = Vec::new();
+    for finding in findings {
+        all.extend(finding.relocate());
+        if !finding.is_caused_elsewhere() {
+            all.push(finding.clone());
+        }
+    }
+    let groups = group_by_key(&all, |it| it.is_at_cause_site().then_some(&it.location));
+    groups
         .into_iter()
-        .map(|(first, others)| match others[..] {
-            [] => Cow::Borrowed(first),
-            _ => Cow::Owned(first.joined_with(&others)),
-        })
+        .map(|group| join_group(group).into_owned())
+        .collect()
+}
+
+/// The worst finding gives the words.
+fn join_group<'a>((first, mut others): (&'a Finding, Vec<&'a Finding>)) -> Cow<'a, Finding> {
+    if others.is_empty() {
+        return Cow::Borrowed(first);
+    }
+    others.insert(0, first);
+    others.sort_by_key(|finding| Reverse((finding.severity, finding.harm())));
+    Cow::Owned(others[0].joined_with(&others[1..]))
 }
 
 /// Groups findings by key as `(first, others)`, in their original order. A finding without a key

@@ -5,6 +5,7 @@
 
 mod allow;
 mod assumptions;
+mod cause_sites;
 mod conflict;
 mod finding;
 mod finding_cache;
@@ -41,7 +42,7 @@ pub(crate) use fixes::trial::Trial;
 #[cfg(test)]
 pub(crate) use fixes::trial::try_edits;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
-pub(crate) use joined::{OutputBlockKey, group_by_key, join_findings};
+pub(crate) use joined::{OutputBlockKey, group_by_key, join_at_causes, join_findings};
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;
 pub(crate) use rules::stacks::apply_order::SPLIT_THE_CHANGE;

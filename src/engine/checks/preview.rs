@@ -13,7 +13,7 @@ pub(crate) fn preview_findings(
     before: &FindingsByFile,
     editor: &Settings,
 ) -> Vec<Finding> {
-    let old = before.in_file(&preview.path);
+    let old = before.with_relocated(&preview.path);
     let old = old.filter(|finding| !needs_no_stack(finding));
     let mut findings = Vec::from_iter(old.filter_map(|it| it.moved(&preview.path, preview.change)));
 

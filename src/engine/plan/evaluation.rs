@@ -5,6 +5,7 @@
 
 mod addresses;
 mod blocks;
+mod change_sources;
 mod computed;
 mod defaults;
 mod endpoint_objects;

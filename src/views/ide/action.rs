@@ -40,8 +40,12 @@ pub(crate) fn actions<'a>(
         .filter(|finding| *finding.location.path == *path && touches(finding.location.span));
     let mut lister = FixLister::new(snapshot);
     for finding in touching {
-        for fix in lister.fixes(finding) {
-            offer(fix, Some(finding));
+        for fix in lister.fixes(finding.original()) {
+            // At a call, a fix for the block would silently change the module of other stacks.
+            let edits_file = fix.edits.iter().any(|edit| *edit.location.path == *path);
+            if edits_file || !finding.is_relocated() {
+                offer(fix, Some(finding));
+            }
         }
     }
     if let Some(file) = snapshot.file(path) {
@@ -94,7 +98,7 @@ pub(crate) fn fix_all<'a>(
 ) -> Option<Fix> {
     let in_file = findings
         .into_iter()
-        .filter(|finding| *finding.location.path == *path);
+        .filter(|finding| *finding.location.path == *path && !finding.is_relocated());
     let mut lister = FixLister::new(snapshot);
     let safe = in_file.filter_map(|finding| lister.safe_fix(finding));
     merge_fixes(safe, path)

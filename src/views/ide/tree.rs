@@ -170,7 +170,10 @@ fn top_lines(snapshot: &Snapshot, findings: &FindingsByFile) -> Vec<TreeLine> {
         // Large gaps come first, because they explain why the other lists are short.
         lines.insert(if gaps.is_open { 0 } else { lines.len() }, gaps);
     }
-    lines.splice(..0, line_of_harms(&harmful_findings(findings.all())));
+    lines.splice(
+        ..0,
+        line_of_harms(&harmful_findings(findings.all_at_causes())),
+    );
     lines
 }
 
@@ -186,7 +189,7 @@ fn lines_below(
     };
     Some(match node {
         TreeNode::Harms => {
-            let harmful = harmful_findings(findings.all());
+            let harmful = harmful_findings(findings.all_at_causes());
             harmful.into_iter().map(line_of_harm).collect()
         }
         TreeNode::Gaps => coverage_report(snapshot)

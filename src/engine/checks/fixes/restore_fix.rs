@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
+use crate::engine::plan::LiteralEdit;
 use crate::engine::plan::rows::literal_edits;
-use crate::engine::plan::{Action, LiteralEdit, PlanReason, Stack, overlap_uses_of_row};
 use crate::identity::ResourceType;
-use crate::inputs::project::{RowId, StackId};
+use crate::inputs::project::StackId;
 use crate::language::syntax::string_literal;
 
 use super::trial::{removed_rows, try_edits};
@@ -28,7 +28,7 @@ pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) ->
         .get(at.stack)
         .filter(|stack| stack.plan.is_none())?;
     let recorded = &stack.record(at.row)?.row;
-    let edited = edited_arguments(stack, at.row);
+    let edited = stack.edited_arguments(at.row);
     if edited.is_empty() || removed_rows(stack).nth(MAX_REMOVALS).is_some() {
         return None;
     }
@@ -48,22 +48,6 @@ pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) ->
         let title = format!("Restore the recorded name {name:?} of {address}");
         Some(Fix::new(title, vec![edit]))
     })
-}
-
-/// The arguments whose new value may remove the object of a row that stays declared.
-fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
-    let change = &stack.rows[row].change;
-    match (change.action, change.reason()) {
-        (_, Some(PlanReason::Replaced(argument) | PlanReason::Renamed(argument))) => vec![argument],
-        (Action::Keep | Action::Update, _) => {
-            let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
-            let ending = uses.filter(|used| used.action == Action::Destroy);
-            ending
-                .flat_map(|used| used.rule().naming_arguments())
-                .collect()
-        }
-        _ => Vec::new(),
-    }
 }
 
 /// `None` if a text needs escapes, or is the default of a root variable, which may not count.

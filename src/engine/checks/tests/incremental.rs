@@ -310,7 +310,7 @@ fn changed_files(
 ) -> BTreeSet<Arc<Path>> {
     let both = before.files().chain(after.files()).map(|(path, _)| path);
     let changed = both.filter(|path| {
-        before.in_file(path).ne(after.in_file(path)) || edited_files.contains(*path)
+        before.with_relocated(path).ne(after.with_relocated(path)) || edited_files.contains(*path)
     });
     changed.cloned().collect()
 }

@@ -1,6 +1,7 @@
 //! Tests that concern several checks.
 
 mod allow_comments;
+mod cause_sites;
 mod harm_fixes;
 mod help_pages;
 mod incremental;

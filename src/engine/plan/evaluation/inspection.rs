@@ -36,6 +36,7 @@ pub(crate) struct InspectedValue {
 #[derive(Clone)]
 pub(crate) struct ReadInput {
     pub name: CompactString,
+    pub value: Value,
     pub location: Location,
     pub is_default: bool,
     /// Whether the user may pass another value, which no known file has.
@@ -144,21 +145,21 @@ impl Evaluation<'_> {
         values.collect()
     }
 
-    fn list_read_inputs(&self) -> Vec<ReadInput> {
+    pub(super) fn list_read_inputs(&self) -> Vec<ReadInput> {
         let symbols = self.symbol_values.borrow();
-        let mut variables = Vec::from_iter(symbols.keys().filter_map(|key| match key {
-            (instance, ModuleSymbol::Variable(name)) => Some((*instance, name)),
+        let mut variables = Vec::from_iter(symbols.iter().filter_map(|(key, value)| match key {
+            (instance, ModuleSymbol::Variable(name)) => Some((*instance, name, value.as_ref()?)),
             _ => None,
         }));
-        variables.sort();
+        variables.sort_by_key(|&(instance, name, _)| (instance, name));
         variables
             .into_iter()
-            .filter_map(|(instance, name)| self.find_input(instance, name))
+            .filter_map(|(instance, name, value)| self.find_input(instance, name, value))
             .collect()
     }
 
     /// `None` if no known text sets the variable, or if its call only passes on another variable.
-    fn find_input(&self, instance: InstanceId, name: &str) -> Option<ReadInput> {
+    fn find_input(&self, instance: InstanceId, name: &str, value: &Value) -> Option<ReadInput> {
         let node = &self.tree.nodes()[self.module_node(instance)];
         let given = match &node.caller {
             Some((_, call)) => call.attribute(name).map(|argument| {
@@ -180,6 +181,7 @@ impl Evaluation<'_> {
         })?;
         Some(ReadInput {
             name: name.into(),
+            value: value.clone(),
             location,
             is_default,
             is_overridable: node.caller.is_none()

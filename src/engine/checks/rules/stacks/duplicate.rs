@@ -120,7 +120,17 @@ pub(crate) fn findings(
         let causes = further.flat_map(|it| it.causes.iter());
         finding.further_sources = causes.map(|cause| cause.stack).collect();
         let parties = own.iter().map(|claim| claim.row.into());
-        finding.with_conflict(snapshot, conflict, parties.collect())
+        finding
+            .with_conflict(snapshot, conflict, parties.collect())
+            .with_site_titles(|row| {
+                let own = DuplicateWording {
+                    row,
+                    conflict: group.conflict_of(row),
+                    facts: String::new(),
+                    ..wording
+                };
+                Some(own.finding().title)
+            })
     };
     let blocks = claims_by_block(group, &claims);
     blocks.into_iter().map(to_finding).collect()

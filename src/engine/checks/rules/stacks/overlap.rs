@@ -37,13 +37,24 @@ pub(super) fn findings(
 ) -> Vec<Finding> {
     let conflicts = conflicts.iter();
     let conflicts = conflicts.filter(|conflict| conflict.relation() == Some(relation));
-    let wordings = conflicts.filter_map(|conflict| OverlapWording::new(snapshot, conflict));
+    let wordings = conflicts
+        .clone()
+        .filter_map(|conflict| OverlapWording::new(snapshot, conflict));
     let findings = join_by_block(wordings).into_iter().filter_map(|wording| {
         let conflict = Conflict {
             causes: wording.causes[..].into(),
             ..wording.conflict.clone()
         };
-        Some(describe(&wording)?.with_conflict(snapshot, &conflict, wording.causes))
+        let finding = describe(&wording)?.with_conflict(snapshot, &conflict, wording.causes);
+        Some(finding.with_site_titles(|row| {
+            if row == wording.cause {
+                return None;
+            }
+            let own = conflicts
+                .clone()
+                .find(|it| it.causing_row() == Some(row) && it.harm == conflict.harm)?;
+            Some(describe(&OverlapWording::new(snapshot, own)?)?.title)
+        }))
     });
     findings.collect()
 }

@@ -1,0 +1,36 @@
+//! Annotations are at the cause of harm. Reports keep the block of the resource.
+
+use super::{json, run};
+use crate::support::{example::Example, terraform::write_files};
+
+#[test]
+fn a_copied_module_call_gets_the_annotation() {
+    let workspace = Example::empty();
+    write_files(workspace.root(), include_str!("../editors/session.txt"));
+    workspace.write("b/store.tf", workspace.read("a/store.tf"));
+    let check = |format| run(workspace.root(), &["check", "--format", format]);
+
+    let github = check("github").out;
+    assert_eq!(github.lines().count(), 1, "{github}");
+    assert!(
+        github.starts_with("::error file=b/store.tf,line=1,"),
+        "{github}"
+    );
+    assert!(
+        github.contains("because a has this bucket (and 1 more resource)"),
+        "{github}"
+    );
+    assert!(
+        github.contains("a/store.tf:1: the module call of a"),
+        "{github}"
+    );
+    assert_eq!(json(&check("gitlab"))[0]["location"]["path"], "b/store.tf");
+
+    let report = json(&check("json"));
+    let paths = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|finding| &finding["path"]);
+    assert_eq!(Vec::from_iter(paths), ["modules/store/main.tf"; 2]);
+}
