@@ -40,7 +40,7 @@ pub(crate) use discovery::stack_trees::StackTrees;
 pub(crate) use discovery::tool::{StackTool, lock_file_tool, version_file_tool};
 pub(crate) use discovery::tree::{ModuleNode, ResourceId};
 pub use discovery::tree::{ModuleTree, NodeId, ProviderLookup};
-pub(crate) use loading::disk::list_all_files;
+pub(crate) use loading::disk::{list_all_files, real_path};
 pub(crate) use loading::file_patterns::PatternMatcher;
 pub(crate) use loading::missing_content::MissingContent;
 pub(crate) use loading::paths::{is_editable, is_module_file};

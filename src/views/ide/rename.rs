@@ -14,12 +14,14 @@ mod outputs;
 mod refusal;
 mod root_variables;
 mod selections;
+mod state_mocks;
 mod state_readers;
 #[cfg(test)]
 mod tests;
 mod unit_readers;
 mod units;
 mod variables;
+mod workflows;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -155,6 +157,7 @@ impl<'a> Renamer<'a> {
     fn rename_module_symbol(&mut self, directory: &'a Path) -> Outcome {
         self.rename_within_modules(directory)?;
         self.check_units()?;
+        self.note_workflows();
         match self.namespace {
             Namespace::Local | Namespace::Ephemeral(_) => Ok(()),
             Namespace::Data(_) => self.rename_in_addresses().map(drop),

@@ -13,7 +13,7 @@ use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::LazyStack;
 use crate::inputs::config::{ConfigFile, MergedBlock, Module, is_test_file};
-use crate::inputs::project::{NodeId, is_module_file, source_directory};
+use crate::inputs::project::{NodeId, is_module_file, real_path, source_directory};
 use crate::language::eval::Location;
 use crate::language::syntax::{Body, NestedBlock};
 use crate::views::ide::file_syntax::read_body;
@@ -114,7 +114,17 @@ impl<'a> CodeIndex<'a> {
         let root = above.find(|it| self.is_module(it)).unwrap_or(directory);
         let source =
             (block.body.blocks("module")).find_map(|it| it.body.attribute("source")?.literal());
-        normalize(&root.join(source.map_or(".", |(source, _)| source)))
+        self.follow_links(normalize(
+            &root.join(source.map_or(".", |(source, _)| source)),
+        ))
+    }
+
+    /// The workspace lists a module only under its real path, but a `source` can lead through a link.
+    fn follow_links(&self, directory: PathBuf) -> PathBuf {
+        if self.is_module(&directory) {
+            return directory;
+        }
+        real_path(&self.snapshot.root, &directory).unwrap_or(directory)
     }
 
     pub fn is_module(&self, directory: &Path) -> bool {
@@ -221,7 +231,7 @@ impl<'a> CodeIndex<'a> {
             caller,
             name,
             block: module.calls.get(name)?,
-            called: source_directory(module, source)?,
+            called: self.follow_links(source_directory(module, source)?),
         };
         modules
             .all(|other| other.call_source(name) == Some(source))

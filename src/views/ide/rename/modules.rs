@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::base::files::file_name;
 use crate::engine::analysis::ModuleNodeRef;
 use crate::engine::plan::LazyStack;
-use crate::inputs::project::{StackId, is_editable, is_module_file, source_patterns};
+use crate::inputs::project::{StackId, is_editable, is_module_file, real_path, source_patterns};
 use crate::views::ide::namespace::{Namespace, list_declarations};
 
 use super::Renamer;
@@ -37,6 +37,20 @@ impl<'a> Renamer<'a> {
         }
         if self.declarations.is_empty() {
             return Err(Obstacle::Undeclared.into());
+        }
+        self.check_linked_directories()
+    }
+
+    /// A unit or an open document can have the same files under a second path, with its own users.
+    fn check_linked_directories(&self) -> Outcome {
+        let resolve = |directory: &Path| real_path(&self.snapshot.root, directory);
+        let own = Vec::from_iter(self.directories.iter().filter_map(|it| resolve(it)));
+        for other in self.index.directories() {
+            if !self.directories.contains(other)
+                && resolve(other).is_some_and(|it| own.contains(&it))
+            {
+                return Err(Obstacle::SharedText(self.snapshot.relative(other)).into());
+            }
         }
         Ok(())
     }

@@ -16,6 +16,7 @@ use super::Renamer;
 use super::code_index::has_word;
 use super::refusal::{Obstacle, Outcome};
 use super::selections::{AttributeSelection, Route, RouteStep, find_selections, written_keys};
+use super::state_mocks::MockedReader;
 
 /// Whether a data source reads a state that has the renamed output.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,6 +98,15 @@ impl<'a> Renamer<'a> {
                     .certain_if(state_match == StateMatch::Always);
                 self.visit_reads(find_selections(&code, route))?;
             }
+            let is_certain =
+                state_match == StateMatch::Always && instances == RouteStep::to_instances(block);
+            self.rename_in_state_mocks(&MockedReader {
+                directory,
+                kind,
+                name,
+                source,
+                is_certain,
+            })?;
             if let Some(defaults) = block.attribute("defaults") {
                 let mut keys = written_keys(&defaults.value).into_iter();
                 if keys.any(|key| key.is_none_or(|(name, _)| name == self.old || name == self.new))

@@ -2,6 +2,7 @@
 
 mod modules;
 mod moves;
+mod other_users;
 mod stacks;
 
 use regex::Regex;
