@@ -11,10 +11,10 @@ use crate::engine::plan::{LazyStack, Stacks};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::{
-    BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitFiles, UnitQuestion,
+    BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitAnswer, UnitFiles, UnitQuestion,
     may_be_terragrunt_file,
 };
-use crate::language::eval::{Location, Value};
+use crate::language::eval::Location;
 
 use super::Snapshot;
 use super::snapshot::PathMap;
@@ -187,7 +187,7 @@ impl Snapshot {
         &self,
         stacks: &[StackId],
         question: UnitQuestion,
-    ) -> Vec<(StackId, Value)> {
+    ) -> Vec<(StackId, UnitAnswer)> {
         let units = stacks
             .iter()
             .filter_map(|it| Some((*it, self.stacks.lazy(*it).unit.as_deref()?)));

@@ -128,6 +128,8 @@ pub(crate) struct Evaluation<'a> {
     is_inspection: bool,
     /// For the inspection of a unit: its `inputs`, with a mark on each secret.
     marked_inputs: Option<Value>,
+    /// For an inspection: whether an argument of a resource stood in for its attribute.
+    has_read_argument: Cell<bool>,
     /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
     rehearsed_inputs: Option<Value>,
 }
@@ -180,6 +182,7 @@ impl<'a> Evaluation<'a> {
             limits: Rc::default(),
             is_inspection: false,
             marked_inputs: None,
+            has_read_argument: Cell::new(false),
             rehearsed_inputs: None,
         }
     }

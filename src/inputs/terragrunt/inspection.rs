@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use dashmap::DashMap;
+use parking_lot::Mutex;
 
 use crate::base::text::secrets::holds_secret;
-use crate::language::eval::Value;
+use crate::language::eval::{Location, Marks, Value};
 use crate::language::syntax::Expression;
 
 use super::scope::FileScope;
@@ -24,12 +25,24 @@ pub(crate) enum UnitQuestion<'a> {
     Expression(&'a Path, &'a Expression),
 }
 
+/// The name of a function without a known result, and its call.
+type UnknownCall = (Box<str>, Location);
+
+/// The answer to a [`UnitQuestion`] in one unit.
+pub(crate) struct UnitAnswer {
+    pub value: Value,
+    /// The calls that make it unknown, sorted.
+    pub unknown_calls: Vec<UnknownCall>,
+}
+
 pub(super) struct UnitInspection<'a> {
     question: UnitQuestion<'a>,
     /// Those of all inspected units, because units share the files that they read.
     pub(super) secret_texts: Vec<String>,
     /// By the directory of the unit or of the stack file.
-    pub(super) values: DashMap<PathBuf, Value>,
+    values: DashMap<PathBuf, Value>,
+    /// By the number of their mark.
+    unknown_calls: Mutex<Vec<UnknownCall>>,
 }
 
 impl<'a> UnitInspection<'a> {
@@ -46,7 +59,34 @@ impl<'a> UnitInspection<'a> {
             question,
             secret_texts: Vec::from_iter(texts),
             values: DashMap::new(),
+            unknown_calls: Mutex::default(),
         }
+    }
+
+    pub(super) fn mark_unknown_call(&self, call: UnknownCall) -> Marks {
+        let mut calls = self.unknown_calls.lock();
+        let number = calls.iter().position(|known| *known == call);
+        Marks::unknown_reference(number.unwrap_or_else(|| {
+            calls.push(call);
+            calls.len() - 1
+        }))
+    }
+
+    pub(super) fn find_answer(&self, directory: &Path) -> Option<UnitAnswer> {
+        let value = self
+            .values
+            .get(directory)?
+            .hidden_by_content(&self.secret_texts);
+        let (calls, numbers) = (
+            self.unknown_calls.lock(),
+            value.all_marks().reference_numbers(),
+        );
+        let mut unknown_calls = Vec::from_iter(numbers.map(|number| calls[number].clone()));
+        unknown_calls.sort();
+        Some(UnitAnswer {
+            value,
+            unknown_calls,
+        })
     }
 
     pub(super) fn record_inputs(&self, unit: &Unit) {

@@ -8,7 +8,7 @@ use crate::base::files::normalize;
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::language::eval::{
-    Budget, EvalResult, Location, ResolvedReference, Scope, Value, ValueEntry, evaluate,
+    Budget, EvalResult, Location, Marks, ResolvedReference, Scope, Value, ValueEntry, evaluate,
 };
 use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
@@ -332,6 +332,15 @@ impl Scope for FileScope<'_> {
 
     fn is_inspection(&self) -> bool {
         self.context.shared.inspection.is_some()
+    }
+
+    fn mark_unknown_call(&self, name: &str, span: Span) -> Marks {
+        match self.context.shared.inspection {
+            Some(inspection) => {
+                inspection.mark_unknown_call((name.into(), self.file.location(span)))
+            }
+            None => Marks::default(),
+        }
     }
 
     fn secret_texts(&self) -> &[String] {

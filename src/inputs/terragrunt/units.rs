@@ -14,13 +14,13 @@ use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
-use crate::language::eval::{Location, Value};
+use crate::language::eval::Location;
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
 use super::gap::UnitGap;
-use super::inspection::{UnitInspection, UnitQuestion};
+use super::inspection::{UnitAnswer, UnitInspection, UnitQuestion};
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
 
@@ -325,7 +325,7 @@ impl UnitFiles {
         root: &Path,
         units: &[&Unit],
         question: UnitQuestion,
-    ) -> Vec<Option<Value>> {
+    ) -> Vec<Option<UnitAnswer>> {
         let inspection = UnitInspection::new(question, units);
         let mut shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
         shared.inspection = Some(&inspection);
@@ -335,10 +335,6 @@ impl UnitFiles {
             .into_par_iter()
             .flat_map_iter(|path| EntryFile::read(&shared, path).units)
             .for_each(|unit| inspection.record_inputs(&unit));
-        let value = |directory: &Path| {
-            let value = inspection.values.get(directory)?;
-            Some(value.hidden_by_content(&inspection.secret_texts))
-        };
         let levels = match question {
             // A stack file has one value for all units below it.
             UnitQuestion::Expression(file, _) if file_name(file) == STACK_FILE => usize::MAX,
@@ -346,7 +342,12 @@ impl UnitFiles {
         };
         units
             .iter()
-            .map(|unit| unit.directory.ancestors().take(levels).find_map(value))
+            .map(|unit| {
+                unit.directory
+                    .ancestors()
+                    .take(levels)
+                    .find_map(|it| inspection.find_answer(it))
+            })
             .collect()
     }
 

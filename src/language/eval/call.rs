@@ -30,7 +30,9 @@ impl Evaluator<'_> {
         }
         if self.scope.has_function(name) {
             let value = match self.eval_arguments(call, frame)? {
-                Some(arguments) => self.scope.call(name, &arguments)?,
+                Some(arguments) => {
+                    self.explain_call(name, &arguments, span, self.scope.call(name, &arguments)?)
+                }
                 None => self.unsupported(),
             };
             return Ok(match self.budget.measure(&value) {
@@ -39,7 +41,7 @@ impl Evaluator<'_> {
             });
         }
         let Some(function) = functions::find(name) else {
-            return Ok(self.unsupported());
+            return Ok(self.explain_call(name, &[], span, self.unsupported()));
         };
         let (function, call) = fuse_calls(name, call).unwrap_or((function, call));
         let Some(arguments) = self.eval_arguments(call, frame)? else {
@@ -51,12 +53,17 @@ impl Evaluator<'_> {
             }
             Ok(self.fill_origins(self.apply_function(function, arguments)?, span))
         };
-        match large_encoded_text(call, &arguments) {
+        let inspected = self.scope.is_inspection().then(|| arguments.clone());
+        let result = match large_encoded_text(call, &arguments) {
             Some((name, text)) => {
                 let (decoder, source) = ((name, Some(self.location(span))), shared_source(text));
                 self.decode_once(decoder, &source, || apply(arguments))
             }
             None => apply(arguments),
+        };
+        match inspected {
+            Some(arguments) => Ok(self.explain_call(&call.name.text, &arguments, span, result?)),
+            None => result,
         }
     }
 

@@ -28,6 +28,7 @@ mod traversal;
 pub mod types;
 mod unconverted;
 mod unify;
+mod unknown_calls;
 pub mod value;
 
 pub use budget::Budget;

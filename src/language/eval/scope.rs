@@ -34,6 +34,11 @@ pub trait Scope {
         Marks::default()
     }
 
+    /// For an inspection: the same for a function that gives no result, although its arguments are known.
+    fn mark_unknown_call(&self, _name: &str, _span: Span) -> Marks {
+        Marks::default()
+    }
+
     /// The budget that this evaluation shares with others. Without one, it gets its own.
     fn budget(&self) -> Option<&Budget> {
         None

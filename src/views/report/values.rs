@@ -10,7 +10,7 @@ use crate::base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
 use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::plan::{InspectedExpression, InspectedValue, LazyStack};
+use crate::engine::plan::{InspectedExpression, InspectedValue, LazyStack, UnknownReference};
 use crate::identity::stand_in::has_stand_in;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{NodeId, StackId};
@@ -24,8 +24,10 @@ use super::phrases::Markup;
 const MAX_NODES: usize = 500;
 /// The most instances of one module node that are evaluated.
 const MAX_INSTANCES: usize = 20;
-/// In characters. A longer value is cut.
+/// In characters. A hover cuts a longer value.
 const MAX_VALUE_LENGTH: usize = 200;
+/// The characters that a cut value keeps before its first difference.
+const CONTEXT_LENGTH: usize = 40;
 /// The most variables that a line names.
 const MAX_INPUTS: usize = 3;
 
@@ -73,7 +75,7 @@ impl<'a> ValueReport<'a> {
                 snapshot.stacks.lazy(at.stack).inspect(
                     at.node,
                     inspected,
-                    inputs.get(&at.stack),
+                    inputs.get(&at.stack).map(|answer| &answer.value),
                     MAX_INSTANCES + 1,
                 ),
             )
@@ -117,9 +119,16 @@ impl<'a> ValueReport<'a> {
         let mut report = Self::new(snapshot, subject, stacks.len());
         let evaluated = &stacks[..stacks.len().min(MAX_NODES)];
         let question = UnitQuestion::Expression(&file.path, expression);
-        for (stack, value) in snapshot.inspect_units(evaluated, question) {
-            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), subject, &value);
-            report.add_stack(stack, vec![value.into()], Marks::default());
+        for (stack, answer) in snapshot.inspect_units(evaluated, question) {
+            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), subject, &answer.value);
+            let calls = answer.unknown_calls.into_iter();
+            let value = InspectedValue {
+                unknown_references: calls
+                    .map(|(name, at)| UnknownReference::from_call(&name, at))
+                    .collect(),
+                ..value.into()
+            };
+            report.add_stack(stack, vec![value], Marks::default());
         }
         report
     }
@@ -183,9 +192,16 @@ impl<'a> ValueReport<'a> {
         }
     }
 
-    fn add_stack(&mut self, stack: StackId, values: Vec<InspectedValue>, marks: Marks) {
+    fn add_stack(&mut self, stack: StackId, mut values: Vec<InspectedValue>, marks: Marks) {
+        for inspected in &mut values {
+            inspected.value = self.hide_secrets(&inspected.value, marks);
+        }
         self.unused.extend(values.is_empty().then_some(stack));
-        let texts = Vec::from_iter(values.iter().map(|it| self.preview(&it.value, marks)));
+        let texts = Vec::from_iter(
+            values
+                .iter()
+                .map(|it| self.snapshot.stacks.hide_sensitive_ids(it.value.preview())),
+        );
         let has_one_value = texts.iter().all(|text| *text == texts[0]);
         for (value, text) in values.into_iter().zip(texts) {
             let user = if has_one_value {
@@ -213,17 +229,35 @@ impl<'a> ValueReport<'a> {
         }
     }
 
-    fn preview(&self, value: &Value, marks: Marks) -> String {
+    fn hide_secrets(&self, value: &Value, marks: Marks) -> Value {
         let real = value.map_all(&mut |part| match part.as_text() {
             Some(text) if has_stand_in(text) => Value::unknown().with_marks(part.marks),
             _ => part,
         });
-        let text = real
-            .hidden_by_content(&[])
+        real.hidden_by_content(&[])
             .hidden_by_name(&self.subject)
             .with_marks(marks)
-            .preview();
-        self.snapshot.stacks.hide_sensitive_ids(text)
+    }
+
+    /// The values of the shown lines. If a hover must cut them, it keeps the parts that differ.
+    fn shown_values(&self, markup: Markup) -> Vec<String> {
+        let lines = &self.lines[..self.lines.len().min(MAX_NAMES)];
+        let is_long = |text: &str| text.chars().nth(MAX_VALUE_LENGTH).is_some();
+        if matches!(markup, Markup::Plain) || !lines.iter().any(|line| is_long(&line.value)) {
+            return lines.iter().map(|line| line.value.clone()).collect();
+        }
+        let values = lines.iter().map(|line| &line.first.value);
+        let maps = Vec::from_iter(
+            values
+                .clone()
+                .filter(|it| !it.entries().is_empty() && !it.is_sensitive()),
+        );
+        let texts = values.map(|value| value.preview_differences(&maps));
+        let texts = Vec::from_iter(texts.map(|it| self.snapshot.stacks.hide_sensitive_ids(it)));
+        texts
+            .iter()
+            .map(|text| cut_at_difference(text, &texts))
+            .collect()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -236,8 +270,8 @@ impl<'a> ValueReport<'a> {
         lines.extend(
             self.lines
                 .iter()
-                .take(MAX_NAMES)
-                .map(|it| self.describe_line(it, markup, link)),
+                .zip(self.shown_values(markup))
+                .map(|(line, value)| self.describe_line(line, &value, markup, link)),
         );
         if let Some(omitted @ 1..) = self.lines.len().checked_sub(MAX_NAMES) {
             lines.push(format!("and {}", count_noun(omitted, "more value")));
@@ -256,16 +290,13 @@ impl<'a> ValueReport<'a> {
         lines
     }
 
-    fn describe_line(&self, line: &ValueLine, markup: Markup, link: Linker) -> String {
+    fn describe_line(&self, line: &ValueLine, value: &str, markup: Markup, link: Linker) -> String {
         let users = join_first(
             1,
             line.users.len(),
             line.users.iter().map(|it| markup.code(it)),
         );
-        let mut text = format!(
-            "{} in {users}",
-            markup.code(shorten(&line.value, MAX_VALUE_LENGTH))
-        );
+        let mut text = format!("{} in {users}", markup.code(value));
         if let Some(cause) = line
             .first
             .unknown_references
@@ -279,6 +310,9 @@ impl<'a> ValueReport<'a> {
             );
         } else if let Some(sources) = self.describe_sources(&line.first, markup, link) {
             text += &format!(", from {sources}");
+        }
+        if line.first.is_configured {
+            text += "; as configured, but the provider may store another spelling";
         }
         if !line.overridable.is_empty() {
             let names = line.overridable.iter().map(|name| markup.code(name));
@@ -335,7 +369,7 @@ impl<'a> ValueReport<'a> {
             });
             let causes = line.first.unknown_references.iter();
             json!({
-                "value": shorten(&line.value, MAX_VALUE_LENGTH),
+                "value": line.value,
                 "stacks": line.users,
                 "inputs": Vec::from_iter(inputs),
                 "overridable": line.overridable,
@@ -343,6 +377,24 @@ impl<'a> ValueReport<'a> {
             })
         });
         json!({ "values": Vec::from_iter(lines), "partial": self.is_partial })
+    }
+}
+
+/// Shortens a text. It also loses its start if it would then look like another one.
+fn cut_at_difference(text: &str, all: &[String]) -> String {
+    let others = all.iter().filter(|other| *other != text);
+    let common = others.map(|other| {
+        text.chars()
+            .zip(other.chars())
+            .take_while(|(a, b)| a == b)
+            .count()
+    });
+    match common.max() {
+        Some(length @ MAX_VALUE_LENGTH..) => {
+            let rest = String::from_iter(text.chars().skip(length - CONTEXT_LENGTH));
+            format!("…{}", shorten(&rest, MAX_VALUE_LENGTH))
+        }
+        _ => shorten(text, MAX_VALUE_LENGTH),
     }
 }
 

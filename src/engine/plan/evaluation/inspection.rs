@@ -30,6 +30,8 @@ pub(crate) struct InspectedValue {
     /// The variables that the evaluation has read, those of the root module first.
     pub inputs: Vec<ReadInput>,
     pub unknown_references: Vec<UnknownReference>,
+    /// Whether it uses the argument of a resource. The provider may store another spelling.
+    pub is_configured: bool,
 }
 
 /// A variable, and the text that sets it.
@@ -51,6 +53,7 @@ impl From<Value> for InspectedValue {
             value,
             inputs: Vec::new(),
             unknown_references: Vec::new(),
+            is_configured: false,
         }
     }
 }
@@ -102,6 +105,8 @@ impl Evaluation<'_> {
         // Afterwards, the cache lists the variables that this instance has read.
         self.symbol_values.take();
         self.attribute_values.take();
+        self.repeated_values.take();
+        self.has_read_argument.set(false);
         let scope = EvaluationScope {
             evaluation: self,
             instance: *instance,
@@ -138,6 +143,7 @@ impl Evaluation<'_> {
                 module: module.clone(),
                 key: repetition.key().cloned(),
                 inputs: self.list_read_inputs(),
+                is_configured: self.has_read_argument.get() && value.is_known(),
                 unknown_references: self.unknown_references(value.all_marks()),
                 value,
             }

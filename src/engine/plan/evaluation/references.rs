@@ -128,6 +128,7 @@ impl Evaluation<'_> {
         let mut value = self.evaluate(instance, repetition, argument);
         if self.is_inspection {
             value = value.hidden_by_name(attribute);
+            self.has_read_argument.set(true);
         }
         // Providers keep strings, unless the attribute has another type. They may complete other
         // values.

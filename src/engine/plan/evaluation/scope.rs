@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::base::files::{clean_path, is_encrypted};
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
+use crate::engine::plan::model::UnknownReference;
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::packages::package_root;
@@ -99,6 +100,13 @@ impl Scope for EvaluationScope<'_> {
 
     fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
         self.collect_reference(root, names, span)
+    }
+
+    fn mark_unknown_call(&self, name: &str, span: Span) -> Marks {
+        self.collect_unknown(UnknownReference::from_call(
+            name,
+            Location::new(&self.file.path, span),
+        ))
     }
 
     fn budget(&self) -> Option<&Budget> {

@@ -41,9 +41,13 @@ impl EvaluationScope<'_> {
         if self.evaluation.unknown_references.borrow().is_none() {
             return Marks::default();
         }
-        let Some(unknown) = self.find_reason(root, names, span) else {
-            return Marks::default();
-        };
+        let unknown = self.find_reason(root, names, span);
+        unknown
+            .map(|it| self.collect_unknown(it))
+            .unwrap_or_default()
+    }
+
+    pub(super) fn collect_unknown(&self, unknown: UnknownReference) -> Marks {
         let mut collected = self.evaluation.unknown_references.borrow_mut();
         let collected = collected.get_or_insert_default();
         let number = collected.iter().position(|known| *known == unknown);

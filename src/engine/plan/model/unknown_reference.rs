@@ -12,6 +12,16 @@ pub struct UnknownReference {
     pub reason: UnknownReason,
 }
 
+impl UnknownReference {
+    pub(crate) fn from_call(function: &str, location: Location) -> Self {
+        Self {
+            reference: format!("{function}(…)").into(),
+            location,
+            reason: UnknownReason::Function,
+        }
+    }
+}
+
 /// Why the value of a reference is unknown.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum UnknownReason {
@@ -29,6 +39,8 @@ pub enum UnknownReason {
     Undeclared,
     /// `terraform.workspace`.
     RuntimeValue,
+    /// A function that needs the time, the environment or a missing file, or is not supported.
+    Function,
 }
 
 impl std::fmt::Display for UnknownReason {
@@ -44,6 +56,7 @@ impl std::fmt::Display for UnknownReason {
             UnknownReason::ProviderValue => "is known only to the provider",
             UnknownReason::UnknownInstances => "depends on unknown instances",
             UnknownReason::UnreadModule => "belongs to a module that was not read",
+            UnknownReason::Function => "has no result that gantrycd-ls can compute",
             UnknownReason::Undeclared => "is not declared",
             UnknownReason::RuntimeValue => "is known only when Terraform runs",
         })

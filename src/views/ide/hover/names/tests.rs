@@ -214,6 +214,66 @@ fn a_value_is_short_and_stays_text() {
 }
 
 #[test]
+fn long_values_show_their_differences() {
+    let text = r#"
+#- a/main.tf
+resource "x_y" "a" {
+  count = 2
+  map   = { a = "LONG", b = { same = 1, size = count.index } }
+  list  = ["LONG", count.index]
+}
+locals { whole = "LONG" }
+"#;
+    let long = "x".repeat(300);
+    let text = text.replace("LONG", &long);
+    check(
+        &text,
+        &[
+            ("map", "\n{ b = { size = 1, … }, … } in a [1]"),
+            ("list", r#"xx", 1] in a [1]"#),
+        ],
+    );
+    let snapshot = fixture::Fixture::new(&text).snapshot();
+    let report = crate::views::report::ValueReport::find(&snapshot, "local.whole", None).unwrap();
+    assert!(report.to_text().contains(&long) && report.to_json().to_string().contains(&long));
+}
+
+#[test]
+fn an_uncertain_value_has_its_reason() {
+    let text = r#"
+#- a/main.tf
+variable "unset" {}
+resource "aws_route53_zone" "x" { name = "Ids.example." }
+locals {
+  stamped = upper("a-${timestamp()}")
+  missing = file("none.txt")
+  partly  = format("logs-%s-%d%%", var.unset, 7)
+  padded  = format("logs-%5s", var.unset)
+  domain  = aws_route53_zone.x.name
+}
+#- a/.terraform.lock.hcl
+#- unit/terragrunt.hcl
+terraform { source = "../m" }
+locals { user = lower(get_env("USER")) }
+#- m/main.tf
+"#;
+    check(
+        text,
+        &[
+            (
+                "stamped",
+                "unknown in a: [timestamp(…)](a/main.tf:4) has no result",
+            ),
+            ("missing", "unknown in a: [file(…)]"),
+            ("partly", r#""logs-${…}-7%" in a: [var.unset]"#),
+            ("padded", "unknown in a: [var.unset]"),
+            ("domain", "; as configured"),
+            ("user", "unknown in unit: [get_env(…)]"),
+        ],
+    );
+}
+
+#[test]
 fn terragrunt_has_a_value_in_each_unit() {
     let text = r#"
 #- env.hcl
