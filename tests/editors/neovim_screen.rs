@@ -71,6 +71,19 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.wait_until("the hover does not repeat the harm", |screen| {
         screen.matches("destroys a bucket of live/legacy").count() == 1
     });
+
+    editor.press(&[
+        "0j:lua vim.diagnostic.config({ virtual_lines = true })",
+        "Enter",
+        "u",
+    ]);
+    editor.wait_until("the harm is undone", |screen| {
+        !screen.contains("destroys a bucket")
+    });
+    editor.press(&[":3s/uploads/files/", "Enter"]);
+    editor.wait_until("virtual lines do not repeat the harm", |screen| {
+        screen.contains("help: ") && screen.matches("destroys a bucket of live/legacy").count() == 1
+    });
 }
 
 /// Lists the references at the cursor, and closes the list.

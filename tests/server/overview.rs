@@ -128,11 +128,8 @@ fn the_status_and_the_tree_name_the_harm_first() {
         ["harms", "1 destruction"]
     );
     let harm = &request_tree(&mut client, Some(&first["id"]))[0];
-    assert_eq!(
-        harm["label"],
-        "The next apply destroys a bucket of live/account"
-    );
-    assert_eq!(harm["description"], "live/legacy");
+    assert_eq!(harm["label"], "live/legacy: bucket customer_uploads");
+    assert_eq!(harm["description"], "destroys a bucket of live/account");
 
     let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
     client.edit(LEGACY, 3, &[([3, 0, 3, 0], forget)]);

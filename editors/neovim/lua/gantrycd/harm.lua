@@ -8,13 +8,23 @@ local NAMESPACE = vim.api.nvim_create_namespace('gantrycd.harm')
 ---@type string[]
 local HIGHLIGHTS = { 'DiagnosticError', 'DiagnosticWarn', 'DiagnosticInfo', 'DiagnosticHint' }
 
+--- Whether Neovim itself prints all diagnostics on lines of their own.
+---@return boolean
+local function has_virtual_lines()
+  local option = vim.diagnostic.config().virtual_lines
+  if type(option) == 'table' then
+    return not option.current_line and not option.severity
+  end
+  return option == true
+end
+
 ---@param buffer integer
 local function draw(buffer)
   if not vim.api.nvim_buf_is_loaded(buffer) then
     return
   end
   vim.api.nvim_buf_clear_namespace(buffer, NAMESPACE, 0, -1)
-  if not vim.diagnostic.is_enabled({ bufnr = buffer }) then
+  if not vim.diagnostic.is_enabled({ bufnr = buffer }) or has_virtual_lines() then
     return
   end
   local last_line = vim.api.nvim_buf_line_count(buffer) - 1

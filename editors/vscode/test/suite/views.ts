@@ -45,7 +45,7 @@ export const views: Test[] = [
       const editor = await open('live/legacy/main.tf');
       await editor.edit(edit => edit.insert(new vscode.Position(4, 12), 'new-'));
       await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction  $(layers)'));
-      await eventually(() => findNode('Next apply', 'The next apply destroys a bucket of live/account'));
+      await eventually(() => findNode('Next apply', 'live/legacy: bucket customer_uploads'));
       await vscode.commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
       await waitUntil('the end of the harm', () => status.text.startsWith('$(layers)'));
     },

@@ -4,6 +4,7 @@ use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::claims::{Duplicate, RowRef, StackDependency};
+use crate::identity::{Address, object_noun};
 use crate::inputs::project::StackInput;
 use crate::views::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
@@ -25,12 +26,30 @@ pub(super) fn line_of_harms(findings: &[&Finding]) -> Option<TreeLine> {
     })
 }
 
+/// A side bar is narrow, and most titles start with the same words. So the resource comes first.
 pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
+    let mut label = finding.stack_name().unwrap_or_default().to_owned();
+    if let Some(text) = &finding.address {
+        label += &match Address::parse(text) {
+            Some(address) => {
+                let key = address.key.map(|key| key.to_string()).unwrap_or_default();
+                format!(
+                    ": {} {}{key}",
+                    object_noun(&address.resource_type),
+                    address.name
+                )
+            }
+            None => format!(": {text}"),
+        };
+    }
     TreeLine {
-        description: finding.stack_name().unwrap_or_default().to_owned(),
+        description: finding
+            .title
+            .trim_start_matches("The next apply ")
+            .to_owned(),
         tooltip: finding.multiline_message(),
         location: Some(finding.location.clone()),
-        ..TreeLine::new(TreeLineKind::Harm, &finding.title, None)
+        ..TreeLine::new(TreeLineKind::Harm, &label, None)
     }
 }
 
