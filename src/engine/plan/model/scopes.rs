@@ -71,6 +71,8 @@ pub(crate) struct NewName {
     pub block: ResourceId,
     pub address: Address,
     pub name: UniqueName,
+    /// For a slot: the arguments that make its key.
+    pub arguments: Box<[&'static str]>,
     /// The provider configuration, if the name needs an unknown part of its placement.
     pub configuration: Option<u64>,
     /// The setting that would give the scope, if the name needs it.

@@ -125,7 +125,10 @@ impl<'a, 'c> NameReader<'a, 'c> {
             let adopts = ResourceType::find(&rule.resource_type).adopts(&source);
             let name = self.new_name(UniqueName::Slot(key), fails && adopts == Some(false));
             if name.is_exclusive || name.missing_scope.is_some() {
-                names.push(name);
+                names.push(NewName {
+                    arguments: rule.naming_arguments().collect(),
+                    ..name
+                });
             }
         }
     }
@@ -137,6 +140,7 @@ impl<'a, 'c> NameReader<'a, 'c> {
             block: self.block,
             address: self.address.clone(),
             name,
+            arguments: Box::default(),
             configuration: (unknown.scope || unknown.other_placement)
                 .then(|| self.hash_configuration()),
             missing_scope: missing_scope.cloned(),

@@ -180,6 +180,26 @@ resource "aws_vpc" "v" {{
     }
 
     #[test]
+    fn the_equal_arguments_of_a_slot_are_named() {
+        check(
+            r#"
+#- main.tf
+terraform {
+  backend "s3" {}
+}
+provider "aws" { region = "eu-west-1" }
+resource "aws_vpc" "main" {}
+resource "aws_subnet" "private" {
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: has the same `vpc_id` and `cidr_block`
+  count      = 2
+  vpc_id     = aws_vpc.main.id
+  cidr_block = "10.0.1.0/24"
+}
+"#,
+        );
+    }
+
+    #[test]
     fn in_json() {
         check(
             r#"

@@ -40,18 +40,34 @@ fn report(
     let (count, noun) = (group.len() - 1, object_noun(&new.address.resource_type));
     let names = join_briefly(count, others().map(|other| &other.address));
     let verb = if count == 1 { "creates" } else { "create" };
+    let block = stack.resource(new.block);
+    let arguments = new
+        .arguments
+        .iter()
+        .filter(|it| block.attribute(it).is_some());
+    let (equal, help) = match &Vec::from_iter(arguments.map(|name| format!("`{name}`")))[..] {
+        [] => ("name".to_owned(), describe_collision_remedy(noun)),
+        // Neither resource exists yet, so each can change.
+        names => (
+            names.join(" and "),
+            format!(
+                "give one of them another {}, or delete it",
+                names.join(" or ")
+            ),
+        ),
+    };
     let mut finding = CHECK
         .finding(location, format!("{names} also {verb} this {noun}"))
         .with_note(format!(
-            "{} of {} has the same name, so the apply fails, or both manage one {noun}",
+            "{} of {} has the same {equal}, so the apply fails, or both manage one {noun}",
             new.address, stack.name
         ))
-        .with_help(describe_collision_remedy(noun));
+        .with_help(help);
     finding.address = Some(new.address.to_string());
     let blocks = others().filter(|other| other.block != new.block);
     let blocks = blocks.filter_map(|it| Some((it, snapshot.resource_location(stack, it.block)?)));
     finding.related = limit_related(blocks, |(other, location)| {
-        RelatedLocation::new(format!("{} has the same name", other.address), location)
+        RelatedLocation::new(format!("{} has the same {equal}", other.address), location)
     });
     findings.report_about(finding, stack.backend_location());
 }
