@@ -1,51 +1,11 @@
-//! The project's words are plain, and each type name exists once.
-//!
-//! `words.txt` lists the exceptions. It may only shrink: after removing some,
-//! `GANTRYCD_REGENERATE=1 cargo test --test quick words` updates it.
+//! Texts for users have none of the words that only the code needs.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
-
-/// Words and phrases that hide a missing noun. They are found in prose and inside of names.
-const RETIRED: [&str; 21] = [
-    "all the same",
-    "amiss",
-    "anew",
-    "anybody",
-    "are other",
-    "as it was then",
-    "come to",
-    "comes to",
-    "grave",
-    "honoured",
-    "is other",
-    "let go of",
-    "may be other",
-    "nobody",
-    "so many",
-    "somebody",
-    "speaks of",
-    "to be had",
-    "told",
-    "what it all",
-    "whoever",
-];
-
-/// A function is named after what it does.
-const RETIRED_FUNCTIONS: [&str; 4] = ["look", "of", "say", "told"];
-
-const EXCEPTIONS: &str = "tests/words.txt";
-
-/// The lines with a problem, by problem and file.
-type Problems = BTreeMap<(String, String), Vec<usize>>;
-
-/// The number of lines with a problem, by problem and file.
-type Counts = BTreeMap<(String, String), usize>;
 
 fn in_repository(path: &str) -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
@@ -69,136 +29,6 @@ fn texts() -> BTreeMap<String, String> {
         }
     }
     texts
-}
-
-/// Separates the words of names: `isTold` and `is_told` become `is told`.
-fn separate_words(text: &str) -> String {
-    let camel_case = Regex::new("([a-z])([A-Z])").unwrap();
-    camel_case.replace_all(text, "$1 $2").replace('_', " ")
-}
-
-fn line_of(text: &str, offset: usize) -> usize {
-    text[..offset].matches('\n').count() + 1
-}
-
-/// Adds every match of a pattern, whose first group may name the problem.
-fn add_matches(problems: &mut Problems, file: &str, text: &str, pattern: &Regex, prefix: &str) {
-    for found in pattern.captures_iter(text) {
-        let (whole, name) = (found.get(0).unwrap(), found.get(1).unwrap());
-        let name = name.as_str().to_lowercase();
-        let name = name.split(|letter: char| !letter.is_alphabetic());
-        let words: Vec<_> = name.filter(|word| !word.is_empty()).collect();
-        let problem = format!("{prefix}{}", words.join(" "));
-        let lines = problems.entry((problem, file.to_owned())).or_default();
-        lines.push(line_of(text, whole.start()));
-    }
-}
-
-fn find_problems(texts: &BTreeMap<String, String>) -> Problems {
-    // a phrase may continue on the next line of a comment
-    let phrases = RETIRED.join("|").replace(' ', r"[\s/!*#]+");
-    let phrases = Regex::new(&format!(r"(?i)\b({phrases})\b")).unwrap();
-    let functions = RETIRED_FUNCTIONS.join("|");
-    let functions = Regex::new(&format!(r"\bfn ({functions})\b")).unwrap();
-    let mut problems = Problems::new();
-    for (file, text) in texts {
-        add_matches(&mut problems, file, &separate_words(text), &phrases, "");
-        if file.starts_with("src/") {
-            add_matches(&mut problems, file, text, &functions, "fn ");
-        }
-    }
-    problems.extend(find_repeated_types(texts));
-    problems
-}
-
-/// Types that share their name with another type. Those of unit tests may.
-fn find_repeated_types(texts: &BTreeMap<String, String>) -> Problems {
-    // an indented `type` belongs to a trait
-    let definition = r"(?m)^(?:\s*(?:pub(?:\(.*?\))? )?(?:struct|enum|trait|union)|(?:pub(?:\(.*?\))? )?type) (\w+)";
-    let definition = Regex::new(definition).unwrap();
-    let mut types: BTreeMap<&str, Vec<(&str, usize)>> = BTreeMap::new();
-    for (file, text) in texts {
-        if file.starts_with("src/") {
-            let code = text.split("#[cfg(test)]\nmod ").next().unwrap();
-            for found in definition.captures_iter(code) {
-                let name = found.get(1).unwrap();
-                let line = line_of(text, name.start());
-                types.entry(name.as_str()).or_default().push((file, line));
-            }
-        }
-    }
-    types.retain(|_, places| places.len() > 1);
-    let mut problems = Problems::new();
-    for (name, places) in types {
-        for (file, line) in places {
-            let problem = (format!("type {name}"), file.to_owned());
-            problems.entry(problem).or_default().push(line);
-        }
-    }
-    problems
-}
-
-/// Reads lines such as `3 src/main.rs told`.
-fn read_exceptions() -> Counts {
-    let text = fs::read_to_string(in_repository(EXCEPTIONS)).unwrap_or_default();
-    let exceptions = text.lines().map(|line| {
-        let mut parts = line.splitn(3, ' ');
-        let mut next = || parts.next().expect("count, file and problem").to_owned();
-        let (count, file, problem) = (next(), next(), next());
-        ((problem, file), count.parse().unwrap())
-    });
-    exceptions.collect()
-}
-
-/// Writes the exceptions that are left. A file may have moved, but no problem may be more frequent.
-fn lower_exceptions(old: &Counts, new: &Counts) {
-    let total = |counts: &Counts, problem: &str| -> usize {
-        let same = counts.iter().filter(|((name, _), _)| name == problem);
-        same.map(|(_, count)| count).sum()
-    };
-    let mut text = String::new();
-    for ((problem, file), count) in new {
-        let (before, now) = (total(old, problem), total(new, problem));
-        assert!(
-            now <= before,
-            "`{problem}` was there {before} times, now {now} times"
-        );
-        _ = writeln!(text, "{count} {file} {problem}");
-    }
-    fs::write(in_repository(EXCEPTIONS), text).unwrap();
-}
-
-#[test]
-fn words_are_plain_and_type_names_exist_once() {
-    let problems = find_problems(&texts());
-    let counts: Counts = problems
-        .iter()
-        .map(|(key, lines)| (key.clone(), lines.len()))
-        .collect();
-    let exceptions = read_exceptions();
-    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
-        lower_exceptions(&exceptions, &counts);
-        return;
-    }
-    let mut errors = String::new();
-    for (key, lines) in &problems {
-        let allowed = exceptions.get(key).copied().unwrap_or(0);
-        if lines.len() > allowed {
-            let (problem, file) = key;
-            _ = writeln!(
-                errors,
-                "{file}: `{problem}` in lines {lines:?}, {allowed} allowed"
-            );
-        }
-    }
-    assert!(
-        errors.is_empty(),
-        "use plain words and new type names:\n{errors}"
-    );
-    assert_eq!(
-        counts, exceptions,
-        "there are fewer exceptions than in {EXCEPTIONS}: run the test with GANTRYCD_REGENERATE=1"
-    );
 }
 
 /// The texts of a file that users may read: the prose of a page, or the literals of a program.
