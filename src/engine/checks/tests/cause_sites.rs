@@ -89,6 +89,20 @@ fn a_copied_call_has_one_finding_that_names_the_other_stack() {
 }
 
 #[test]
+fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
+    for (other, is_at_block) in [("shop", true), ("web", false)] {
+        let text = applied(&format!("{MARKET}\nother = \"{other}\""))
+            + "#- m/other.tf\nvariable \"other\" {}\n";
+        let found = problems(&text);
+        assert_eq!(
+            found.iter().any(|line| line.starts_with("m/main.tf")),
+            is_at_block,
+            "{found:#?}"
+        );
+    }
+}
+
+#[test]
 fn two_new_calls_name_each_other() {
     let slot = r#"
 #- m/main.tf

@@ -136,7 +136,9 @@ impl<'a> ChangeSearch<'a> {
             .find_literal_edits(self.resource, argument, old_name);
         if !literals.is_empty() {
             literals.retain(|literal| literal.old_text != literal.new_text);
-            let is_confirmed = literals.iter().all(|it| self.is_outside(&it.location));
+            let is_confirmed = literals
+                .iter()
+                .all(|it| self.is_outside(&it.location) && !self.has_variable_with(&it.new_text));
             return literals
                 .into_iter()
                 .find_map(|it| self.source(it.location, is_confirmed));
@@ -154,6 +156,19 @@ impl<'a> ChangeSearch<'a> {
                     .is_some_and(|text| !old_name.contains(&text.to_lowercase()))
         })?;
         self.source(new.location, false)
+    }
+
+    /// If a variable still has the recorded text, the block may have switched to another variable.
+    fn has_variable_with(&self, text: &str) -> bool {
+        let instance = self.resource.module_instance;
+        let module = self
+            .stack
+            .node_module(self.evaluation.module_node(instance));
+        let mut values = module
+            .variables
+            .names()
+            .filter_map(|name| self.evaluation.variable_value(instance, name));
+        values.any(|value| value.as_text() == Some(text))
     }
 
     /// The passed value that `count` or `for_each` of a block reads. For several, the module call.
