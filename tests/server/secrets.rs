@@ -37,9 +37,10 @@ ${upper(yamldecode(file("../data/app.yaml")).db.password)}!
 "#;
 
 /// Texts with a secret that Terraform does not mark.
-const SOURCES: [&str; 13] = [
+const SOURCES: [&str; 14] = [
     r#"jsonencode({ password = "SECRET" })"#,
     r#"jsonencode([{ name = "DB_PASSWORD", value = "SECRET" }])"#,
+    r#"jsonencode({ ParameterKey = "DBPassword", ParameterValue = "SECRET" })"#,
     r#"{ for key in ["token"] : key => "SECRET" }["token"]"#,
     r#"values(zipmap(["dbPass"], ["SECRET"]))[0]"#,
     r#""x-${yamldecode(file("../data/app.yaml")).db.password}""#,

@@ -16,6 +16,15 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
     NAMES.is_match(name)
 }
 
+/// The keys of objects that pair a name with a value, as in the environment of a container.
+pub(crate) const NAMED_VALUES: [(&str, &str); 5] = [
+    ("name", "value"),
+    ("key", "value"),
+    ("Name", "Value"),
+    ("Key", "Value"),
+    ("ParameterKey", "ParameterValue"),
+];
+
 /// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
 pub(crate) fn holds_secret(name: &str) -> bool {
     let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);

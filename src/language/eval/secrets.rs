@@ -4,7 +4,7 @@
 //! object, so each new object is marked at once. It loses its content only in a function, so texts
 //! are marked as arguments. From there, the mark passes to all results, as that of Terraform does.
 
-use crate::base::text::secrets::{contains_secret, holds_secret};
+use crate::base::text::secrets::{NAMED_VALUES, contains_secret, holds_secret};
 
 use super::convert::EvalResult;
 use super::evaluate::Evaluator;
@@ -71,11 +71,17 @@ impl Value {
                 data: ValueData::Text(_) | ValueData::Unknown(_),
                 ..
             } if is_secret => value.with_marks(Marks::SENSITIVE),
-            value => {
-                // The environment of a container is a list of names and values.
-                let name = value.entry_value("name").and_then(Self::as_text);
-                value.with_hidden_entries(|key| key == "value" && name.is_some_and(holds_secret))
-            }
+            value => value.with_hidden_entries(|key| {
+                let mut pairs = NAMED_VALUES
+                    .iter()
+                    .filter(|(_, value_key)| key == *value_key);
+                pairs.any(|(name_key, _)| {
+                    value
+                        .entry_value(name_key)
+                        .and_then(Self::as_text)
+                        .is_some_and(holds_secret)
+                })
+            }),
         }
     }
 

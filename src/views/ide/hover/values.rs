@@ -2,7 +2,7 @@
 
 use crate::base::files::file_name;
 use crate::base::text::Span;
-use crate::base::text::secrets::holds_secret;
+use crate::base::text::secrets::{NAMED_VALUES, holds_secret};
 use crate::engine::analysis::ModuleNodeRef;
 use crate::engine::plan::InspectedExpression;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, is_variables_file};
@@ -256,11 +256,16 @@ impl<'a> HoveredValue<'a> {
 fn is_in_secret(path: &SyntaxPath) -> bool {
     let names_secret =
         |name: &Expression| name.literal().is_some_and(|(text, _)| holds_secret(text));
-    if path.attribute.name.text == "value"
-        && let Some(name) = path.blocks.last().and_then(|it| it.body.attribute("name"))
-        && names_secret(name)
-    {
-        return true;
+    for (name_key, value_key) in NAMED_VALUES {
+        if path.attribute.name.text == value_key
+            && let Some(name) = path
+                .blocks
+                .last()
+                .and_then(|it| it.body.attribute(name_key))
+            && names_secret(name)
+        {
+            return true;
+        }
     }
     path.steps().any(|(parent, child)| {
         let find = |key: &str| {
@@ -269,8 +274,10 @@ fn is_in_secret(path: &SyntaxPath) -> bool {
             entry.map(|entry| &entry.value)
         };
         parent.call_of("sensitive").is_some()
-            || find("value").is_some_and(|value| value.span == child.span)
-                && find("name").is_some_and(names_secret)
+            || NAMED_VALUES.iter().any(|(name_key, value_key)| {
+                find(value_key).is_some_and(|value| value.span == child.span)
+                    && find(name_key).is_some_and(names_secret)
+            })
     })
 }
 
