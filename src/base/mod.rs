@@ -3,6 +3,7 @@
 pub(crate) mod cache;
 pub(crate) mod durations;
 pub(crate) mod files;
+pub(crate) mod lazy_list;
 pub mod limits;
 pub(crate) mod pool;
 pub mod text;

@@ -44,9 +44,14 @@ impl Stats {
     /// Adds the work that was done on demand, and the time that belongs to no phase.
     pub(super) fn finish(&mut self, snapshot: &Snapshot, total: Duration) {
         let planned = snapshot.stacks.iter_lazy().filter_map(|it| it.if_planned());
+        let kept = snapshot
+            .stacks
+            .iter_lazy()
+            .map(|it| it.unpacked_row_count());
         self.counts.extend([
             ("blocks parsed", parsed_block_count() as u64),
             ("stacks planned", planned.count() as u64),
+            ("resources kept", kept.sum::<usize>() as u64),
         ]);
         let in_phases = self.phases.iter().map(|(_, took)| took).sum();
         self.add_phase("other", total.saturating_sub(in_phases));

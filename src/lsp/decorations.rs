@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::analysis::{Snapshot, SnapshotDiff};
+use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
 use crate::engine::checks::{Finding, FindingsByFile};
 use crate::engine::claims::SharedKey;
 use crate::engine::plan::Stack;
@@ -62,10 +62,12 @@ impl UnsentChanges {
                     SharedKey::Object(_) | SharedKey::State(_) | SharedKey::LostIds(_) => false,
                 })
                 || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
-            hints: stacks.any(|(a, b)| {
-                a.if_planned()
-                    .is_none_or(|a| !has_same_identities(a, b.force()))
-            }),
+            // Comparing many stacks would unpack all their rows. The client asks only for open files.
+            hints: diff.stacks.len() > MAX_ACTIVE_STACKS
+                || stacks.any(|(a, b)| {
+                    a.if_planned()
+                        .is_none_or(|a| !has_same_identities(a, b.force()))
+                }),
         }
     }
 }

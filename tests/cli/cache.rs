@@ -47,6 +47,19 @@ impl Workspace {
         String::from_utf8(stdout).unwrap()
     }
 
+    /// The exit code of `check`, and the number of stacks that it plans.
+    fn count_plans(&self) -> (Option<i32>, usize) {
+        let mut check = binary(&self.path(""), &["check", "--stats"]);
+        check.env_remove("GANTRYCD_LS_NO_CACHE");
+        check.env("XDG_CACHE_HOME", self.0.path().join("cache"));
+        let Output { status, stderr, .. } = check.output().unwrap();
+        let stats = String::from_utf8(stderr).unwrap();
+        let planned = stats
+            .lines()
+            .find_map(|it| it.strip_prefix("stacks planned"));
+        (status.code(), planned.unwrap().trim().parse().unwrap())
+    }
+
     fn cached(&self) -> PathBuf {
         let directory = self.0.path().join("cache/gantrycd-ls/states");
         let files = fs::read_dir(directory)
@@ -123,15 +136,7 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
                 &["import-state", stack, "../pulled.json"],
             );
         }
-        let mut check = binary(&workspace.path(""), &["check", "--stats"]);
-        check.env_remove("GANTRYCD_LS_NO_CACHE");
-        check.env("XDG_CACHE_HOME", workspace.0.path().join("cache"));
-        let Output { status, stderr, .. } = check.output().unwrap();
-        let stats = String::from_utf8(stderr).unwrap();
-        let planned = stats
-            .lines()
-            .find_map(|it| it.strip_prefix("stacks planned"));
-        (status.code(), planned.unwrap().trim().parse().unwrap())
+        workspace.count_plans()
     };
 
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 2));
@@ -140,6 +145,34 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 0));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-3"]), (Some(0), 1));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-1"]), (Some(1), 2));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_cached_replacement_depends_on_the_lock_file() {
+    let workspace = Workspace::new();
+    let with_range =
+        |vpc| state(vpc).replace("\"password\"", r#""cidr_block": "10.0.0.0/16", "p""#);
+    for (stack, vpc) in [("a", "vpc-1"), ("c", "vpc-3")] {
+        let code = r#"resource "aws_vpc" "v" { cidr_block = "10.9.0.0/16" }"#;
+        workspace.write(&format!("{stack}/main.tf"), code);
+        workspace.write(&format!("{stack}/terraform.tfstate"), &with_range(vpc));
+    }
+    wait_until_cacheable();
+    for (version, is_replaced) in [("5.0.0", true), ("99.0.0", false)] {
+        let lock = format!(
+            r#"provider "registry.terraform.io/hashicorp/aws" {{ version = "{version}" }}"#
+        );
+        workspace.write("a/.terraform.lock.hcl", &lock);
+        let output = workspace.run(&[]);
+        assert_eq!(
+            output.contains("The next apply destroys"),
+            is_replaced,
+            "{output}"
+        );
+        // `c` shares nothing, so its replacement needs no second plan.
+        assert!(workspace.count_plans().1 < 3);
+    }
 }
 
 #[cfg(unix)]

@@ -8,6 +8,7 @@
 
 mod digest;
 mod pack;
+mod stored_bytes;
 #[cfg(test)]
 mod tests;
 
@@ -29,6 +30,7 @@ use crate::base::limits::Limit;
 
 pub(crate) use digest::{Digest, DigestBuilder};
 use pack::{Pack, PackWriter};
+pub(crate) use stored_bytes::StoredBytes;
 
 /// If this environment variable is set and not empty, there is no cache.
 const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";
@@ -123,20 +125,38 @@ impl Cache {
         packs.find_map(|pack| pack.get(key))
     }
 
+    /// Like [`Self::get_bytes`], with the location from which this run can read the bytes again.
+    pub(crate) fn get_stored(&self, key: Digest) -> Option<(Vec<u8>, StoredBytes)> {
+        let mut packs = self.small.iter().chain(&self.large);
+        packs.find_map(|pack| pack.get(key).zip(pack.locate(key)))
+    }
+
     pub(crate) fn get<T: DeserializeOwned>(&self, key: Digest) -> Option<T> {
         postcard::from_bytes(&self.get_bytes(key)?).ok()
     }
 
     /// Adds an entry for later runs. This run cannot read it.
     pub(crate) fn insert_bytes(&self, key: Digest, bytes: &[u8]) {
+        self.write(|writer| writer.add(key, bytes));
+    }
+
+    /// Adds an entry for later runs, and keeps it for this one.
+    pub(crate) fn store(&self, key: Digest, bytes: Vec<u8>) -> StoredBytes {
+        let stored = self.write(|writer| writer.add_readable(key, &bytes));
+        stored.unwrap_or_else(|| bytes.into())
+    }
+
+    /// After an error, the cache takes no further entries.
+    fn write<T>(&self, write: impl FnOnce(&mut PackWriter) -> io::Result<T>) -> Option<T> {
         let mut entries = self.new_entries.lock();
-        let mut add = |mut writer: PackWriter| writer.add(key, bytes).map(|()| writer);
-        let writer = match std::mem::replace(&mut *entries, NewEntries::Refused) {
-            NewEntries::None => self.create_writer().and_then(&mut add),
-            NewEntries::Written(writer) => add(writer),
-            NewEntries::Refused => return,
+        let mut writer = match std::mem::replace(&mut *entries, NewEntries::Refused) {
+            NewEntries::None => self.create_writer().ok()?,
+            NewEntries::Written(writer) => writer,
+            NewEntries::Refused => return None,
         };
-        *entries = writer.map_or(NewEntries::Refused, NewEntries::Written);
+        let result = write(&mut writer).ok()?;
+        *entries = NewEntries::Written(writer);
+        Some(result)
     }
 
     pub(crate) fn insert(&self, key: Digest, value: &impl Serialize) {

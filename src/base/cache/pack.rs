@@ -6,6 +6,7 @@
 use std::fs::File;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use parking_lot::Mutex;
@@ -13,7 +14,7 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use super::Digest;
+use super::{Digest, StoredBytes};
 use crate::base::files;
 
 /// The position of the index and its checksum.
@@ -37,27 +38,56 @@ struct PackEntry {
     is_used: AtomicBool,
 }
 
+impl PackEntry {
+    fn locate(&self, file: &SharedFile) -> StoredBytes {
+        StoredBytes::InFile {
+            file: file.clone(),
+            start: self.position,
+        }
+    }
+}
+
+/// It stays open, because another process may replace the file.
+#[derive(Clone)]
+pub(crate) struct SharedFile(Arc<Mutex<File>>);
+
+impl SharedFile {
+    fn new(file: File) -> Self {
+        Self(Arc::new(file.into()))
+    }
+
+    pub(super) fn read_at(&self, position: u64, length: u64) -> Option<Vec<u8>> {
+        let mut bytes = vec![0; length.try_into().ok()?];
+        if length > 0 {
+            let mut file = self.0.lock();
+            file.seek(SeekFrom::Start(position)).ok()?;
+            file.read_exact(&mut bytes).ok()?;
+        }
+        Some(bytes)
+    }
+}
+
 pub(super) struct Pack {
-    /// Stays open, because another process may replace the file.
-    file: Mutex<File>,
+    file: SharedFile,
     entries: FxHashMap<Digest, PackEntry>,
 }
 
 impl Pack {
     /// `None` if the file is missing, has a damaged index, or has another owner.
     pub(super) fn open(path: &Path, owner: Digest) -> Option<Self> {
-        let mut file = files::open(path).ok()?;
+        let file = files::open(path).ok()?;
         let index_end = file.metadata().ok()?.len().checked_sub(TRAILER_LENGTH)?;
-        let trailer = read_at(&mut file, index_end, TRAILER_LENGTH)?;
+        let file = SharedFile::new(file);
+        let trailer = file.read_at(index_end, TRAILER_LENGTH)?;
         let (position, checksum) = trailer.split_first_chunk()?;
         let position = u64::from_le_bytes(*position);
-        let index = read_at(&mut file, position, index_end.checked_sub(position)?)?;
+        let index = file.read_at(position, index_end.checked_sub(position)?)?;
         if crc32fast::hash(&index).to_le_bytes() != checksum {
             return None;
         }
         let index: PackIndex = postcard::from_bytes(&index).ok()?;
         (index.owner == owner).then(|| Self {
-            file: Mutex::new(file),
+            file,
             entries: index.entries,
         })
     }
@@ -65,13 +95,14 @@ impl Pack {
     /// Reads an entry, and marks it as used. `None` if it is missing or damaged.
     pub(super) fn get(&self, key: Digest) -> Option<Vec<u8>> {
         let entry = self.entries.get(&key)?;
-        let bytes = match entry.length {
-            0 => Vec::new(),
-            length => read_at(&mut self.file.lock(), entry.position, length.into())?,
-        };
+        let bytes = self.file.read_at(entry.position, entry.length.into())?;
         let is_intact = crc32fast::hash(&bytes) == entry.checksum;
         entry.is_used.store(is_intact, Relaxed);
         is_intact.then_some(bytes)
+    }
+
+    pub(super) fn locate(&self, key: Digest) -> Option<StoredBytes> {
+        Some(self.entries.get(&key)?.locate(&self.file))
     }
 
     /// The sizes of the used entries and of all entries.
@@ -110,27 +141,21 @@ impl Pack {
     }
 }
 
-fn read_at(file: &mut File, position: u64, length: u64) -> Option<Vec<u8>> {
-    let mut bytes = vec![0; length.try_into().ok()?];
-    file.seek(SeekFrom::Start(position)).ok()?;
-    file.read_exact(&mut bytes).ok()?;
-    Some(bytes)
-}
-
 /// A pack that is being written. Only the user can read it. Dropping it removes the file.
 pub(super) struct PackWriter {
     file: BufWriter<NamedTempFile>,
+    /// The same file, with a position of its own.
+    reader: SharedFile,
     index: PackIndex,
     end: u64,
 }
 
 impl PackWriter {
     pub(super) fn create(directory: &Path, owner: Digest) -> io::Result<Self> {
+        let file = NamedTempFile::with_prefix_in(".unfinished-", directory)?;
         Ok(Self {
-            file: BufWriter::with_capacity(
-                BUFFER_BYTES,
-                NamedTempFile::with_prefix_in(".unfinished-", directory)?,
-            ),
+            reader: SharedFile::new(file.reopen()?),
+            file: BufWriter::with_capacity(BUFFER_BYTES, file),
             index: PackIndex {
                 owner,
                 entries: FxHashMap::default(),
@@ -159,6 +184,13 @@ impl PackWriter {
         self.end += bytes.len() as u64;
         self.index.entries.insert(key, entry);
         Ok(())
+    }
+
+    /// Like [`Self::add`], for an entry that this run reads again.
+    pub(super) fn add_readable(&mut self, key: Digest, bytes: &[u8]) -> io::Result<StoredBytes> {
+        self.add(key, bytes)?;
+        self.file.flush()?;
+        Ok(self.index.entries[&key].locate(&self.reader))
     }
 
     /// Renames the file into place. It does not wait for the disk: checksums show what a crash lost.

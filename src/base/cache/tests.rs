@@ -3,7 +3,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use super::{Cache, Digest};
+use super::{Cache, Digest, StoredBytes};
 
 struct Disk(tempfile::TempDir);
 
@@ -169,4 +169,21 @@ fn an_unwritable_directory_is_left_alone() {
     fs::write(&file, "").unwrap();
     assert_eq!([disk.run(0..1), disk.run(0..1)], [[0], [0]]);
     assert_eq!(fs::read(&file).unwrap(), b"");
+}
+
+#[test]
+fn stored_bytes_outlast_the_files_of_the_cache() {
+    let (disk, key) = (Disk::new(0..3), Digest::new("key"));
+    let cache = disk.open();
+    let new = cache.store(key, b"abcdef".to_vec());
+    assert_eq!(new.read(1..3).unwrap(), &b"bc"[..]);
+    cache.save();
+    // A saved cache takes no further entry.
+    let late = cache.store(Digest::new("late"), b"abcdef".to_vec());
+    let (_, old) = disk.open().get_stored(key).unwrap();
+    _ = fs::remove_dir_all(disk.directory());
+    for (stored, is_in_file) in [(new, true), (old, true), (late, false)] {
+        assert_eq!(stored.read(2..6).unwrap(), &b"cdef"[..]);
+        assert_eq!(matches!(stored, StoredBytes::InFile { .. }), is_in_file);
+    }
 }

@@ -4,65 +4,119 @@
 //! side by side, and the cache keeps their ids.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use rayon::prelude::*;
-use rustc_hash::FxHashSet;
+use rustc_hash::FxHashMap;
 
-use crate::base::cache::Digest;
 use crate::engine::claims::SharedKey;
-use crate::engine::plan::{LazyStack, Stacks, UnknownId, rows};
+use crate::engine::plan::{LazyStack, LostIds, UnknownId, rows};
 use crate::identity::IdHash;
+use crate::inputs::config::{PossibleIds, WantedIds};
 use crate::inputs::project::StackId;
 
 use super::stack_moves::has_state_file;
 use super::{MAX_ACTIVE_STACKS, Snapshot};
 
-/// With at most this many removed objects, each is checked again when the user stops typing. That costs
-/// less than a search of the edited stack after each key press.
+/// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
+/// The stacks that have each of some lost ids in an argument. One search of all stacks serves any
+/// number of losses.
+#[derive(Default)]
+pub(crate) struct ConfiguredUsers(FxHashMap<IdHash, Vec<StackId>>);
+
+impl ConfiguredUsers {
+    pub(super) fn stacks_with(&self, lost: &LostIds) -> BTreeSet<StackId> {
+        let lists = lost.ids.iter().filter_map(|id| self.0.get(id));
+        lists.flatten().copied().collect()
+    }
+}
+
 impl Snapshot {
-    /// Does the slow part of [`Self::conflicts`] for many keys at once. It changes no result.
-    pub(crate) fn prepare_conflicts(&self, keys: &[SharedKey]) {
-        if keys.is_empty() {
-            return;
+    /// The users of the ids whose loss has one of the keys. It waits for other threads, so the caller
+    /// must hold no lock.
+    pub(crate) fn find_configured_users<'a>(
+        &self,
+        keys: impl IntoIterator<Item = &'a SharedKey>,
+    ) -> ConfiguredUsers {
+        let owners = keys
+            .into_iter()
+            .flat_map(|key| self.claims.losing_rows(key));
+        let losses = owners.filter_map(|owner| self.claims.lost_ids(owner));
+        let wanted = WantedIds::new(losses.map(|lost| (lost.full_id.as_deref(), &*lost.ids)));
+        let mut users = ConfiguredUsers::default();
+        if wanted.is_empty() {
+            return users;
         }
-        let (keys, losses) = (FxHashSet::from_iter(keys), self.claims.losses());
-        let losses = losses.filter(|(owner, _)| keys.contains(&self.claims.loss_key(*owner)));
-        let losses = Vec::from_iter(losses.map(|(_, lost)| lost));
-        if losses.is_empty() {
-            return;
+        let stacks = self.stacks.iter_lazy().as_slice().par_iter();
+        let found = stacks.map(|stack| (stack.id, self.wanted_ids(stack, &wanted)));
+        for (stack, ids) in found.collect::<Vec<_>>() {
+            for id in ids {
+                users.0.entry(id).or_default().push(stack);
+            }
         }
-        let stacks = self.stacks.iter_lazy().filter(|it| it.plan.is_none());
-        let stacks = Vec::from_iter(stacks.filter(|stack| {
-            // With a cache, a result from the planning must be stored for the next run.
-            stack.configured_ids.get().is_none()
-                && (self.outputs.cache.is_some()
-                    || !losses.iter().all(|lost| stack.is_known_to_lack(lost)))
-        }));
-        let ids = Vec::from_iter(losses.iter().flat_map(|lost| &lost.ids).copied());
-        let (digest, ids) = (Digest::new(&ids), Arc::new(FxHashSet::from_iter(ids)));
-        stacks.par_iter().for_each(|stack| {
-            let find = || losses.iter().any(|lost| stack.may_configure(lost));
-            if self.query(("possible ids", digest), stack, find) {
-                _ = stack.configured_ids.set(self.find_configured_ids(stack));
-            } else {
-                _ = stack.absent_ids.set(ids.clone());
-            }
-            if stacks.len() > MAX_ACTIVE_STACKS {
-                stack.drop_root_bodies();
-            }
-        });
+        users
     }
 
-    fn find_configured_ids(&self, stack: &LazyStack) -> Box<[IdHash]> {
-        self.query("configured ids", stack, || {
+    /// The keys of the losses whose ids these stacks may have in an argument.
+    pub(crate) fn find_configured_losses(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        if stacks.is_empty() {
+            return Vec::new();
+        }
+        // Checking all losses again is then faster than evaluating these stacks one by one.
+        if self.claims.losses().nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
+            let losses = self.claims.losses();
+            return Vec::from_iter(losses.map(|(owner, _)| self.claims.loss_key(owner)));
+        }
+        let stacks = stacks.iter().filter_map(|id| self.stacks.get_lazy(*id));
+        let ids = stacks.flat_map(|stack| self.configured_ids(stack));
+        Vec::from_iter(ids.flat_map(|id| self.claims.loss_keys_of_id(*id)))
+    }
+
+    /// The part of [`Self::find_configured_losses`] that a search has found already. A finding can name
+    /// an argument of these stacks only under these keys.
+    pub(crate) fn known_configured_losses(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        let stacks = stacks.iter().filter_map(|id| self.stacks.get_lazy(*id));
+        let ids = stacks
+            .flat_map(|stack| stack.answers.configured_ids.get())
+            .flatten();
+        Vec::from_iter(ids.flat_map(|id| self.claims.loss_keys_of_id(*id)))
+    }
+
+    /// Like [`Self::configured_ids`], but evaluates no stack whose texts lack all wanted ids.
+    fn wanted_ids(&self, stack: &LazyStack, wanted: &WantedIds) -> Vec<IdHash> {
+        let is_evaluated = stack.answers.configured_ids.get().is_some();
+        if !is_evaluated && !self.possible_ids(stack).contains_any(wanted) {
+            return Vec::new();
+        }
+        let ids = self.configured_ids(stack).iter().copied();
+        ids.filter(|id| wanted.contains(*id)).collect()
+    }
+
+    /// The sorted ids of other objects in the arguments of a stack.
+    fn configured_ids<'a>(&self, stack: &'a LazyStack) -> &'a [IdHash] {
+        // A real plan shows the ids, so the facts have them already.
+        if stack.plan.is_some() {
+            return &[];
+        }
+        let find = || {
             let arguments = rows::all_id_arguments(stack.force(), &self.registry);
             let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
             ids.dedup();
+            stack.drop_inactive_bodies();
             ids.into()
-        })
+        };
+        (stack.answers.configured_ids).get_or_init(|| self.query("configured ids", stack, find))
+    }
+
+    /// It needs no plan, and only skips work.
+    pub(super) fn possible_ids<'a>(&self, stack: &'a LazyStack) -> &'a PossibleIds {
+        let find = || {
+            let ids = stack.find_possible_ids();
+            stack.drop_inactive_bodies();
+            ids
+        };
+        (stack.answers.possible_ids).get_or_init(|| self.query("possible ids", stack, find))
     }
 
     /// The unknown arguments by which a stack may start to use an object that another stack removes.
@@ -87,34 +141,13 @@ impl Snapshot {
             return Vec::new();
         }
         let find = || rows::unknown_ids(stack.force(), &self.registry);
-        let all = stack
-            .unknown_ids
-            .get_or_init(|| self.query("unknown ids", stack, find));
+        let all =
+            (stack.answers.unknown_ids).get_or_init(|| self.query("unknown ids", stack, find));
         Vec::from_iter(all.iter().filter(|unknown| {
             losses
                 .iter()
                 .any(|(owner, lost)| unknown.may_be(&self.address(*owner).resource_type, lost))
         }))
-    }
-
-    /// The losses whose ids a changed stack may have, or may have had, in an argument.
-    pub(super) fn find_configured_losses(
-        &self,
-        previous: &Stacks,
-        changed: &BTreeSet<StackId>,
-    ) -> Vec<SharedKey> {
-        let versions = changed.iter();
-        let versions = versions.flat_map(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)]);
-        let versions = Vec::from_iter(versions.flatten());
-        let takes_all = changed.len() > MAX_ACTIVE_STACKS
-            || !changed.is_empty() && self.claims.losses().nth(FEW_LOSSES).is_none();
-        let losses = self
-            .claims
-            .losses()
-            .filter(|(_, lost)| takes_all || versions.iter().any(|it| it.may_configure(lost)));
-        losses
-            .map(|(owner, _)| self.claims.loss_key(owner))
-            .collect()
     }
 }
 

@@ -6,11 +6,12 @@ use crate::engine::claims::{
 use crate::engine::plan::Doubt;
 
 use super::Snapshot;
+use super::configured_ids::ConfiguredUsers;
 
 impl Snapshot {
     /// All conflicts about an object, a key or a state: within the workspace, and with other
-    /// repositories.
-    pub(crate) fn conflicts(&self, key: &SharedKey) -> Vec<Conflict> {
+    /// repositories. `users` must have been found for this key.
+    pub(crate) fn conflicts(&self, key: &SharedKey, users: &ConfiguredUsers) -> Vec<Conflict> {
         let indexes = || self.claim_indexes();
         let mut conflicts = Vec::new();
         match key {
@@ -23,19 +24,9 @@ impl Snapshot {
                     conflicts
                         .iter_mut()
                         .for_each(|it| self.doubt_names_from_outputs(it));
-                    for owner in self.claims.removing_rows(key) {
-                        self.add_used_object(owner, &mut conflicts);
-                        self.add_broken_searches(owner, &mut conflicts);
-                    }
                 }
             }
-            SharedKey::LostIds(owner) => {
-                // After an edit, the row may be gone or have another key.
-                if self.claims.has_stack(owner.stack) && self.claims.loss_key(*owner) == *key {
-                    self.add_used_object(*owner, &mut conflicts);
-                    self.add_broken_searches(*owner, &mut conflicts);
-                }
-            }
+            SharedKey::LostIds(_) => {}
             SharedKey::Overlap(key) => {
                 conflicts.extend(indexes().flat_map(|claims| claims.reported_overlaps(*key)));
             }
@@ -43,6 +34,10 @@ impl Snapshot {
                 conflicts.extend(indexes().flat_map(|claims| claims.missing_outputs(address)));
                 conflicts.extend(self.state_conflicts(address));
             }
+        }
+        for owner in self.claims.losing_rows(key) {
+            self.add_used_object(owner, users, &mut conflicts);
+            self.add_broken_searches(owner, &mut conflicts);
         }
         self.locate_victims(&mut conflicts);
         if let SharedKey::State(state) = key {

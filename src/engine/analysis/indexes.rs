@@ -41,9 +41,6 @@ impl Snapshot {
             claims.dependencies_changed |= further.dependencies_changed;
         }
         claims.shared.extend(self.update_searched_stacks());
-        claims
-            .shared
-            .extend(self.find_configured_losses(previous, &changed));
         claims.shared.extend(self.claims.keys_of_readers(&changed));
         self.outputs.unstable_rows = Arc::default();
         self.overview = Arc::default();

@@ -66,11 +66,15 @@ impl Snapshot {
     /// The rows that lose an id which other stacks mention only until their own next apply.
     fn waiting_for_users(&self) -> Vec<Conflict> {
         let mut conflicts = Vec::new();
-        for (owner, lost) in self.claims.losses() {
-            let mut users = (lost.ids.iter()).flat_map(|id| self.claims.mentions_of(owner, *id));
-            if users.next().is_some() {
-                self.add_used_object(owner, &mut conflicts);
-            }
+        let mentioned = self.claims.losses().filter(|(owner, lost)| {
+            let mut users = (lost.ids.iter()).flat_map(|id| self.claims.mentions_of(*owner, *id));
+            users.next().is_some()
+        });
+        let owners = Vec::from_iter(mentioned.map(|(owner, _)| owner));
+        let keys = Vec::from_iter(owners.iter().map(|owner| self.claims.loss_key(*owner)));
+        let configured = self.find_configured_users(&keys);
+        for owner in owners {
+            self.add_used_object(owner, &configured, &mut conflicts);
         }
         conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
         conflicts

@@ -273,6 +273,7 @@ impl Snapshot {
         let stack = self.stacks.lazy(owner);
         let compute = || stack.predict_output_changes(&self.registry);
         stack
+            .answers
             .output_changes
             .get_or_init(|| self.query("outputs", stack, compute))
     }

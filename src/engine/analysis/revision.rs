@@ -188,7 +188,7 @@ impl OlderSnapshot {
         self.diff.stacks.contains(&row.stack)
             && !is_moved
             && old.has_same_state(new)
-            && old.record(row.row).is_some()
+            && row.row.index() < old.record_count()
             && !has_block(old)
             && has_block(new)
     }

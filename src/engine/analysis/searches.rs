@@ -174,7 +174,8 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -
     let is_type = |name: &str| SearchType::find(name).is_some_and(|it| it.finds == object_type);
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());
-    let rows = || stack.records().map(|record| &record.row);
+    let records = stack.temporary_records();
+    let rows = || records.iter().map(|record| &record.row);
     let has_type = stack.plan.is_some()
         || blocks.any(
             |it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_type(name)),

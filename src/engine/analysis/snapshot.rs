@@ -431,6 +431,14 @@ impl Snapshot {
             .filter(|id| id.name() == name)
     }
 
+    /// A copy for work on all rows of one stack. It frees the rows that it unpacks there.
+    pub(crate) fn with_temporary(&self, stack: StackId) -> Self {
+        Self {
+            stacks: self.stacks.with_temporary(stack),
+            ..self.clone()
+        }
+    }
+
     pub fn stack(&self, row: RowRef) -> &Stack {
         &self.stacks[row.stack]
     }

@@ -60,10 +60,10 @@ impl<'a> StackCache<'a> {
         let Some(inputs) = input.digest(self.cache) else {
             return AnalysedStack::new(plan(input), self.registry, None);
         };
-        let tool = input.read_tool();
+        let toolchain = input.read_toolchain();
         // Only a plan shows which states a stack reads. So one entry lists them, and the key of the
         // results includes them.
-        let list_key = Digest::new(("stack", self.settings, inputs, tool));
+        let list_key = Digest::new(("stack", self.settings, inputs, &toolchain));
         let states = input.readable_states.clone();
         let to_key = |read: &[StateAddress]| Some(Digest::new((list_key, states.digest(read)?)));
         let listed: Box<[StateAddress]> = self.cache.get(list_key).unwrap_or_default();
@@ -71,7 +71,7 @@ impl<'a> StackCache<'a> {
             && let Some((outline, facts)) = self.cache.get::<(StackOutline, StackFacts)>(key)
         {
             input.readable_states = states.select(&listed);
-            let stack = LazyStack::deferred(input, (outline, key), self.registry, tool);
+            let stack = LazyStack::deferred(input, (outline, key), self.registry, toolchain);
             return AnalysedStack { stack, facts };
         }
         let stack = plan(input);

@@ -12,7 +12,8 @@ impl Snapshot {
     pub(super) fn unplanned_address(&self, row: RowRef) -> Option<&Address> {
         let stack = self.stacks.lazy(row.stack);
         let unplanned = stack.if_planned().is_none().then_some(stack)?;
-        Some(&unplanned.record(row.row)?.row.address)
+        let record = unplanned.state.as_ref()?.file.rows.get(row.row.index())?;
+        Some(&record.row.address)
     }
 
     /// The result of [`Self::location`], if the address alone decides it.

@@ -31,8 +31,8 @@ use super::units::UnitIndex;
 
 pub(crate) use edited_copy::EditedFiles;
 
-/// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
-/// of their blocks are dropped.
+/// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
+/// packed, and the parsed bodies of their blocks are dropped.
 pub(crate) const MAX_ACTIVE_STACKS: usize = 64;
 
 /// Analyses a workspace once.
@@ -122,7 +122,7 @@ impl Analyzer {
         cache
             .snapshot
             .update_unread_paths(workspace, has_new_listing, &mut diff);
-        cache.drop_inactive_bodies(&diff);
+        cache.pack_inactive_stacks(&diff);
 
         let snapshot = cache.visible_snapshot(workspace);
         self.cache = Some(cache);
@@ -325,8 +325,8 @@ impl AnalysisCache {
         self.snapshot.skipped_files = Arc::new(skipped);
     }
 
-    /// Drops the parsed bodies of stacks that the user no longer edits.
-    fn drop_inactive_bodies(&mut self, diff: &SnapshotDiff) {
+    /// Drops the parsed bodies and the unpacked rows of stacks that the user no longer edits.
+    fn pack_inactive_stacks(&mut self, diff: &SnapshotDiff) {
         if diff.stacks.is_empty() {
             return;
         }
@@ -345,6 +345,12 @@ impl AnalysisCache {
             inactive
         };
         inactive.iter().for_each(|it| it.drop_parsed_bodies());
+        // The stacks of this update are packed already.
+        let earlier = inactive.iter().filter(|it| !diff.stacks.contains(&it.id));
+        let packed = earlier
+            .filter_map(|it| stacks.get_lazy(it.id))
+            .map(|stack| Arc::new(LazyStack::clone(stack).into_packed(&self.snapshot.registry)));
+        self.snapshot.stacks = stacks.with_versions(packed);
     }
 }
 

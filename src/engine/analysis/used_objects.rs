@@ -14,6 +14,7 @@ use crate::engine::plan::{Action, Doubt, FutureUse, LostIds, RowMention, rows};
 use crate::identity::{MentionKind, ResourceType};
 
 use super::Snapshot;
+use super::configured_ids::ConfiguredUsers;
 
 /// The users of the ids that one row loses.
 #[derive(Default)]
@@ -38,14 +39,19 @@ impl Users {
 impl Snapshot {
     /// Adds the conflicts about the ids that a row loses. If `conflicts` has the readers of its object
     /// already, the users join them, so that one finding names all stacks.
-    pub(super) fn add_used_object(&self, owner: RowRef, conflicts: &mut Vec<Conflict>) {
+    pub(super) fn add_used_object(
+        &self,
+        owner: RowRef,
+        configured: &ConfiguredUsers,
+        conflicts: &mut Vec<Conflict>,
+    ) {
         for claims in self.claim_indexes() {
             let Some(lost) = claims.lost_ids(owner) else {
                 continue;
             };
             let mut users = Users::default();
             self.add_recorded_users(claims, (owner, lost), &mut users);
-            self.add_configured_users(claims, (owner, lost), &mut users);
+            self.add_configured_users(claims, (owner, lost), configured, &mut users);
             let staying = Vec::from_iter(users.staying.into_values());
             let mut staying = claims.harmed_users(owner, staying);
             let mut leaving = claims.harmed_users(owner, users.leaving);
@@ -161,21 +167,17 @@ impl Snapshot {
         }
     }
 
-    /// Adds the users that have a lost id in an argument. A stack with a real plan needs no
-    /// evaluation, because the plan shows its ids.
+    /// Adds the users that have a lost id in an argument.
     fn add_configured_users(
         &self,
         claims: &ClaimIndex,
         (owner, lost): (RowRef, &LostIds),
+        configured: &ConfiguredUsers,
         users: &mut Users,
     ) {
-        let stacks = self.stacks.iter_lazy().filter(|stack| {
-            claims.compares(owner.stack, stack.id)
-                && stack.id != owner.stack
-                && stack.plan.is_none()
-                && stack.may_configure(lost)
-        });
-        for stack in stacks.map(|stack| stack.force()) {
+        let mut stacks = configured.stacks_with(lost);
+        stacks.retain(|stack| *stack != owner.stack && claims.compares(owner.stack, *stack));
+        for stack in stacks.into_iter().map(|id| &self.stacks[id]) {
             let ids = lost.ids.iter();
             for argument in ids.flat_map(|id| rows::id_arguments(stack, &self.registry, *id)) {
                 let mention = &argument.mention;

@@ -45,6 +45,8 @@ pub(crate) struct Findings {
     merged: MergedFindings,
     /// Objects and states that changed since the last [`Self::update_cross_stack`].
     pending_keys: BTreeSet<SharedKey>,
+    /// The stacks that changed since then. Evaluating their arguments would delay each key press.
+    pending_stacks: BTreeSet<StackId>,
     /// The snapshot of the last update.
     snapshot: Snapshot,
 }
@@ -84,7 +86,11 @@ impl Findings {
         let mut findings = Self::empty(snapshot, &Settings::default(), false);
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
-        keys.retain(|key| snapshot.conflicts(key).iter().any(|it| !it.is_mutual()));
+        let users = snapshot.find_configured_users(&keys);
+        keys.retain(|key| {
+            let conflicts = snapshot.conflicts(key, &users);
+            conflicts.iter().any(|it| !it.is_mutual())
+        });
         findings.check_shared(snapshot, Vec::from_iter(keys), None);
         findings
             .checks
@@ -113,6 +119,7 @@ impl Findings {
             store: FindingStore::default(),
             merged: MergedFindings::default(),
             pending_keys: BTreeSet::new(),
+            pending_stacks: BTreeSet::new(),
             snapshot: snapshot.clone(),
         }
     }
@@ -154,6 +161,9 @@ impl Findings {
             self.check_files(snapshot, diff.files.iter().cloned());
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
             self.pending_keys.extend(diff.shared.clone());
+            self.pending_keys
+                .extend(self.snapshot.known_configured_losses(&diff.stacks));
+            self.pending_stacks.extend(&diff.stacks);
             self.update_edited_files(snapshot, diff);
             commit_with_shared_files(&mut self.store, snapshot, &diff.files);
             if diff.stack_list_changed {
@@ -200,7 +210,8 @@ impl Findings {
 
     /// Updates the findings that need several stacks.
     pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
-        let keys = std::mem::take(&mut self.pending_keys);
+        let mut keys = std::mem::take(&mut self.pending_keys);
+        keys.extend(snapshot.find_configured_losses(&std::mem::take(&mut self.pending_stacks)));
         self.check_shared(snapshot, keys.into_iter().collect(), None);
         self.check_workspace(snapshot);
         let dependent = self.store.take_dependent_files();
@@ -279,6 +290,7 @@ impl Findings {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
             let mut findings = StackFindings::new(Some(stack));
+            let snapshot = &snapshot.with_temporary(stack);
             let Some(planned) = snapshot.stacks.get(stack) else {
                 return findings;
             };
@@ -329,10 +341,10 @@ impl Findings {
         keys: Vec<SharedKey>,
         cache: Option<&FindingCache>,
     ) {
-        snapshot.prepare_conflicts(&keys);
+        let users = snapshot.find_configured_users(&keys);
         let check_key = |key: SharedKey| {
             let run_all = || {
-                let conflicts = snapshot.conflicts(&key);
+                let conflicts = snapshot.conflicts(&key, &users);
                 let findings = self.scopes().flat_map(|(_, scope)| match scope {
                     CheckScope::Conflicts(run) => run(snapshot, &conflicts),
                     _ => Vec::new(),

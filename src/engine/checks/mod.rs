@@ -46,7 +46,6 @@ pub(crate) use joined::{OutputBlockKey, group_by_key, join_at_causes, join_findi
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;
 pub(crate) use rules::stacks::apply_order::SPLIT_THE_CHANGE;
-pub(crate) use rules::tags::emulator_without_realm::uses_emulator;
 pub(crate) use rules::{UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;
 pub(crate) use settings::has_settings_errors;

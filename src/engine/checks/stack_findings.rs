@@ -3,7 +3,6 @@
 //! A module used by fifty stacks gives one finding, not fifty. When one stack changes, only its own
 //! part is replaced.
 
-use std::collections::BTreeMap;
 use std::collections::hash_map::Entry;
 use std::path::Path;
 use std::sync::Arc;
@@ -201,9 +200,34 @@ impl Finding {
 #[derive(Clone, Default)]
 pub(super) struct MergedFindings {
     keys_by_reporter: FxHashMap<Reporter, Vec<FindingKey>>,
-    verdicts: FxHashMap<FindingKey, BTreeMap<Reporter, Verdict>>,
+    verdicts: FxHashMap<FindingKey, Verdicts>,
     /// The keys with a [`Verdict::ProblemIfEffective`], by its cause.
     conditional_keys: FxHashMap<FindingKey, FxHashSet<FindingKey>>,
+}
+
+/// The verdicts for one key, sorted by reporter. Most keys have one, for which a map is too large.
+#[derive(Clone, Default)]
+struct Verdicts(Vec<(Reporter, Verdict)>);
+
+impl Verdicts {
+    fn find(&self, reporter: &Reporter) -> Result<usize, usize> {
+        self.0.binary_search_by(|(other, _)| other.cmp(reporter))
+    }
+
+    /// Returns whether the verdict of the reporter has changed.
+    fn set(&mut self, reporter: &Reporter, verdict: Verdict) -> bool {
+        match self.find(reporter) {
+            Ok(position) if self.0[position].1 == verdict => return false,
+            Ok(position) => self.0[position].1 = verdict,
+            Err(_) if self.0.is_empty() => self.0 = vec![(reporter.clone(), verdict)],
+            Err(position) => self.0.insert(position, (reporter.clone(), verdict)),
+        }
+        true
+    }
+
+    fn remove(&mut self, reporter: &Reporter) -> Option<Verdict> {
+        Some(self.0.remove(self.find(reporter).ok()?).1)
+    }
 }
 
 impl MergedFindings {
@@ -231,7 +255,7 @@ impl MergedFindings {
             }
             if let Some(verdicts) = self.verdicts.get_mut(&key) {
                 let removed = verdicts.remove(reporter);
-                if verdicts.is_empty() {
+                if verdicts.0.is_empty() {
                     self.verdicts.remove(&key);
                     if let Some(Verdict::ProblemIfEffective(_, cause)) = removed {
                         self.remove_conditional_key(cause, &key);
@@ -248,8 +272,7 @@ impl MergedFindings {
                     .insert(key.clone());
             }
             let verdicts = self.verdicts.entry(key.clone()).or_default();
-            if verdicts.get(reporter) != Some(&verdict) {
-                verdicts.insert(reporter.clone(), verdict);
+            if verdicts.set(reporter, verdict) {
                 changed.push(key);
             }
         }
@@ -275,18 +298,14 @@ impl MergedFindings {
     }
 
     fn is_effective(&self, key: &FindingKey) -> bool {
-        let mut verdicts = self
-            .verdicts
-            .get(key)
-            .into_iter()
-            .flat_map(BTreeMap::values);
-        verdicts.any(|verdict| *verdict == Verdict::Effective)
+        let mut verdicts = self.verdicts.get(key).into_iter().flat_map(|it| &it.0);
+        verdicts.any(|(_, verdict)| *verdict == Verdict::Effective)
     }
 
     /// The finding of the first stack with the related locations of all. `None` if no stack reports
     /// one, or if a stack suppresses it.
     pub(super) fn merged(&self, key: &FindingKey) -> Option<Finding> {
-        let verdicts = self.verdicts.get(key)?;
+        let Verdicts(verdicts) = self.verdicts.get(key)?;
         let mut findings = Vec::new();
         let (mut resources, mut stacks) = (0, 0);
         for (reporter, verdict) in verdicts {

@@ -2,13 +2,26 @@
 //!
 //! Their identity is that of the object, but they fail without the alias.
 
+use rustc_hash::FxHashSet;
+
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
 
 use super::facts::{ObjectReader, ObjectUse, UseRole};
-use super::{ClaimIndex, ObjectKey, RowRef, Victim};
+use super::{ClaimIndex, ObjectKey, RowRef, SharedKey, StackFacts, Victim};
 
 impl ClaimIndex {
+    /// The removed aliases that a data source of a stack may ask for.
+    pub(super) fn aliases_for(&self, facts: &StackFacts) -> impl Iterator<Item = SharedKey> {
+        let readers = facts.objects.select(|key| key.is_reader);
+        let types = FxHashSet::from_iter(readers.map(|it| it.address.resource_type.as_str()));
+        let aliases = self.removed_objects.iter().filter(move |key| {
+            let object_type = ResourceType::find(&key.resource_type).alias_of;
+            object_type.is_some_and(|it| types.contains(it))
+        });
+        aliases.cloned().map(SharedKey::Object)
+    }
+
     /// The data sources of some stacks that need an alias. Leaves out those whose object is removed
     /// too, because that has its own conflict.
     pub(crate) fn alias_readers(
@@ -20,10 +33,8 @@ impl ClaimIndex {
             return Vec::new();
         };
         let uses = stacks.flat_map(|stack| {
-            self.facts(stack)
-                .objects
-                .iter()
-                .map(move |used| (stack, used))
+            let readers = self.facts(stack).objects.select(|key| key.is_reader);
+            readers.map(move |used| (stack, used))
         });
         let is_needed = |used: &ObjectUse| {
             let UseRole::Reader(ObjectReader {

@@ -116,7 +116,7 @@ impl ClaimIndex {
             reads_unfetched_workspace: false,
             is_in_list: false,
         };
-        for object in &stack.objects {
+        for object in stack.objects.select(|key| key.is_reader) {
             let UseRole::Reader(role) = &object.role else {
                 continue;
             };

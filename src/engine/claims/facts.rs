@@ -13,6 +13,7 @@ use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 
 use super::outputs::{OutputUse, output_uses, possible_reads};
+use super::packed_uses::PackedUses;
 use super::searches::SearchFacts;
 use super::short_ids::ShortIds;
 use super::unknown_scopes::{ScopedNames, UnscopedName};
@@ -26,9 +27,7 @@ pub(crate) struct StackFacts {
     pub(crate) state: StateIdentity,
     /// Whether its state exists and is empty, as after `destroy`.
     pub(crate) has_empty_state: bool,
-    /// Sorted by row. A row has two uses if the next apply changes its identity.
-    #[serde(with = "super::stored_uses")]
-    pub(super) objects: Box<[ObjectUse]>,
+    pub(super) objects: PackedUses,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(super) unscoped_names: Box<[UnscopedName]>,
@@ -116,7 +115,7 @@ impl StackFacts {
             state: StateIdentity::new(stack, stack.state_address.clone()),
             has_empty_state: has_empty_state(stack),
             scoped_names: ScopedNames::new(&objects, &stack.overlap_uses),
-            objects: objects.into(),
+            objects: PackedUses::new(&objects),
             overlap_uses: stack.overlap_uses.clone(),
             unscoped_names: UnscopedName::list(stack),
             ids: StackIds::new(stack),
@@ -134,8 +133,7 @@ impl StackFacts {
     }
 
     pub(super) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {
-        let rest = &self.objects[self.objects.partition_point(|object| object.row < row)..];
-        &rest[..rest.iter().take_while(|object| object.row == row).count()]
+        self.objects.of_row(row)
     }
 
     /// Whether two versions of a stack write the same state and use the same servers. Otherwise, all

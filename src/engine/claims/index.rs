@@ -14,12 +14,13 @@ use rustc_hash::FxBuildHasher;
 use crate::identity::overlap::OverlapKey;
 use crate::inputs::project::StackId;
 
-use super::facts::{ObjectUse, UseRole};
+use super::facts::ObjectUse;
 use super::families::Families;
 use super::object_uses::ObjectUses;
+use super::packed_uses::UseKey;
 use super::searches::SearchedStacks;
 use super::state_owners::StateUsers;
-use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
+use super::table::{ClaimEntry, ClaimTable, SortedEntries};
 use super::{Conflict, Duplicate, ObjectKey, SharedKey, StackDependency, StackFacts};
 
 /// Fewer objects are not worth another thread.
@@ -137,8 +138,7 @@ impl ClaimIndex {
         let (mut changes, mut has_possible_reads) = (Vec::new(), false);
         diff.shared.extend(self.search_keys());
         let ids = BTreeSet::from_iter(stacks.iter().map(|(stack, _)| *stack));
-        diff.shared
-            .extend(self.objects_of_new_reads(&ids).map(SharedKey::Object));
+        diff.shared.extend(self.objects_of_new_reads(&ids));
         for (stack, new) in stacks {
             self.searched_stacks.forget_rows(stack, new.is_none());
             let old = self.stacks.get(&stack).cloned();
@@ -160,8 +160,7 @@ impl ClaimIndex {
         }
         if !changes.is_empty() {
             self.apply_changes(&changes, &mut diff);
-            diff.shared
-                .extend(self.objects_of_new_reads(&ids).map(SharedKey::Object));
+            diff.shared.extend(self.objects_of_new_reads(&ids));
         }
         if has_possible_reads {
             let states = self.states_that_lose_outputs().cloned();
@@ -306,15 +305,16 @@ impl DifferingUses {
         let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
             let facts = facts.as_deref()?;
             let (mut entries, mut removed) = (Vec::new(), Vec::new());
-            for object in differing_uses(facts, other.as_deref()) {
-                let resource_type = &object.address.resource_type;
+            for key in differing_keys(facts, other.as_deref()) {
                 entries.push(ClaimEntry {
-                    hash: object_hash(&object.id, object.realm.as_ref(), resource_type),
-                    is_reader: matches!(object.role, UseRole::Reader(_)),
+                    hash: key.hash,
+                    is_reader: key.is_reader,
                     stack: facts.id,
-                    row: object.row,
+                    row: key.row,
                 });
-                removed.extend(object.removes_object().then(|| object.key()));
+                if key.removes_object {
+                    removed.push(facts.objects.unpack(key).key());
+                }
             }
             Some((entries, removed))
         });
@@ -326,14 +326,14 @@ impl DifferingUses {
     }
 }
 
-fn differing_uses<'a>(
+fn differing_keys<'a>(
     facts: &'a StackFacts,
     other: Option<&'a StackFacts>,
-) -> impl Iterator<Item = &'a ObjectUse> {
+) -> impl Iterator<Item = &'a UseKey> {
     let other = other.filter(|other| other.has_same_state_and_servers(facts));
-    let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
-    rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
-        .flatten()
+    let is_same = move |row| other.is_some_and(|it| it.objects.has_same_uses(&facts.objects, row));
+    let keys = facts.objects.keys().iter();
+    keys.filter(move |key| !is_same(key.row))
 }
 
 #[cfg(test)]
@@ -365,9 +365,12 @@ data.aws_s3_bucket.x arn=arn:aws:s3:::logs
         let snapshot = Fixture::new(WORKSPACE).snapshot();
         let mut index = ClaimIndex::default();
         for stack in snapshot.stacks.plan_all().rev() {
-            let stored = serde_json::to_string(snapshot.claims.facts(stack.id)).unwrap();
-            assert!(!stored.contains("hunter2"));
-            index.update(vec![(stack.id, serde_json::from_str(&stored).unwrap())]);
+            let stored = postcard::to_allocvec(snapshot.claims.facts(stack.id)).unwrap();
+            assert!(!String::from_utf8_lossy(&stored).contains("hunter2"));
+            index.update(vec![(
+                stack.id,
+                Some(postcard::from_bytes(&stored).unwrap()),
+            )]);
         }
         assert_eq!(index.duplicates, snapshot.claims.duplicates);
         assert!(index.dependencies().eq(snapshot.dependencies()));

@@ -9,12 +9,10 @@ use crate::engine::plan::{Action, LookupName, LostIds, RowMention, StackIds};
 use crate::identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
 use crate::inputs::project::{RowId, StackId};
 
-use super::facts::UseRole;
 use super::index::FactsChange;
+use super::readers::Succession;
 use super::table::{ClaimEntry, SortedEntries};
-use super::{
-    ClaimIndex, HarmDoubt, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Timing, Victim,
-};
+use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Timing, Victim};
 
 /// A row mentions the id of an object of another stack.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -149,26 +147,42 @@ impl ClaimIndex {
         key.map_or(SharedKey::LostIds(owner), SharedKey::Object)
     }
 
-    /// The rows that remove an object. They all have its [`Self::loss_key`].
-    pub(crate) fn removing_rows(&self, key: &ObjectKey) -> impl Iterator<Item = RowRef> {
-        let managers = self.managers_of(key).into_iter();
-        let removing = managers.filter(|manager| manager.role.action.removes_object());
-        removing.map(|manager| manager.row())
+    /// The rows whose loss is found under a key.
+    pub(crate) fn losing_rows(&self, key: &SharedKey) -> Vec<RowRef> {
+        match key {
+            SharedKey::Object(key) if self.removed_objects.contains(key) => {
+                let managers = self.managers_of(key).into_iter();
+                let removing = managers.filter(|manager| manager.role.action.removes_object());
+                removing.map(|manager| manager.row()).collect()
+            }
+            // After an edit, the row may be gone or have another key.
+            SharedKey::LostIds(row) if self.has_stack(row.stack) && self.loss_key(*row) == *key => {
+                vec![*row]
+            }
+            _ => Vec::new(),
+        }
     }
 
-    /// The keys of the losses that a stack causes, or whose ids it mentions.
+    /// The keys of the losses that a stack causes, or whose ids or aliases it may use.
     pub(super) fn loss_keys_of(&self, stack: StackId) -> BTreeSet<SharedKey> {
         if self.losing_stacks.is_empty() || !self.has_stack(stack) {
             return BTreeSet::new();
         }
         let facts = self.facts(stack);
-        let mentioned = facts.ids.mentions.iter().flat_map(|used| {
-            let entries = self.id_entries.with_hash(used.mention.id.into()).iter();
-            let owners = entries.take_while(|entry| !entry.is_reader);
-            owners.map(|entry| self.facts(entry.stack).row(entry.row))
-        });
-        let own = facts.ids.lost.iter().map(|lost| facts.row(lost.row));
-        own.chain(mentioned).map(|it| self.loss_key(it)).collect()
+        let mentions = facts.ids.mentions.iter();
+        let mentioned = mentions.flat_map(|used| self.loss_keys_of_id(used.mention.id));
+        let own = facts.ids.lost.iter();
+        let own = own.map(|lost| self.loss_key(facts.row(lost.row)));
+        own.chain(mentioned)
+            .chain(self.aliases_for(facts))
+            .collect()
+    }
+
+    /// The keys of the rows that lose an id.
+    pub(crate) fn loss_keys_of_id(&self, id: IdHash) -> impl Iterator<Item = SharedKey> {
+        let entries = self.id_entries.with_hash(id.into()).iter();
+        let owners = entries.take_while(|entry| !entry.is_reader);
+        owners.map(|entry| self.loss_key(self.facts(entry.stack).row(entry.row)))
     }
 
     /// The ids that a row loses. `None` if an equal new object gets them, and serves all users.
@@ -232,24 +246,22 @@ impl ClaimIndex {
 
     /// Whether a new object certainly gets the id of a row's object, and needs no data of it.
     pub(crate) fn has_successor(&self, owner: RowRef) -> bool {
-        self.doubt_successor(owner).is_none()
+        self.succession(owner) == Succession::Certain
     }
 
-    /// `None` if a new object certainly gets the id of a row's object, and `Some(None)` if none can.
-    /// Otherwise the reason why one may get it.
-    fn doubt_successor(&self, owner: RowRef) -> Option<Option<HarmDoubt>> {
+    fn succession(&self, owner: RowRef) -> Succession {
         let (facts, key) = (self.facts(owner.stack), self.removed_object(owner));
         if (key.as_ref()).is_some_and(|key| self.has_equal_successor(owner, key)) {
-            return None;
+            return Succession::Certain;
         }
         let lost = facts.ids.lost_by_row(owner.row);
         // Only an object whose name decides its id can get the id of another.
         let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
         match key.zip(lost.and_then(|it| it.full_id.clone())) {
             Some((key, id)) if !self.empties_object(owner) => {
-                facts.successor_doubt(&key.resource_type, &LookupName::certain(id))
+                facts.succession(&key.resource_type, &LookupName::certain(id))
             }
-            _ => Some(None),
+            _ => Succession::Impossible,
         }
     }
 
@@ -263,14 +275,14 @@ impl ClaimIndex {
         named.extend(managers.map(|manager| manager.stack.id));
         users.retain(|user| !named.contains(&user.party.stack));
 
-        let successor = self.doubt_successor(owner);
+        let succession = self.succession(owner);
         let needs_old_object =
             |user: &Victim| self.is_held_by(owner, user) || self.is_bound_to(owner, user);
-        users.retain(|user| successor.is_some() || needs_old_object(user));
+        users.retain(|user| succession != Succession::Certain || needs_old_object(user));
         if self.passes_name_on(owner) {
             users.retain(|user| needs_old_object(user) || self.has_full_id(owner, user));
         }
-        let successor = successor.flatten();
+        let successor = succession.into_doubt();
         for user in &mut users {
             let empty = self.facts(user.party.stack).reader_doubt(None);
             let successor = successor.clone().filter(|_| !needs_old_object(user));
@@ -329,8 +341,8 @@ impl StackFacts {
     /// An id in an attribute has no realm of its own, so it can be in each realm of its stack. The
     /// same holds for an object without an identity.
     fn may_be_in_realm_of(&self, row: RowId, user: &Self) -> bool {
-        match self.uses_of_row(row).first() {
-            Some(object) => user.has_realm(object.realm.as_ref()),
+        match self.objects.keys_of(row).first() {
+            Some(key) => user.has_realm(self.objects.realm(key)),
             None => self.realms().any(|realm| user.has_realm(realm)),
         }
     }
@@ -341,10 +353,9 @@ impl StackFacts {
 
     /// The realm of each managed object. A stack without objects has no realm.
     fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
-        let managed = self.objects.iter();
-        let managed = managed.filter(|object| matches!(object.role, UseRole::Manager(_)));
+        let managed = self.objects.keys().iter().filter(|key| !key.is_reader);
         let published = self.ids.published_realms.iter().map(Option::as_ref);
-        let mut realms = managed.map(|object| object.realm.as_ref()).chain(published);
+        let mut realms = managed.map(|key| self.objects.realm(key)).chain(published);
         std::iter::once(realms.next().flatten()).chain(realms)
     }
 }

@@ -8,7 +8,7 @@ use crate::inputs::project::{RowId, StackId};
 
 use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries, object_hash};
-use super::{ClaimIndex, ObjectKey, StackFacts, Victim};
+use super::{ClaimIndex, ObjectKey, SharedKey, StackFacts, Victim};
 
 impl ClaimIndex {
     pub(super) fn update_new_reads(&mut self, changes: &[FactsChange]) {
@@ -21,17 +21,17 @@ impl ClaimIndex {
     }
 
     /// The removed objects that the new reads of some stacks ask for.
-    pub(super) fn objects_of_new_reads(
-        &self,
-        stacks: &BTreeSet<StackId>,
-    ) -> impl Iterator<Item = ObjectKey> {
-        let objects = self.removed_objects.iter();
-        objects
-            .filter(|key| {
-                self.new_reads_of(key)
-                    .any(|(stack, _)| stacks.contains(&stack.id))
-            })
-            .cloned()
+    pub(super) fn objects_of_new_reads(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        // Few stacks have a new read, but there can be thousands of removed objects.
+        let mut known = stacks.iter().filter(|stack| self.has_stack(**stack));
+        if known.all(|stack| self.facts(*stack).new_reads.is_empty()) {
+            return Vec::new();
+        }
+        let objects = self.removed_objects.iter().filter(|key| {
+            self.new_reads_of(key)
+                .any(|(stack, _)| stacks.contains(&stack.id))
+        });
+        objects.cloned().map(SharedKey::Object).collect()
     }
 
     /// The readers of an object that have no row for it, each with the name that it asks for.

@@ -152,16 +152,19 @@ impl ClaimIndex {
         &self,
         row: RowRef,
     ) -> impl Iterator<Item = (&Duplicate, Timing)> {
-        let uses = self.facts(row.stack).uses_of_row(row.row).iter();
-        let claims = uses.filter(|object| matches!(object.role, UseRole::Manager(_)));
-        claims.filter_map(|object| Some((&**self.duplicates.get(&object.key())?, object.timing)))
+        let objects = &self.facts(row.stack).objects;
+        let claims = objects.keys_of(row.row).iter().filter(|key| !key.is_reader);
+        claims.filter_map(|key| {
+            Some((
+                &**self.duplicates.get(&objects.unpack(key).key())?,
+                key.timing,
+            ))
+        })
     }
 
     /// The objects that a row uses, recorded and planned.
     pub(crate) fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
-        self.facts(row.stack)
-            .uses_of_row(row.row)
-            .iter()
-            .map(ObjectUse::key)
+        let objects = &self.facts(row.stack).objects;
+        (objects.keys_of(row.row).iter()).map(|key| objects.unpack(key).key())
     }
 }

@@ -12,6 +12,7 @@ use crate::inputs::project::{OtherClaim, StackId, StateIdentity};
 
 use super::facts::{ObjectUse, UseRole};
 use super::index::{FactsChange, OptionalFacts};
+use super::packed_uses::UseKey;
 use super::table::{ClaimEntry, SortedEntries};
 use super::{
     ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
@@ -27,7 +28,7 @@ pub(super) struct KeyUser<'a> {
     pub(super) stack: &'a StackFacts,
     pub(super) used: &'a OverlapUse,
     /// The objects of its row.
-    objects: &'a [ObjectUse],
+    objects: &'a [UseKey],
     /// Whether this stack certainly shares its state with no other user of the key.
     has_own_state: bool,
 }
@@ -234,7 +235,7 @@ fn differing_entries<'a>(
             let row = uses[0].row;
             other.is_some_and(|other| {
                 overlap_uses_of_row(&other.overlap_uses, row) == uses
-                    && other.uses_of_row(row) == facts.uses_of_row(row)
+                    && other.objects.has_same_uses(&facts.objects, row)
             })
         };
         let rows = facts.overlap_uses.chunk_by(|a, b| a.row == b.row);
@@ -251,7 +252,7 @@ fn differing_entries<'a>(
 
 impl<'a> KeyUser<'a> {
     pub(super) fn new(stack: &'a StackFacts, used: &'a OverlapUse) -> Self {
-        let objects = stack.uses_of_row(used.row);
+        let objects = stack.objects.keys_of(used.row);
         Self {
             stack,
             used,
@@ -479,8 +480,14 @@ impl<'a> KeyUser<'a> {
             UseRole::Manager(_) => true,
             UseRole::Reader(reader) => reader.name.is_some(),
         };
-        self.objects.iter().filter(is_named).any(|own| {
-            let mut others = other.objects.iter().filter(is_named);
+        let has_hash = |own: &UseKey| other.objects.iter().any(|it| it.hash == own.hash);
+        // Only rows with one hash are unpacked.
+        if !self.objects.iter().any(has_hash) {
+            return false;
+        }
+        let [own, others] = [self, other].map(|it| it.stack.uses_of_row(it.used.row));
+        own.iter().filter(is_named).any(|own| {
+            let mut others = others.iter().filter(is_named);
             others.any(|it| it.id == own.id && it.key() == own.key())
         })
     }

@@ -117,7 +117,7 @@ fn counterparts(used: &OverlapUse) -> &'static [OverlapRole] {
 impl StackFacts {
     /// Everything that the stack may share with another one, now or after its next apply.
     pub(crate) fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
-        let objects = self.objects.iter();
+        let objects = self.objects.unpack_all();
         let objects = objects.filter(|it| it.timing.is_recorded() || !has_stand_in(&it.id));
         let objects = objects.map(|it| IndexSubject::Object(it.key()));
         let overlaps = self.shared_overlap_uses().flat_map(|used| {
@@ -135,7 +135,7 @@ impl StackFacts {
 
     /// The uses to publish, beside [`Self::recorded_ids`]. They say nothing about the next apply.
     pub(crate) fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
-        let objects = self.objects.iter().filter(|it| it.timing.is_recorded());
+        let objects = self.objects.select(|key| key.timing.is_recorded());
         // A list that the next apply removes has no known entries.
         let overlaps = self
             .shared_overlap_uses()

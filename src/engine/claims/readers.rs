@@ -1,6 +1,6 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
-use super::facts::UseRole;
+use super::facts::{ObjectUse, UseRole};
 use super::object_uses::Claimant;
 use super::{
     ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowOrStack, RowRef,
@@ -9,6 +9,23 @@ use super::{
 use crate::engine::plan::{Action, LookupName, Successor};
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
+
+/// Whether a new object gets the name of a removed one.
+#[derive(PartialEq, Eq)]
+pub(super) enum Succession {
+    Certain,
+    Possible(HarmDoubt),
+    Impossible,
+}
+
+impl Succession {
+    pub(super) fn into_doubt(self) -> Option<HarmDoubt> {
+        match self {
+            Self::Possible(doubt) => Some(doubt),
+            Self::Certain | Self::Impossible => None,
+        }
+    }
+}
 
 impl ClaimIndex {
     /// One conflict for each row whose next apply takes the object away from other stacks.
@@ -75,7 +92,7 @@ impl ClaimIndex {
             let id = LookupName::certain(key.id.clone());
             claimant.loses_data()
                 && (claimant.is_created_again(&managers)
-                    || (claimant.stack.successor_doubt(&key.resource_type, &id)).is_none())
+                    || claimant.stack.succession(&key.resource_type, &id) == Succession::Certain)
         })
     }
 
@@ -90,14 +107,17 @@ impl ClaimIndex {
             return None;
         }
         let resource_type = &owner.object.address.resource_type;
-        let successor_doubt = if self.empties_object(owner.row()) {
-            None
+        let succession = if self.empties_object(owner.row()) {
+            Succession::Impossible
         } else {
-            owner.stack.successor_doubt(resource_type, wanted)?
+            owner.stack.succession(resource_type, wanted)
         };
+        if succession == Succession::Certain {
+            return None;
+        }
         let doubt = stack.reader_doubt(wanted.doubt.as_ref());
         Some(Victim {
-            doubt: doubt.or(successor_doubt),
+            doubt: doubt.or(succession.into_doubt()),
             ..reader
         })
     }
@@ -126,30 +146,33 @@ impl Claimant<'_> {
 }
 
 impl StackFacts {
-    /// The reason why a new object may get a name. `None` if one certainly gets it.
-    pub(super) fn successor_doubt(
-        &self,
-        resource_type: &str,
-        wanted: &LookupName,
-    ) -> Option<Option<HarmDoubt>> {
-        let mut doubt = None;
+    pub(super) fn succession(&self, resource_type: &str, wanted: &LookupName) -> Succession {
+        let mut first_doubt = None;
         for successor in self.successors.find(wanted) {
             if successor.resource_type == resource_type && !self.gets_other_id(successor, wanted) {
-                doubt.get_or_insert(successor.doubt.as_ref()?);
+                let Some(doubt) = &successor.doubt else {
+                    return Succession::Certain;
+                };
+                first_doubt.get_or_insert(doubt);
             }
         }
-        Some(doubt.cloned().map(HarmDoubt::Successor))
+        match first_doubt {
+            Some(doubt) => Succession::Possible(HarmDoubt::Successor(doubt.clone())),
+            None => Succession::Impossible,
+        }
     }
 
     /// Whether the reader asks for a whole id, and a successor with the right name certainly gets
     /// another id. For example, its path differs.
     fn gets_other_id(&self, successor: &Successor, wanted: &LookupName) -> bool {
-        let managed = || {
-            let objects = self.objects.iter();
-            objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id))
-        };
-        let mut new = managed().filter(|object| !object.timing.is_recorded());
-        new.any(|it| Some(&it.address) == successor.address.as_ref() && it.id != wanted.text)
-            && managed().any(|object| object.id == wanted.text)
+        let has_provider_id =
+            |it: &&ObjectUse| matches!(it.role, UseRole::Manager(role) if role.has_provider_id);
+        let new = self.objects.select(|key| !key.timing.is_recorded());
+        let mut wanted_objects = self
+            .objects
+            .select(|key| self.objects.id(key) == wanted.text);
+        new.filter(has_provider_id)
+            .any(|it| Some(&it.address) == successor.address.as_ref() && it.id != wanted.text)
+            && wanted_objects.any(|it| has_provider_id(&it))
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{IdentityAfter, Stack};
 use crate::identity::search::SearchType;
-use crate::identity::{Address, IdHash, Mode, ResourceType};
+use crate::identity::{Address, IdHash, Mode};
 use crate::inputs::project::{RowId, StackId};
 
 use super::index::FactsChange;
@@ -239,15 +239,15 @@ fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
     };
     Arc::ptr_eq(&old.ids.owned, &new.ids.owned)
         && (&old.state, old.servers.get(row)) == (&new.state, new.servers.get(row))
-        && old.uses_of_row(row) == new.uses_of_row(row)
+        && old.objects.has_same_uses(&new.objects, row)
 }
 
 /// Only objects that a search or a short id can name get an entry. They need an identity.
 fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {
-        let object = facts.uses_of_row(*row).first();
-        object.is_some_and(|it| ResourceType::find(&it.address.resource_type).is_found_by_id())
+        let key = facts.objects.keys_of(*row).first();
+        key.is_some_and(|key| key.is_found_by_id)
     });
     let results = facts.searches.results.iter();
     let found = results.flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));

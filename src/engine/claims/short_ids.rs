@@ -13,6 +13,7 @@ use crate::inputs::project::{RowId, StackId};
 
 use super::facts::{Manager, ObjectReader, ObjectUse, StatePresence, UseRole};
 use super::index::FactsChange;
+use super::packed_uses::PackedUses;
 use super::{ClaimIndex, ObjectKey, RowRef, StackFacts, Timing};
 
 /// The short ids of one stack, each list sorted by row.
@@ -67,8 +68,8 @@ impl ClaimIndex {
 
 impl StackFacts {
     fn with_short_ids(stack: &Stack, resolved: Vec<(RowId, ObjectKey)>) -> Self {
-        let mut facts = Self::new(stack);
-        let mut objects = std::mem::take(&mut facts.objects).into_vec();
+        let mut facts = Self::new(&stack.temporary());
+        let mut objects = Vec::from_iter(facts.objects.unpack_all());
         let named = resolved.iter();
         let named =
             named.filter(|(row, key)| stack.address(*row).resource_type == key.resource_type);
@@ -81,7 +82,7 @@ impl StackFacts {
             role: new_role(stack.address(*row).mode, key),
         }));
         objects.sort_by_key(|object| object.row);
-        facts.objects = objects.into();
+        facts.objects = PackedUses::new(&objects);
         facts.short_ids.resolved = resolved;
         facts
     }

@@ -98,7 +98,8 @@ impl StackFacts {
     pub(crate) fn may_use_scope(&self, id: &str) -> bool {
         let id = id.to_ascii_lowercase();
         let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
-        self.objects.iter().any(|object| object.id.contains(&id)) || keys.any(|it| it.scope == id)
+        let mut ids = self.objects.keys().iter().map(|key| self.objects.id(key));
+        ids.any(|own| own.contains(&id)) || keys.any(|it| it.scope == id)
     }
 }
 
@@ -155,7 +156,7 @@ impl ClaimIndex {
             .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
         let known = Vec::from_iter(known).into_par_iter();
         let known = known.flat_map_iter(|facts| {
-            let names = scoped_ids(facts, &ids).chain(scoped_slots(facts, &users));
+            let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
             Vec::from_iter(names.map(|(name, scope)| (name, facts.id, scope)))
         });
         for (name, stack, scope) in known.collect::<Vec<_>>() {
@@ -174,11 +175,13 @@ impl ClaimIndex {
 fn scoped_ids<'a>(
     facts: &'a StackFacts,
     wanted: &IdsByEnd<'a>,
+    hashes: &FxHashSet<u32>,
 ) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
-    let objects = facts.objects.iter().filter(|object| {
-        object.timing.is_planned()
-            && matches!(object.role, UseRole::Manager(manager) if manager.has_provider_id)
+    let objects = facts.objects.select(|key| {
+        key.timing.is_planned() && hashes.contains(&short_hash(last_name(facts.objects.id(key))))
     });
+    let objects =
+        objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id));
     objects.flat_map(|object| {
         let end = (object.address.resource_type.as_str(), last_name(&object.id));
         let names = wanted.get(&end).into_iter().flatten();

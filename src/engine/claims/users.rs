@@ -5,7 +5,6 @@ use crate::identity::overlap::{OverlapKey, OverlapRole};
 use crate::identity::{Address, IdHash};
 use crate::inputs::project::StackId;
 
-use super::facts::UseRole;
 use super::{ClaimIndex, ObjectKey, RowRef, StackFacts};
 
 /// The id of an object that a stack manages, now or after its next apply.
@@ -19,8 +18,7 @@ pub(crate) struct ManagedId<'a> {
 
 impl StackFacts {
     pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
-        let objects = self.objects.iter();
-        let objects = objects.filter(|object| matches!(object.role, UseRole::Manager(_)));
+        let objects = self.objects.select(|key| !key.is_reader);
         let known = objects.map(|object| (&object.address, &object.id, None));
         let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
             UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),

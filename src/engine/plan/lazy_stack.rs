@@ -4,15 +4,14 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use rustc_hash::FxHashSet;
 
 use crate::base::cache::Digest;
 use crate::identity::{IdHash, IdentityRegistry};
 use crate::inputs::config::PossibleIds;
-use crate::inputs::project::{StackInput, StackTool};
+use crate::inputs::project::{StackInput, Toolchain};
 
 use super::evaluation::Evaluation;
-use super::model::{DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext, UnknownId};
+use super::model::{DataFiles, ProviderLogin, ScopeKey, Stack, StackContext, UnknownId};
 use super::outline::StackOutline;
 use super::outputs::{OutputChanges, PlannedOutputs, ReadVerdicts, Rehearsal};
 use super::planner::plan_in_context;
@@ -20,6 +19,7 @@ use super::possible_ids::{find_possible_ids, find_written_ids};
 
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
 /// a query needs its rows.
+#[derive(Clone)]
 pub(crate) struct LazyStack {
     input: StackInput,
     pub(crate) outline: StackOutline,
@@ -28,14 +28,18 @@ pub(crate) struct LazyStack {
     /// The number of read paths that the digest covers.
     digested_paths: usize,
     planning: Planning,
-    possible_ids: OnceLock<PossibleIds>,
+    pub(crate) answers: Arc<StackAnswers>,
+}
+
+/// The results of slow queries. Each is set when it is first needed.
+#[derive(Default)]
+pub(crate) struct StackAnswers {
+    pub(crate) possible_ids: OnceLock<PossibleIds>,
     written_ids: OnceLock<PossibleIds>,
-    /// Some lost ids that none of its arguments has.
-    pub(crate) absent_ids: OnceLock<Arc<FxHashSet<IdHash>>>,
     logins: OnceLock<Box<[ProviderLogin]>>,
-    /// Set when a stack that reads its outputs first needs them.
+    /// For the stacks that read its outputs.
     pub(crate) output_changes: OnceLock<OutputChanges>,
-    /// Set when a rehearsal of a reader needs them.
+    /// For the rehearsal of a reader.
     pub(super) planned_outputs: OnceLock<PlannedOutputs>,
     /// Most edits of an owner leave the question to its readers as it is.
     pub(super) last_rehearsal: Mutex<Option<Box<(Rehearsal, ReadVerdicts)>>>,
@@ -45,12 +49,13 @@ pub(crate) struct LazyStack {
     pub(crate) unknown_ids: OnceLock<Vec<UnknownId>>,
 }
 
+#[derive(Clone)]
 enum Planning {
     Done(Arc<Stack>),
-    /// The plan read no file except those that name the tool. So a later plan has the same result.
+    /// The plan read no file except those that name the toolchain. So a later plan has the same result.
     Deferred {
         registry: Arc<IdentityRegistry>,
-        tool: Option<StackTool>,
+        toolchain: Toolchain,
         stack: OnceLock<Arc<Stack>>,
     },
 }
@@ -78,11 +83,11 @@ impl LazyStack {
         input: StackInput,
         (outline, digest): (StackOutline, Digest),
         registry: &Arc<IdentityRegistry>,
-        tool: Option<StackTool>,
+        toolchain: Toolchain,
     ) -> Self {
         let planning = Planning::Deferred {
             registry: registry.clone(),
-            tool,
+            toolchain,
             stack: OnceLock::new(),
         };
         Self::new(input, outline, Some(digest), planning)
@@ -100,15 +105,7 @@ impl LazyStack {
             outline,
             digest,
             planning,
-            output_changes: OnceLock::new(),
-            planned_outputs: OnceLock::new(),
-            last_rehearsal: Mutex::default(),
-            configured_ids: OnceLock::new(),
-            unknown_ids: OnceLock::new(),
-            possible_ids: OnceLock::new(),
-            written_ids: OnceLock::new(),
-            absent_ids: OnceLock::new(),
-            logins: OnceLock::new(),
+            answers: Arc::default(),
         }
     }
 
@@ -118,13 +115,13 @@ impl LazyStack {
             Planning::Done(stack) => stack,
             Planning::Deferred {
                 registry,
-                tool,
+                toolchain,
                 stack,
             } => stack.get_or_init(|| {
-                let context = StackContext::new(self.input.clone(), None).with_tool(*tool);
+                let context = StackContext::new(self.input.clone(), None).with_toolchain(toolchain);
                 let stack = plan_in_context(context, registry);
                 stack.drop_root_bodies();
-                stack.into()
+                stack.into_packed(registry).into()
             }),
         }
     }
@@ -134,6 +131,29 @@ impl LazyStack {
             Planning::Done(stack) => Some(stack),
             Planning::Deferred { stack, .. } => stack.get(),
         }
+    }
+
+    /// The same stack without its unpacked rows.
+    pub(crate) fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
+        if let Planning::Done(stack) = self.planning {
+            let stack = Arc::unwrap_or_clone(stack).into_packed(registry);
+            self.planning = Planning::Done(stack.into());
+        }
+        self
+    }
+
+    /// Drops the parsed bodies of its root module, unless the user is editing the stack.
+    pub(crate) fn drop_inactive_bodies(&self) {
+        if self.if_planned().is_none_or(|stack| stack.rows.is_packed()) {
+            self.drop_root_bodies();
+        }
+    }
+
+    /// The number of its rows that are in memory.
+    pub(crate) fn unpacked_row_count(&self) -> usize {
+        let of_state = self.state.as_ref().map(|it| it.file.rows.unpacked_count());
+        let of_stack = self.if_planned().map(|it| it.unpacked_row_count());
+        of_state.max(of_stack).unwrap_or(0)
     }
 
     /// Whether planning with these inputs would give the same result.
@@ -147,11 +167,11 @@ impl LazyStack {
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
-        let has_same_tool = match &self.planning {
-            Planning::Done(stack) => stack.suits_tool(|| self.read_tool()),
-            Planning::Deferred { tool, .. } => *tool == self.read_tool(),
+        let has_same_toolchain = match &self.planning {
+            Planning::Done(stack) => stack.suits_current_toolchain(),
+            Planning::Deferred { toolchain, .. } => *toolchain == self.read_toolchain(),
         };
-        has_same_tool && self.read_log.is_unchanged()
+        has_same_toolchain && self.read_log.is_unchanged()
     }
 
     /// The files outside of the configuration in which its findings can be located.
@@ -170,7 +190,7 @@ impl LazyStack {
 
     /// How the provider configurations of its root module log in. It needs no plan.
     pub(crate) fn logins(&self) -> &[ProviderLogin] {
-        self.logins.get_or_init(|| {
+        self.answers.logins.get_or_init(|| {
             let Some(tree) = &self.input.tree else {
                 return Box::default();
             };
@@ -197,36 +217,15 @@ impl LazyStack {
         other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
     }
 
-    /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.
-    pub(crate) fn may_configure(&self, lost: &LostIds) -> bool {
-        if let Some(ids) = self.configured_ids.get() {
-            return lost.ids.iter().any(|id| ids.binary_search(id).is_ok());
-        }
-        if !self.is_absent(lost) {
-            self.search_possible_ids();
-        }
-        !self.is_known_to_lack(lost)
-    }
-
-    /// Does the slow part of [`Self::may_configure`].
-    pub(crate) fn search_possible_ids(&self) {
-        self.possible_ids
-            .get_or_init(|| find_possible_ids(&self.evaluation_context()));
-    }
-
-    /// Whether an earlier search shows that no argument has one of the ids.
-    pub(crate) fn is_known_to_lack(&self, lost: &LostIds) -> bool {
-        let lacks = |ids: &PossibleIds| !ids.contains(lost.full_id.as_deref(), &lost.ids);
-        self.is_absent(lost) || self.possible_ids.get().is_some_and(lacks)
-    }
-
-    fn is_absent(&self, lost: &LostIds) -> bool {
-        let absent = self.absent_ids.get();
-        absent.is_some_and(|absent| lost.ids.iter().all(|id| absent.contains(id)))
+    /// The ids that its arguments may have. It needs no plan.
+    pub(crate) fn find_possible_ids(&self) -> PossibleIds {
+        find_possible_ids(&self.evaluation_context())
     }
 
     /// The ids that its arguments may have in any scope.
     pub(crate) fn written_ids(&self) -> &PossibleIds {
-        self.written_ids.get_or_init(|| find_written_ids(self))
+        self.answers
+            .written_ids
+            .get_or_init(|| find_written_ids(self))
     }
 }

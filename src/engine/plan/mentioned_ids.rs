@@ -111,7 +111,7 @@ fn changes_by_row(stack: &Stack) -> Changes<'_> {
     let Some(plan) = stack.saved_plan() else {
         return Changes::default();
     };
-    let new = stack.rows.iter_enumerated().skip(stack.records().len());
+    let new = stack.rows.iter_enumerated().skip(stack.record_count());
     let new: FxHashMap<_, _> = new.map(|(id, row)| (&row.address, id)).collect();
     let entries = plan.changes.iter().filter_map(|entry| {
         let recorded = entry.row.map(RowId::new);

@@ -23,6 +23,7 @@ mod possible_read;
 mod reason;
 mod related_removals;
 mod replacement;
+mod resolved_rows;
 mod row;
 mod row_extras;
 mod scopes;

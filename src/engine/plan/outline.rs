@@ -22,6 +22,8 @@ pub(crate) struct StackOutline {
     /// The managed resources of supported providers that have neither an identity nor a slot, and do
     /// not opt out.
     pub(crate) rows_not_compared: usize,
+    /// The number of recorded rows with an identity.
+    pub(crate) recorded_claims: usize,
     /// Whether the next apply removes the object of a row.
     pub(crate) removes_objects: bool,
     /// Whether the next apply imports an object, and replaces it.
@@ -42,11 +44,14 @@ impl StackOutline {
                 && !stack.has_slot(*index)
                 && row.address.mode == Mode::Managed
         });
+        let recorded = stack.rows.iter().take(stack.record_count());
+        let claims = recorded.filter_map(ResolvedRow::recorded_claim);
         let without_row = stack.realms_without_row(registry);
         Self {
             realms: stack.realms.clone(),
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
+            recorded_claims: claims.count(),
             removes_objects: stack
                 .rows
                 .iter()

@@ -18,20 +18,21 @@ pub(super) fn find_possible_ids(stack: &StackContext) -> PossibleIds {
     let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
     for (node, module_node) in tree.nodes().iter_enumerated() {
         let files = module_node.module.files.iter();
-        let files = Vec::from_iter(files.filter(|file| file.possible_ids().has_templates()));
+        let mut files = Vec::from_iter(files.map(|file| (file, file.possible_ids())));
+        files.retain(|(_, written)| written.has_templates());
         if files.is_empty() {
             continue;
         }
         let Some(instances) = evaluation.module_instances(node) else {
             files
                 .iter()
-                .for_each(|file| ids.add_templates(file.possible_ids(), |_| ReferencedText::Any));
+                .for_each(|(_, written)| ids.add_templates(written, |_| ReferencedText::Any));
             continue;
         };
         for (instance, _) in instances {
             let mut known = FxHashMap::default();
-            for file in &files {
-                ids.add_templates(file.possible_ids(), |reference| {
+            for (file, written) in &files {
+                ids.add_templates(written, |reference| {
                     let evaluate = || evaluate_reference(&evaluation, instance, file, reference);
                     known.entry(reference).or_insert_with(evaluate).clone()
                 });
@@ -45,7 +46,7 @@ pub(super) fn find_possible_ids(stack: &StackContext) -> PossibleIds {
 pub(super) fn find_written_ids(stack: &StackInput) -> PossibleIds {
     let mut ids = find_literal_ids(stack);
     for file in files_of(stack) {
-        ids.add_templates(file.possible_ids(), |_| ReferencedText::Any);
+        ids.add_templates(&file.possible_ids(), |_| ReferencedText::Any);
     }
     ids
 }
@@ -58,7 +59,7 @@ fn files_of(stack: &StackInput) -> impl Iterator<Item = &ConfigFile> {
 /// Searches the files and the inputs of a stack.
 fn find_literal_ids(stack: &StackInput) -> PossibleIds {
     let mut ids = PossibleIds::default();
-    files_of(stack).for_each(|file| ids.add(file.possible_ids()));
+    files_of(stack).for_each(|file| ids.add(&file.possible_ids()));
     let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
     while let Some(value) = values.pop() {
         let keys = value.entries().iter().map(|entry| &*entry.key);

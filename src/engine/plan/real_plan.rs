@@ -57,7 +57,7 @@ pub(super) fn resolve_rows(
     plan: &SavedPlan,
     find_blocks: &dyn Fn(&Address) -> DeclaringBlocks,
 ) -> StackPlan {
-    let mut rows = IndexVec::<RowId, _>::with_capacity(stack.records().len() + plan.changes.len());
+    let mut rows = IndexVec::<RowId, _>::with_capacity(stack.record_count() + plan.changes.len());
     rows.extend(stack.records().map(|record| {
         let (resource_id, block) = find_blocks(&record.row.address);
         let mut row = ResolvedRow {

@@ -146,6 +146,7 @@ pub(crate) fn literal_edits(
 /// The addresses at which the next apply recreates destroyed objects.
 pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -> &'a NewAddresses {
     stack.indexes.new_addresses.get_or_init(|| {
+        let stack = &stack.temporary();
         with_planner(stack, registry, |planner| planner.find_new_addresses(stack))
             .unwrap_or_default()
     })
@@ -193,10 +194,11 @@ pub(crate) fn all_id_arguments<'a>(
     registry: &IdentityRegistry,
 ) -> &'a [IdArgument] {
     stack.indexes.id_arguments.get_or_init(|| {
+        let stack = &stack.temporary();
         let without_outputs = (!stack.readable_states.is_empty()).then(|| {
             let mut input = stack.input.clone();
             input.readable_states = ReadableStates::default();
-            StackContext::new(input, Some(stack)).with_tool(stack.tool())
+            StackContext::new(input, Some(stack)).with_toolchain(stack.toolchain())
         });
         with_planner(without_outputs.as_ref().unwrap_or(stack), registry, |it| {
             it.find_id_arguments(stack)
@@ -207,6 +209,7 @@ pub(crate) fn all_id_arguments<'a>(
 
 /// The arguments of new blocks that may have the id of any object.
 pub(crate) fn unknown_ids(stack: &Stack, registry: &IdentityRegistry) -> Vec<UnknownId> {
+    let stack = &stack.temporary();
     with_planner(stack, registry, |planner| planner.find_unknown_ids(stack)).unwrap_or_default()
 }
 
@@ -217,6 +220,7 @@ pub(crate) fn future_use<'a>(
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {
     let uses = stack.indexes.future_uses.get_or_init(|| {
+        let stack = &stack.temporary();
         with_planner(stack, registry, |it| it.find_future_uses(stack)).unwrap_or_default()
     });
     uses.get(&(used.row, used.mention.clone()))

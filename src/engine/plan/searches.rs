@@ -29,33 +29,36 @@ impl Stack {
     }
 
     pub(crate) fn searchable_objects(&self, registry: &IdentityRegistry) -> &SearchableObjects {
-        self.indexes.searchable_objects.get_or_init(|| {
-            let changes = match self.saved_plan() {
-                Some(_) => self.changes_in_plan(),
-                None => self.predict_changes(registry),
-            };
-            let ObjectChanges {
-                mut updated,
-                changed_rows,
-                new,
-            } = changes;
-            let kept = self.records_enumerated().filter_map(|(id, record)| {
-                let address = &record.row.address;
-                let object_type = SearchType::find(&address.resource_type)?.finds;
-                let is_removed = self.rows[id].change.action.removes_object();
-                (address.mode == Mode::Managed && !is_removed).then(|| SearchableObject {
-                    row: Some(id),
-                    object_type,
-                    scope: recorded_scope(&record.row),
-                    properties: (updated.remove(&id))
-                        .unwrap_or_else(|| ObjectProperties::recorded(&record.row)),
-                })
-            });
-            SearchableObjects {
-                all: kept.chain(new).collect(),
-                changed_rows: changed_rows.into(),
-            }
-        })
+        let objects = &self.indexes.searchable_objects;
+        objects.get_or_init(|| self.temporary().find_searchable_objects(registry))
+    }
+
+    fn find_searchable_objects(&self, registry: &IdentityRegistry) -> SearchableObjects {
+        let changes = match self.saved_plan() {
+            Some(_) => self.changes_in_plan(),
+            None => self.predict_changes(registry),
+        };
+        let ObjectChanges {
+            mut updated,
+            changed_rows,
+            new,
+        } = changes;
+        let kept = self.records_enumerated().filter_map(|(id, record)| {
+            let address = &record.row.address;
+            let object_type = SearchType::find(&address.resource_type)?.finds;
+            let is_removed = self.rows[id].change.action.removes_object();
+            (address.mode == Mode::Managed && !is_removed).then(|| SearchableObject {
+                row: Some(id),
+                object_type,
+                scope: recorded_scope(&record.row),
+                properties: (updated.remove(&id))
+                    .unwrap_or_else(|| ObjectProperties::recorded(&record.row)),
+            })
+        });
+        SearchableObjects {
+            all: kept.chain(new).collect(),
+            changed_rows: changed_rows.into(),
+        }
     }
 
     fn predict_changes(&self, registry: &IdentityRegistry) -> ObjectChanges {

@@ -20,6 +20,8 @@ use super::model::Stack;
 pub struct Stacks {
     sorted: Arc<[Arc<LazyStack>]>,
     positions: Arc<FxHashMap<StackId, usize>>,
+    /// See [`Self::with_temporary`].
+    temporary: Option<Arc<Stack>>,
     pub(super) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
 }
 
@@ -30,6 +32,7 @@ impl Stacks {
         Self {
             positions: Arc::new(positions.collect()),
             sorted: sorted.into(),
+            temporary: None,
             sensitive_ids: Arc::default(),
         }
     }
@@ -37,6 +40,7 @@ impl Stacks {
     /// The same list with new versions of some stacks.
     pub(crate) fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
         let mut stacks = self.clone();
+        stacks.temporary = None;
         for new in versions {
             if new.has_sensitive_names() || self.lazy(new.id).has_sensitive_names() {
                 stacks.sensitive_ids = Arc::default();
@@ -45,6 +49,14 @@ impl Stacks {
             Arc::make_mut(&mut stacks.sorted)[position] = new;
         }
         stacks
+    }
+
+    /// The same list, in which the id of a stack gives a [temporary copy](Stack::temporary).
+    pub(crate) fn with_temporary(&self, id: StackId) -> Self {
+        Self {
+            temporary: self.get(id).map(|stack| stack.temporary().into()),
+            ..self.clone()
+        }
     }
 
     pub(crate) fn has_same_ids(&self, other: &Self) -> bool {
@@ -60,7 +72,10 @@ impl Stacks {
     }
 
     pub(crate) fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
-        Some(self.get_lazy(id)?.force())
+        match &self.temporary {
+            Some(stack) if stack.id == id => Some(stack),
+            _ => Some(self.get_lazy(id)?.force()),
+        }
     }
 
     pub(crate) fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
@@ -104,7 +119,7 @@ impl Index<StackId> for Stacks {
     type Output = Arc<Stack>;
 
     fn index(&self, id: StackId) -> &Arc<Stack> {
-        self.lazy(id).force()
+        self.get(id).expect("the stack is in this list")
     }
 }
 

@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use smallvec::SmallVec;
 
 use crate::base::cache::{Cache, Digest};
@@ -39,7 +40,7 @@ pub struct ConfigFile {
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     pub(super) mentions: Mentions,
-    possible_ids: OnceLock<Box<PossibleIds>>,
+    possible_ids: Mutex<Option<Arc<PossibleIds>>>,
     digest: OnceLock<Digest>,
 }
 
@@ -97,7 +98,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             outlines: BlockOutlines::default(),
             mentions,
-            possible_ids: OnceLock::new(),
+            possible_ids: Mutex::default(),
             digest: OnceLock::new(),
             syntax_errors,
         }
@@ -392,8 +393,9 @@ impl ConfigFile {
         body
     }
 
-    /// Frees the memory of all bodies. They are parsed again when needed.
+    /// Frees the memory of all bodies, and of the ids in them. They are parsed again when needed.
     pub fn drop_bodies(&self) {
+        *self.possible_ids.lock() = None;
         self.bodies.clear();
     }
 
@@ -434,9 +436,9 @@ impl ConfigFile {
     }
 
     /// The ids of objects that the expressions of the file may evaluate to.
-    pub(crate) fn possible_ids(&self) -> &PossibleIds {
-        self.possible_ids
-            .get_or_init(|| PossibleIds::find(self.source().text()).into())
+    pub(crate) fn possible_ids(&self) -> Arc<PossibleIds> {
+        let find = || PossibleIds::find(self.source().text()).into();
+        self.possible_ids.lock().get_or_insert_with(find).clone()
     }
 
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.

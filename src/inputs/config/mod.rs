@@ -24,6 +24,7 @@ mod refactoring;
 mod references;
 mod static_scope;
 mod variable;
+mod wanted_ids;
 
 pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};
@@ -49,3 +50,4 @@ pub(crate) use provider::{
 pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
 pub(crate) use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;
+pub(crate) use wanted_ids::WantedIds;

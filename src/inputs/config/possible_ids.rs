@@ -10,10 +10,13 @@ use std::sync::{Arc, LazyLock};
 
 use regex::bytes::Regex;
 use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
 
 use crate::identity::mention::{MIN_DIGITS, may_contain_name};
 use crate::identity::naming::id_prefixes;
 use crate::identity::{IdHash, find_ids};
+
+use super::WantedIds;
 
 /// The endings of the functions that can remove or replace a part of an id.
 const REWRITING_FUNCTIONS: [&str; 10] = [
@@ -116,7 +119,7 @@ fn compile(pattern: &str) -> Regex {
 }
 
 /// The ids that some texts may evaluate to.
-#[derive(Default, Debug)]
+#[derive(Default, Debug, Serialize, Deserialize)]
 pub(crate) struct PossibleIds {
     /// The known start of each full id, in lower case.
     starts: FxHashSet<Box<str>>,
@@ -253,21 +256,13 @@ impl PossibleIds {
         self.has_word_end |= other.has_word_end;
     }
 
-    /// Whether a text may mention an object, by its full id or by one of its hashed `ids`.
-    pub(crate) fn contains(&self, full_id: Option<&str>, ids: &[IdHash]) -> bool {
-        let has_full_id = |id: &str| {
-            let id = id.trim_matches(['/', ':', '*']).to_ascii_lowercase();
-            self.starts
-                .iter()
-                .any(|start| match start.strip_prefix(&id) {
-                    // A mention can have a suffix.
-                    Some(suffix) => suffix.is_empty() || suffix.starts_with([':', '/']),
-                    None => id.starts_with(&**start),
-                })
-        };
+    /// Whether a text may mention one of some objects. The time does not grow with their number.
+    pub(crate) fn contains_any(&self, wanted: &WantedIds) -> bool {
+        let has_full_id =
+            || wanted.lacks_full_id || self.starts.iter().any(|start| wanted.may_start_with(start));
         self.contains_all()
-            || ids.iter().any(|id| self.short_ids.contains(id))
-            || self.has_first_word && full_id.is_none_or(has_full_id)
+            || self.short_ids.iter().any(|id| wanted.contains(*id))
+            || self.has_first_word && has_full_id()
     }
 }
 
@@ -385,7 +380,8 @@ mod tests {
                 "local.format" => ReferencedText::Known("%s".into()),
                 _ => ReferencedText::Unknown,
             });
-            assert_eq!(ids.contains(id, &[]), expected, "{text}");
+            let wanted = WantedIds::new([(id, &[][..])]);
+            assert_eq!(ids.contains_any(&wanted), expected, "{text}");
         }
     }
 }

@@ -37,7 +37,7 @@ pub(crate) use discovery::stack_id::StackId;
 pub(crate) use discovery::stack_input::{RowId, StackInput};
 pub(crate) use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
 pub(crate) use discovery::stack_trees::StackTrees;
-pub(crate) use discovery::tool::{StackTool, lock_file_tool, version_file_tool};
+pub(crate) use discovery::tool::{StackTool, Toolchain, lock_file_tool, version_file_tool};
 pub(crate) use discovery::tree::{ModuleNode, ResourceId};
 pub use discovery::tree::{ModuleTree, NodeId, ProviderLookup};
 pub(crate) use loading::disk::{list_all_files, real_path};

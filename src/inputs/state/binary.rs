@@ -1,19 +1,18 @@
-//! A compact binary form of states, so that a later start need not read them again. It has only the
-//! values of a [`State`], so no secrets.
+//! A compact binary form of states, so that their rows need little memory, and a later start need not
+//! read them again. It has only the values of a [`State`], so no secrets.
 //!
-//! Only the build that wrote it can read it. Decoding does not detect damage: the caller must compare
-//! a checksum.
+//! Only the build that wrote it can read it. The rows have checksums. For the header, the caller must
+//! compare one.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use postcard::ser_flavors::{AllocVec, Flavor as _};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use super::interner::Interner;
-use super::rows::{RecordedRows, RowLoader};
 use super::{
     InventoryFact, OutputShapes, RecordedRow, RowVerdict, State, StateFormat, StoredAddress,
 };
@@ -24,7 +23,10 @@ use crate::identity::{
     RowAttributes, RowTags, StateRow,
 };
 
-/// The rows follow it.
+/// A row can be decoded only together with the others of its chunk.
+pub(super) const ROWS_PER_CHUNK: usize = 8;
+
+/// The [`RowChunks`] follow it, and then the rows.
 #[derive(Serialize, Deserialize)]
 struct BinaryHeader {
     format: StateFormat,
@@ -36,7 +38,6 @@ struct BinaryHeader {
     is_outdated: bool,
     address: Option<StoredAddress>,
     is_absent: bool,
-    row_count: usize,
     malformed_rows: usize,
     has_sensitive_names: bool,
     missing_facts: Box<[InventoryFact]>,
@@ -44,9 +45,20 @@ struct BinaryHeader {
     output_shapes: OutputShapes,
 }
 
+/// The locations of the rows.
+#[derive(Serialize, Deserialize)]
+pub(super) struct RowChunks {
+    row_count: usize,
+    /// The end of each chunk, counted from the first row, and its checksum.
+    chunks: Box<[(u32, u32)]>,
+    /// The position of the first row in the binary form.
+    #[serde(skip)]
+    start: usize,
+}
+
 #[derive(Serialize, Deserialize)]
 struct BinaryRow<'a> {
-    /// This and the provider are `None` if the previous row has the same.
+    /// This and the provider are `None` if the previous row of the chunk has the same.
     module: Option<ModulePath>,
     provider: Option<&'a str>,
     mode: Mode,
@@ -100,7 +112,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
 /// opts the row out.
 pub(super) fn encode_with_rows<'a>(
     state: &State,
-    rows: impl ExactSizeIterator<Item = (&'a StateRow, bool)>,
+    rows: impl Iterator<Item = (&'a StateRow, bool)>,
 ) -> Option<Vec<u8>> {
     let header = BinaryHeader {
         format: state.format,
@@ -112,24 +124,28 @@ pub(super) fn encode_with_rows<'a>(
         is_outdated: state.is_outdated,
         address: state.address.clone(),
         is_absent: state.is_absent,
-        row_count: rows.len(),
         malformed_rows: state.malformed_rows,
         has_sensitive_names: state.has_sensitive_names,
         missing_facts: state.missing_facts.clone(),
         outputs: state.outputs.clone(),
         output_shapes: state.output_shapes.clone(),
     };
-    let mut encoder = postcard::Serializer {
-        output: AllocVec::new(),
-    };
-    header.serialize(&mut encoder).ok()?;
-    let mut previous = None;
-    for (row, is_ignored) in rows {
-        encode_row(row, is_ignored, previous.replace(row))
-            .serialize(&mut encoder)
-            .ok()?;
+    let (rows, mut bytes, mut chunks) = (Vec::from_iter(rows), Vec::new(), Vec::new());
+    for chunk in rows.chunks(ROWS_PER_CHUNK) {
+        let (start, mut previous) = (bytes.len(), None);
+        for &(row, is_ignored) in chunk {
+            let row = encode_row(row, is_ignored, previous.replace(row));
+            bytes = postcard::to_extend(&row, bytes).ok()?;
+        }
+        let end = bytes.len().try_into().ok()?;
+        chunks.push((end, crc32fast::hash(&bytes[start..])));
     }
-    encoder.output.finalize().ok()
+    let chunks = RowChunks {
+        row_count: rows.len(),
+        chunks: chunks.into(),
+        start: 0,
+    };
+    Some([postcard::to_allocvec(&(header, chunks)).ok()?, bytes].concat())
 }
 
 fn encode_row<'a>(
@@ -179,27 +195,77 @@ fn encode_tags(tags: &RowTags) -> BinaryTags<'_> {
 
 /// The state with this binary form.
 pub fn decode(bytes: &[u8]) -> Option<State> {
-    let (header, mut rest): (BinaryHeader, _) = postcard::take_from_bytes(bytes).ok()?;
-    let mut interner = Interner::for_state();
-    let mut rows: Vec<RecordedRow> = Vec::with_capacity(header.row_count.min(rest.len()));
-    while rows.len() < header.row_count {
-        let row;
-        (row, rest) = postcard::take_from_bytes(rest).ok()?;
-        let previous = rows.last().map(|it| &it.row);
-        rows.push(decode_row(row, previous, &mut interner)?);
-    }
-    Some(header.into_state(rows.into()))
+    let (state, chunks) = decode_header(bytes)?;
+    let rows = chunks.decode_all(bytes.get(chunks.byte_range())?)?;
+    Some(State {
+        rows: rows.into(),
+        ..state
+    })
 }
 
-/// Like [`decode`], but the rows come from `loader` when they are first used.
-pub(crate) fn decode_without_rows(bytes: &[u8], loader: RowLoader) -> Option<State> {
-    let header: BinaryHeader = postcard::from_bytes(bytes).ok()?;
-    let rows = RecordedRows::deferred(header.row_count, loader);
-    Some(header.into_state(rows))
+/// The state without its rows, and their locations.
+pub(super) fn decode_header(bytes: &[u8]) -> Option<(State, RowChunks)> {
+    let ((header, mut chunks), rows): ((BinaryHeader, RowChunks), _) =
+        postcard::take_from_bytes(bytes).ok()?;
+    chunks.start = bytes.len() - rows.len();
+    let is_whole = chunks.chunks.len() == chunks.row_count.div_ceil(ROWS_PER_CHUNK);
+    is_whole.then(|| (header.into_state(), chunks))
+}
+
+impl RowChunks {
+    pub(super) fn row_count(&self) -> usize {
+        self.row_count
+    }
+
+    /// The bytes of all rows in the binary form.
+    pub(super) fn byte_range(&self) -> Range<usize> {
+        self.start..self.start + self.offset(self.chunks.len())
+    }
+
+    pub(super) fn byte_range_of(&self, chunk: usize) -> Range<usize> {
+        self.start + self.offset(chunk)..self.start + self.offset(chunk + 1)
+    }
+
+    /// The start of a chunk, counted from the first row.
+    fn offset(&self, chunk: usize) -> usize {
+        self.chunks[..chunk]
+            .last()
+            .map_or(0, |(end, _)| *end as usize)
+    }
+
+    /// Takes the bytes in [`Self::byte_range`]. `None` if they are damaged.
+    pub(super) fn decode_all(&self, bytes: &[u8]) -> Option<Vec<RecordedRow>> {
+        let (mut interner, mut rows) = (Interner::for_state(), Vec::with_capacity(self.row_count));
+        for chunk in 0..self.chunks.len() {
+            let bytes = bytes.get(self.offset(chunk)..self.offset(chunk + 1))?;
+            self.decode(chunk, bytes, &mut interner, &mut rows)?;
+        }
+        Some(rows)
+    }
+
+    /// Adds the rows of one chunk. `None` if its bytes are damaged.
+    pub(super) fn decode(
+        &self,
+        chunk: usize,
+        mut bytes: &[u8],
+        interner: &mut Interner,
+        rows: &mut Vec<RecordedRow>,
+    ) -> Option<()> {
+        if crc32fast::hash(bytes) != self.chunks[chunk].1 {
+            return None;
+        }
+        while !bytes.is_empty() {
+            let row;
+            (row, bytes) = postcard::take_from_bytes(bytes).ok()?;
+            let previous = rows.last().map(|it| &it.row);
+            rows.push(decode_row(row, previous, interner)?);
+        }
+        Some(())
+    }
 }
 
 impl BinaryHeader {
-    fn into_state(self, rows: RecordedRows) -> State {
+    fn into_state(self) -> State {
         State {
             format: self.format,
             serial: self.serial,
@@ -210,7 +276,7 @@ impl BinaryHeader {
             is_outdated: self.is_outdated,
             address: self.address,
             is_absent: self.is_absent,
-            rows,
+            rows: Vec::new().into(),
             malformed_rows: self.malformed_rows,
             has_sensitive_names: self.has_sensitive_names,
             missing_facts: self.missing_facts,
@@ -256,8 +322,8 @@ fn decode_row(
     let row = StateRow {
         address: Address {
             module: match row.module {
-                Some(module) => module,
-                None => previous?.address.module.clone(),
+                Some(module) if previous.is_none_or(|it| it.address.module != module) => module,
+                _ => previous?.address.module.clone(),
             },
             mode: row.mode,
             resource_type: interner.intern_text(row.resource_type),
@@ -312,9 +378,6 @@ mod tests {
             let state = read(text.as_bytes()).unwrap();
             let (bytes, expected) = (encode(&state).unwrap(), format!("{state:?}"));
             assert_eq!(format!("{:?}", decode(&bytes).unwrap()), expected);
-            let loader = std::sync::Arc::new(move || Some(state.rows.clone()));
-            let deferred = decode_without_rows(&bytes, loader).unwrap();
-            assert_eq!(format!("{deferred:?}"), expected);
         }
     }
 

@@ -12,13 +12,14 @@
 //! valid inventory too, but has no header.
 
 use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use memchr::memmem;
 use serde::{Deserialize, Serialize};
 
 use super::inventory::Inventory;
-use super::rows::{RecordedRows, RowLoader};
+use super::rows::{RecordedRows, RowSource};
 use super::{State, StateFormat, TopLevelKeys, parse_bytes};
 use crate::base::cache::Digest;
 
@@ -119,9 +120,9 @@ impl InventoryHeader {
         (checksum == checksum_field(content).as_bytes()).then_some((freshness, line))
     }
 
-    pub(crate) fn into_state(self, load_rows: RowLoader) -> State {
+    pub(crate) fn into_state(self, rows: impl RowSource + 'static) -> State {
         State {
-            rows: RecordedRows::deferred(self.row_count, load_rows),
+            rows: RecordedRows::new(self.row_count, Arc::new(rows)),
             ..self.state
         }
     }

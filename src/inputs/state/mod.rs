@@ -23,6 +23,7 @@ mod known_names;
 mod mentions;
 mod objects;
 mod outputs;
+mod packed_rows;
 mod properties;
 mod recognise;
 mod rows;
@@ -52,6 +53,7 @@ pub(crate) use inventory_writer::{
 
 pub(crate) use objects::ObjectSet;
 pub(crate) use outputs::{OutputShape, OutputShapes, PlannedShape, RowReference, SequenceKind};
+pub(crate) use packed_rows::StateReader;
 pub(crate) use recognise::may_be_show_output;
 pub(crate) use rows::{LostRows, RecordedRows};
 pub use saved_plan::read_whole_plan;

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use super::RecordedRow;
+use crate::base::lazy_list::LazyList;
 
 /// The rows that were read, and the number of those that were not.
 #[derive(Default)]
@@ -24,10 +25,23 @@ impl ReadRows {
     }
 }
 
-/// Loads the rows of a cached state. `None` if they can no longer be read.
-pub(crate) type RowLoader = Arc<dyn Fn() -> Option<RecordedRows> + Send + Sync>;
+/// The rows of a state, in a form that needs little memory. `None` means that they are lost.
+pub(crate) trait RowSource: Send + Sync {
+    fn read_all(&self) -> Option<Vec<RecordedRow>>;
 
-/// Ends an analysis whose cached results refer to rows that are gone. Any access to a row can notice
+    /// `None` also if only all rows can be read.
+    fn read_one(&self, _position: usize) -> Option<RecordedRow> {
+        None
+    }
+}
+
+impl<F: Fn() -> Option<Vec<RecordedRow>> + Send + Sync> RowSource for F {
+    fn read_all(&self) -> Option<Vec<RecordedRow>> {
+        self()
+    }
+}
+
+/// Ends an analysis whose results refer to rows that are gone. Any access to a row can notice
 /// that, so it unwinds the stack. The server then starts again, and a command fails.
 #[derive(Debug, thiserror::Error)]
 #[error(
@@ -44,24 +58,28 @@ impl LostRows {
     }
 }
 
-/// The rows of a state. Those of a cached state are loaded when they are first used.
+/// The rows of a state. Those of a workspace are packed, and stay unpacked from their first use on.
+///
+/// [`Self::get`] unpacks one row. Every use as a slice unpacks all, so it should go to a
+/// [temporary copy](Self::temporary).
 #[derive(Clone)]
 pub struct RecordedRows {
     count: usize,
-    loaded: OnceLock<Box<[RecordedRow]>>,
-    loader: Option<RowLoader>,
+    unpacked: Arc<LazyList<RecordedRow>>,
+    /// `None` if `unpacked` has had all rows from the start.
+    source: Option<Arc<dyn RowSource>>,
 }
 
 impl RecordedRows {
-    pub(super) fn deferred(count: usize, loader: RowLoader) -> Self {
+    pub(super) fn new(count: usize, source: Arc<dyn RowSource>) -> Self {
         Self {
             count,
-            loaded: OnceLock::new(),
-            loader: Some(loader),
+            unpacked: Arc::default(),
+            source: Some(source),
         }
     }
 
-    /// Does not load the rows.
+    /// Unpacks no row.
     pub fn len(&self) -> usize {
         self.count
     }
@@ -69,14 +87,44 @@ impl RecordedRows {
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
+
+    #[inline]
+    pub fn get(&self, position: usize) -> Option<&RecordedRow> {
+        let unpack = || {
+            let row = self.source.as_ref().and_then(|it| it.read_one(position));
+            row.unwrap_or_else(|| self[position].clone())
+        };
+        (position < self.count).then(|| self.unpacked.get(position, unpack))
+    }
+
+    /// A copy that frees the rows which it unpacks.
+    pub(crate) fn temporary(&self) -> Self {
+        if self.unpacked.has_all() {
+            self.clone()
+        } else {
+            self.packed()
+        }
+    }
+
+    /// A copy without unpacked rows, unless the state has no packed form.
+    pub(crate) fn packed(&self) -> Self {
+        match &self.source {
+            Some(source) => Self::new(self.count, source.clone()),
+            None => self.clone(),
+        }
+    }
+
+    pub(crate) fn unpacked_count(&self) -> usize {
+        self.unpacked.unpacked_count()
+    }
 }
 
 impl From<Vec<RecordedRow>> for RecordedRows {
     fn from(rows: Vec<RecordedRow>) -> Self {
         Self {
             count: rows.len(),
-            loaded: rows.into_boxed_slice().into(),
-            loader: None,
+            unpacked: Arc::new(rows.into()),
+            source: None,
         }
     }
 }
@@ -84,17 +132,14 @@ impl From<Vec<RecordedRow>> for RecordedRows {
 impl Deref for RecordedRows {
     type Target = [RecordedRow];
 
+    #[inline]
     fn deref(&self) -> &[RecordedRow] {
-        self.loaded.get_or_init(|| {
-            let rows = self
-                .loader
-                .as_ref()
-                .and_then(|load| load()?.loaded.into_inner());
-            match rows {
+        self.unpacked.all(
+            || match self.source.as_ref().and_then(|source| source.read_all()) {
                 Some(rows) if rows.len() == self.count => rows,
                 _ => resume_unwind(Box::new(LostRows)),
-            }
-        })
+            },
+        )
     }
 }
 
@@ -110,11 +155,12 @@ mod tests {
 
     #[test]
     fn rows_that_cannot_be_loaded_are_no_empty_state() {
-        let load = |count, loader: RowLoader| {
-            LostRows::catch(|| RecordedRows::deferred(count, loader).to_vec().len()).ok()
+        let load = |count, rows: Option<Vec<RecordedRow>>| {
+            let rows = RecordedRows::new(count, Arc::new(move || rows.clone()));
+            LostRows::catch(|| (rows.get(0).is_some(), rows.to_vec().len())).ok()
         };
-        assert_eq!(load(1, Arc::new(|| None)), None);
-        assert_eq!(load(1, Arc::new(|| Some(Vec::new().into()))), None);
-        assert_eq!(load(0, Arc::new(|| Some(Vec::new().into()))), Some(0));
+        assert_eq!(load(1, None), None);
+        assert_eq!(load(1, Some(Vec::new())), None);
+        assert_eq!(load(0, Some(Vec::new())), Some((false, 0)));
     }
 }

@@ -15,7 +15,6 @@ pub(crate) use pruning::{PruneRule, is_leftover};
 pub(crate) use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};
 pub(crate) use question::{IndexFacts, IndexQuestion};
 
-use crate::engine::checks::uses_emulator;
 use crate::engine::claims::IndexSubject;
 use crate::engine::plan::Stack;
 use crate::identity::SENSITIVE;
@@ -28,10 +27,10 @@ fn is_comparable(stack: &Stack, subject: &IndexSubject) -> bool {
         IndexSubject::Object(object) => {
             let has_key =
                 !object.id.contains(SENSITIVE) || IndexKey::from_hidden_id(&object.id).is_some();
-            has_key && (object.realm.is_some() || !uses_emulator(stack))
+            has_key && (object.realm.is_some() || !stack.uses_emulator)
         }
-        IndexSubject::Id(id, _) => id.realm.is_some() || !uses_emulator(stack),
-        IndexSubject::State(_) | IndexSubject::Output(..) => !uses_emulator(stack),
+        IndexSubject::Id(id, _) => id.realm.is_some() || !stack.uses_emulator,
+        IndexSubject::State(_) | IndexSubject::Output(..) => !stack.uses_emulator,
         IndexSubject::Overlap(..) => true,
     }
 }

@@ -88,7 +88,7 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
         "name": stack.name,
         "directory": snapshot.relative(&stack.directory),
         "workspace": stack.workspace,
-        "rows": stack.records().len(),
+        "rows": stack.record_count(),
         "claims": node.claims,
         "state": state.map(|it| timed_state_json(snapshot, it)),
         "unreadable": unreadable.collect::<Vec<_>>(),

@@ -406,13 +406,10 @@ fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
 }
 
 fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
-    let stack = snapshot.stacks.get(at).into_iter();
-    let recorded = stack.flat_map(|stack| &stack.rows.raw[..stack.records().len()]);
+    let stack = snapshot.stacks.get_lazy(at);
     GraphNode {
         stack: at,
-        claims: recorded
-            .filter(|row| row.recorded_claim().is_some())
-            .count(),
+        claims: stack.map_or(0, |stack| stack.outline.recorded_claims),
         cycle: None,
     }
 }

@@ -114,9 +114,11 @@ impl Selection {
 /// Whether any object is in a realm, recorded or planned. Always true for an empty text, which
 /// stands for objects without a realm.
 fn has_realm(snapshot: &Snapshot, realm: &str) -> bool {
-    let rows = snapshot.stacks.plan_all().flat_map(|stack| &stack.rows);
-    let mut identities = rows.flat_map(|row| row.objects().into_iter().flatten());
     let is_in_realm = |found: &Realm| found.as_str() == realm;
     realm.is_empty()
-        || identities.any(|dependency| dependency.realm.as_ref().is_some_and(is_in_realm))
+        || snapshot.stacks.plan_all().any(|stack| {
+            let stack = stack.temporary();
+            let mut objects = stack.rows.iter().flat_map(|row| row.objects()).flatten();
+            objects.any(|object| object.realm.as_ref().is_some_and(is_in_realm))
+        })
 }

@@ -230,10 +230,9 @@ impl<'a> ResourceQuery<'a> {
         stack: StackId,
         is_wanted: impl Fn(&Address) -> bool,
     ) -> Vec<ResourceMatch> {
-        let stack_data = &self.snapshot.stacks[stack];
-        let rows = stack_data.rows.iter_enumerated().filter(|(at, row)| {
-            is_wanted(stack_data.address(*at))
-                || row.extras.moved_to.as_deref().is_some_and(&is_wanted)
+        let stack_data = self.snapshot.stacks[stack].temporary();
+        let rows = stack_data.rows.iter_enumerated().filter(|(_, row)| {
+            is_wanted(&row.address) || row.extras.moved_to.as_deref().is_some_and(&is_wanted)
         });
         rows.map(|(row, _)| self.row_match(RowRef { stack, row }, Relation::Requested))
             .collect()
@@ -271,7 +270,7 @@ impl<'a> ResourceQuery<'a> {
                 })
         };
         let mut found = Vec::new();
-        for stack in self.stacks() {
+        for stack in self.stacks().map(Stack::temporary) {
             for (row, resolved) in stack.rows.iter_enumerated() {
                 let record = stack.record(row);
                 let arn = record.and_then(|it| it.row.attributes.arn.as_ref());
@@ -402,8 +401,8 @@ impl<'a> ResourceQuery<'a> {
                 let mut calls = tree.with_callers(node).filter_map(|it| it.caller.as_ref());
                 calls.any(|(_, call)| is_wanted_call(call.base()))
             };
-            for (row, resolved) in stack_data.rows.iter_enumerated() {
-                let resource_id = resolved.resource_id;
+            for row in stack_data.rows.indices() {
+                let resource_id = stack_data.rows.resource_id(row);
                 if resource_id.is_some_and(|it| is_below_call(it.module_node)) {
                     found.push(self.row_match(RowRef { stack, row }, Relation::Requested));
                 }

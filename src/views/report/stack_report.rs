@@ -89,7 +89,7 @@ impl<'a> StackReport<'a> {
             merge_objects([fields, location_json(snapshot, &finding.location)])
         });
         json!({
-            "rows": self.stack.records().len(),
+            "rows": self.stack.record_count(),
             "claims": self.claim_count(),
             "reads": Vec::from_iter(self.reads.iter().map(dependency_json)),
             "read_by": Vec::from_iter(self.read_by.iter().map(dependency_json)),

@@ -17,7 +17,7 @@ use crate::identity::{
     Address, IdOrigin, Identity, IdentityRegistry, ProviderRules, ResourceType, RowAttributes,
     StateRow, find_ids,
 };
-use crate::inputs::config::Module;
+use crate::inputs::config::{Module, WantedIds};
 use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
 use crate::inputs::state::{RecordedRow, RowVerdict};
 
@@ -230,9 +230,9 @@ impl<'a> ConcernSearch<'a> {
         find_ids(&object.id, &mut |id, _| ids.push(id));
         let current = &self.older.current;
         let mut others = current.stacks.iter_lazy().filter(|it| it.id != owner);
+        let wanted = WantedIds::new([(Some(object.id.as_str()), &ids[..])]);
         ids.iter().any(|id| current.claims.is_mentioned(*id))
-            || !ids.is_empty()
-                && others.any(|it| it.written_ids().contains(Some(object.id.as_str()), &ids))
+            || !ids.is_empty() && others.any(|it| it.written_ids().contains_any(&wanted))
     }
 }
 

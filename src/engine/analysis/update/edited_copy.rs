@@ -1,7 +1,7 @@
 //! Updates a copy of a snapshot with other texts of some files.
 //!
 //! It needs no workspace, so it discovers no stacks and reads no further modules. It leaves the
-//! caches and the parsed bodies of the original alone.
+//! caches of the original alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,6 +16,7 @@ use crate::engine::plan::{plan_stack, with_address_outputs};
 use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::project::{StackDefinition, StackId, StackInput, is_module_file};
 
+use super::MAX_ACTIVE_STACKS;
 use super::discovery::StackUpdates;
 use super::inputs::InputChanges;
 
@@ -48,12 +49,18 @@ impl Snapshot {
         copy.update_readable_states(&mut updates);
 
         let overlay = build_overlay(files);
+        let is_bulk_change = updates.stacks.len() > MAX_ACTIVE_STACKS;
         let planned = updates.map(|mut input| {
             input.readable_states = copy.outputs.states.clone();
             input.overlay = overlay.clone();
             let before = self.stacks.lazy(input.id).if_planned();
             let stack = plan_stack(input, &self.registry, before.map(|it| &**it));
-            let AnalysedStack { stack, facts } = AnalysedStack::new(stack, &self.registry, None);
+            let AnalysedStack { mut stack, facts } =
+                AnalysedStack::new(stack, &self.registry, None);
+            if is_bulk_change {
+                stack.drop_root_bodies();
+                stack = stack.into_packed(&self.registry);
+            }
             (Arc::new(stack), Arc::new(facts))
         });
         let (stacks, facts): (Vec<_>, Vec<_>) = planned.stacks.into_iter().unzip();

@@ -102,7 +102,7 @@ impl AnalysisCache {
                 let before = previous.and_then(|it| it.if_planned());
                 plan_stack(input, &snapshot.registry, before.map(|it| &**it))
             };
-            let AnalysedStack { stack, facts } = match &cache {
+            let AnalysedStack { mut stack, facts } = match &cache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
@@ -111,9 +111,13 @@ impl AnalysisCache {
             if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
                 // The checks would parse the bodies again to search for the lost id.
                 if are_all && has_loss.load(Relaxed) {
-                    stack.search_possible_ids();
+                    snapshot.possible_ids(&stack);
                 }
                 stack.drop_root_bodies();
+            }
+            // After an edit, the next key press plans the stack again, and needs all its rows.
+            if previous.is_none() || recompute_count > MAX_ACTIVE_STACKS {
+                stack = stack.into_packed(&snapshot.registry);
             }
             (Arc::new(stack), Some(Arc::new(facts)))
         });

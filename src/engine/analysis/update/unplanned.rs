@@ -25,11 +25,12 @@ impl Snapshot {
         let module_changes = analysis.update_modules(&changes);
         let stacks = analysis.discover_stacks(&workspace, &changes, &module_changes, &inputs);
         let unplanned = analysis.resolve_inputs(&workspace, stacks).map(|input| {
-            let (results, tool) = (
+            let (results, toolchain) = (
                 (StackOutline::default(), Digest::new(())),
-                input.read_tool(),
+                input.read_toolchain(),
             );
-            let mut stack = LazyStack::deferred(input, results, &analysis.snapshot.registry, tool);
+            let mut stack =
+                LazyStack::deferred(input, results, &analysis.snapshot.registry, toolchain);
             stack.digest = None;
             Arc::new(stack)
         });

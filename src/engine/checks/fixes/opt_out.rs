@@ -2,7 +2,6 @@
 //! harm.
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::uses_emulator;
 use crate::engine::claims::{Conflict, Harm, RowRef};
 use crate::identity::Mode;
 use crate::inputs::config::BlockRef;
@@ -12,7 +11,10 @@ use crate::language::eval::Location;
 pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
     let mut rows =
         snapshot.rows_in_stacks(&block.file, block.id(), |it| snapshot.may_have_harm(it));
-    !rows.any(|row| has_harm(snapshot, row))
+    match block.resource() {
+        Some((Mode::Data, ..)) => !rows.any(|row| is_broken_reader(snapshot, row)),
+        _ => !rows.any(|row| has_harm(snapshot, row)),
+    }
 }
 
 /// The same for the block around a tag or a comment. True outside of a resource.
@@ -21,20 +23,22 @@ pub(in crate::engine::checks) fn may_opt_out_at(snapshot: &Snapshot, location: &
     block.is_none_or(|block| may_opt_out(snapshot, &block))
 }
 
+fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {
+    let rows = [row];
+    let mut dependencies = snapshot.dependencies_of_rows(&rows);
+    dependencies.any(|dependency| snapshot.claims.is_broken(dependency))
+}
+
 /// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.
 fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
-    if snapshot.address(row).mode == Mode::Data {
-        let rows = [row];
-        let mut dependencies = snapshot.dependencies_of_rows(&rows);
-        return dependencies.any(|dependency| snapshot.claims.is_broken(dependency));
-    }
     let is_harm = |conflict: &Conflict| {
         !conflict.is_mutual()
             && conflict.parties().any(|party| party == row.into())
             // Two emulators can have one id. A realm or an opt-out is then the remedy.
-            && (conflict.harm.is_some_and(Harm::is_loss) || !uses_emulator(snapshot.stack(row)))
+            && (conflict.harm.is_some_and(Harm::is_loss) || !snapshot.stack(row).uses_emulator)
     };
-    snapshot.row(row).change.action.removes_object()
+    let change = snapshot.stack(row).rows.change(row.row);
+    change.action.removes_object()
         || snapshot.claim_indexes().any(|claims| {
             let duplicates = claims.duplicates_of_row(row);
             let conflicts = duplicates.flat_map(|(duplicate, _)| &duplicate.conflicts);

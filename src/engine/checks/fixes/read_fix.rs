@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::Span;
 use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::checks::{Edit, Finding, Fix, unreached_tag, uses_emulator};
+use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
 use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
 use crate::engine::plan::IdentityAfter;
 use crate::engine::plan::rows::argument_values;
@@ -111,7 +111,7 @@ impl<'a> ReadableResource<'a> {
         // The objects may differ if a realm misses this resource, or if an emulator has no realm.
         let may_differ = |row: &RowRef| {
             unreached_tag(snapshot, *row).is_some()
-                || claim.realm.is_none() && uses_emulator(snapshot.stack(*row))
+                || claim.realm.is_none() && snapshot.stack(*row).uses_emulator
         };
         let own_rows = rows.clone().filter(|row| !row.stack.is_elsewhere());
         let mut own_rows = own_rows.take(MAX_EXAMINED_ROWS).chain([&at]);

@@ -42,7 +42,7 @@ pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) ->
         .filter(|(name, _)| edited.contains(name));
     arguments.find_map(|(argument, name)| {
         let (name, address) = (name?, snapshot.planned_address(at));
-        let literals = literal_edits(stack, address, argument, name).into_iter();
+        let literals = literal_edits(&stack.temporary(), address, argument, name).into_iter();
         let edits = literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal));
         let edits = edits.chain(replace_argument(snapshot, at, argument, name));
         let counted =

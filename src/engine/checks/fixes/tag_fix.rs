@@ -7,7 +7,6 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::rules::tags::emulator_without_realm::uses_emulator;
 use crate::engine::claims::{RowRef, Timing};
 use crate::engine::plan::{SectionTags, Stack, Tag, may_ignore_tag_changes, takes_tags};
 use crate::identity::{DefaultTagsSyntax, Mode, Realm, TagScheme};
@@ -30,7 +29,7 @@ pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix>
 /// they would all get the same realm. Also `None` in a real cloud, where a realm hides a real conflict.
 pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.realm)?;
-    let stack = single_stack(snapshot, &resource.block.file).filter(|it| uses_emulator(it))?;
+    let stack = single_stack(snapshot, &resource.block.file).filter(|it| it.uses_emulator)?;
     let realm = realm_from_stack_name(stack, resource.scheme);
     let title = format!("Set the realm {realm:?} for {}", resource.name);
     let edits = resource.add_tag(resource.scheme.realm_key, &realm)?;

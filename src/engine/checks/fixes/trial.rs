@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::Source;
-use crate::engine::analysis::{EditedFiles, Snapshot};
+use crate::engine::analysis::{EditedFiles, Snapshot, SnapshotDiff};
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
@@ -91,6 +91,19 @@ pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot,
     let (after, diff) = snapshot
         .with_files(&files)
         .map_err(TrialFailure::Unpredictable)?;
+    let result = compare(snapshot, &files, &after, &diff);
+    for &id in &diff.stacks {
+        snapshot.stacks.lazy(id).drop_inactive_bodies();
+    }
+    result.map(|()| after)
+}
+
+fn compare(
+    snapshot: &Snapshot,
+    files: &EditedFiles,
+    after: &Snapshot,
+    diff: &SnapshotDiff,
+) -> Result<(), TrialFailure> {
     let mut before = snapshot.clone();
     if diff
         .stacks
@@ -109,8 +122,7 @@ pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot,
         check_refusals(&before.stacks[id], &after.stacks[id])?;
         check_removals(&before.stacks[id], &after.stacks[id])?;
     }
-    new_harm::check(&before, &after, &diff)?;
-    Ok(after)
+    new_harm::check(&before, after, diff)
 }
 
 /// A configuration file or a data file. A fix can create the workspace file, so a missing one is empty.
@@ -203,10 +215,9 @@ fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
 
 /// The rows whose object, slot or list the next apply removes. A row can occur twice.
 pub(super) fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
-    let rows = stack.rows.iter_enumerated();
-    let objects = rows.filter(|(_, row)| row.change.action.removes_object());
-    let uses = stack.overlap_uses.iter().filter(|used| {
-        used.action == Action::Destroy && !stack.rows[used.row].change.action.removes_object()
-    });
-    objects.map(|(id, _)| id).chain(uses.map(|used| used.row))
+    let removes_object = |row: RowId| stack.rows.change(row).action.removes_object();
+    let objects = stack.rows.indices().filter(move |row| removes_object(*row));
+    let uses = stack.overlap_uses.iter();
+    let uses = uses.filter(move |used| used.action == Action::Destroy && !removes_object(used.row));
+    objects.chain(uses.map(|used| used.row))
 }

@@ -231,3 +231,94 @@ provider "aws" {
         assert_eq!(typing.edit(file, text).1, duplicates, "{file}: {text}");
     }
 }
+
+/// The names of the stacks that have unpacked rows, each with their number.
+fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let counts = stacks.map(|stack| (&*stack.name, stack.unpacked_row_count()));
+    Vec::from_iter(counts.filter(|(_, count)| *count > 0))
+}
+
+#[test]
+fn only_rows_that_meet_another_stack_or_are_edited_stay_unpacked() {
+    const CODE: &str = r#"
+resource "aws_sqs_queue" "own" { count = 19 }
+resource "aws_sqs_queue" "shared" {}
+module "m" { source = "../m" }
+"#;
+    const ARN: &str = "arn=arn:aws:sqs:eu-west-1:111122223333:NAME";
+    let own = (0..19).map(|index| format!("aws_sqs_queue.own[{index}] {ARN}-{index}\n"));
+    let rows = String::from_iter(own) + &format!("aws_sqs_queue.shared {ARN}-shared\n");
+    let files = stacks(&format!(
+        "#- NAME/main.tf{CODE}#- NAME/terraform.tfstate\n{rows}"
+    ));
+    let files = files.replace("s01-shared", "s00-shared") + "#- m/main.tf\nlocals {}\n";
+    let mut typing = Typing::new(&files);
+    let snapshot = |typing: &mut Typing| typing.analyzer.update(&mut typing.workspace).0;
+    let shared = [("s00", 1), ("s01", 1)];
+
+    let first = snapshot(&mut typing);
+    assert_eq!(findings(&first).len(), 2);
+    assert_eq!(unpacked_rows(&first), shared);
+
+    for stack in ["s05", "s06"] {
+        typing.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
+        let expected = [&shared[..], &[(stack, 20)]].concat();
+        assert_eq!(unpacked_rows(&snapshot(&mut typing)), expected);
+    }
+    typing.edit("m/main.tf", "locals { a = 1 }\n");
+    assert_eq!(unpacked_rows(&snapshot(&mut typing)), shared);
+}
+
+const TOPIC: &str = "arn:aws:sns:eu-west-1:111122223333:";
+
+/// Each stack destroys a topic.
+fn lost_topics() -> String {
+    stacks(&format!(
+        "#- NAME/main.tf\nlocals {{}}\n#- NAME/terraform.tfstate\naws_sns_topic.t arn={TOPIC}NAME\n"
+    ))
+}
+
+#[test]
+fn one_of_many_lost_ids_is_found_in_an_edited_argument() {
+    let user = "#- user/main.tf\nlocals {}\n#- user/terraform.tfstate\naws_x.old untaggable\n";
+    let mut typing = Typing::new(&(lost_topics() + user));
+    for (name, count) in [("s4", 0), ("s42", 1), ("s43", 1), ("s431", 0)] {
+        let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC}{name}" }}"#);
+        assert_eq!(typing.edit("user/main.tf", &text).1, count, "{name}");
+    }
+}
+
+#[test]
+fn an_alias_among_many_losses_is_found_in_an_edited_reader() {
+    const KMS: &str = "arn:aws:kms:eu-west-1:111122223333";
+    const READER: &str = r#"data "aws_kms_key" "k" { key_id = "alias/app" }"#;
+    let key = format!("arn={KMS}:key/1234abcd-12ab-34cd-56ef-1234567890ab");
+    let mut typing = Typing::new(&format!(
+        r#"{}
+#- owner/main.tf
+resource "aws_kms_key" "k" {{}}
+#- owner/terraform.tfstate
+aws_kms_key.k {key}
+aws_kms_alias.a arn={KMS}:alias/app .name=alias/app
+#- reader/main.tf
+{READER}
+#- reader/terraform.tfstate
+data.aws_kms_key.k {key} .key_id=alias/app
+"#,
+        lost_topics()
+    ));
+    for (text, count) in [("locals {}", 0), (READER, 1)] {
+        assert_eq!(typing.edit("reader/main.tf", text).1, count, "{text}");
+    }
+}
+
+#[test]
+fn a_toolchain_that_a_temporary_copy_has_read_is_watched() {
+    let fixture =
+        Fixture::new("#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\naws_x.x untaggable\n");
+    let snapshot = fixture.snapshot();
+    assert_eq!(snapshot.stacks[0].temporary().tool(), None);
+    std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
+    assert!(!snapshot.stacks[0].suits_current_toolchain());
+}

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 
 use crate::engine::claims::StackFacts;
-use crate::engine::claims::facts::UseRole;
 use crate::engine::plan::{Action, OwnedIds, RowMention, StackIds};
 use crate::identity::{IdHash, Mention, MentionKind, Realm};
 use crate::inputs::project::RowId;
@@ -126,10 +125,9 @@ impl StackFacts {
 
     /// The realms of the managed objects, each once. A stack without objects has no realm.
     fn recorded_realms(&self) -> Vec<Option<&Realm>> {
-        let recorded = self.objects.iter().filter(|object| {
-            object.timing.is_recorded() && matches!(object.role, UseRole::Manager(_))
-        });
-        let mut realms = BTreeSet::from_iter(recorded.map(|object| object.realm.as_ref()));
+        let keys = self.objects.keys().iter();
+        let recorded = keys.filter(|key| key.timing.is_recorded() && !key.is_reader);
+        let mut realms = BTreeSet::from_iter(recorded.map(|key| self.objects.realm(key)));
         if realms.is_empty() {
             realms.insert(None);
         }

@@ -12,6 +12,7 @@ use crate::engine::claims::facts::{
     Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole,
 };
 use crate::engine::claims::outputs::OutputUse;
+use crate::engine::claims::packed_uses::PackedUses;
 use crate::engine::claims::searches::SearchFacts;
 use crate::engine::claims::short_ids::ShortIds;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
@@ -230,7 +231,7 @@ impl FactsBuilder {
             id,
             state,
             has_empty_state: false,
-            objects: self.objects.into(),
+            objects: PackedUses::new(&self.objects),
             overlap_uses: self.overlap_uses.into(),
             scoped_names: Default::default(),
             unscoped_names: Box::default(),

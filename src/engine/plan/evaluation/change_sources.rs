@@ -168,10 +168,7 @@ impl<'a> ChangeSearch<'a> {
     }
 
     fn explain_creation(&self) -> Vec<ChangeSource> {
-        let recorded = || {
-            let states = self.stack.state.iter();
-            states.flat_map(|state| state.file.rows.iter().map(|record| &record.row.address))
-        };
+        let recorded = || self.stack.records().map(|record| &record.row.address);
         let is_new_stack = recorded().next().is_none();
         if is_new_stack && let Some(unit) = &self.stack.unit {
             return vec![confirmed(unit.location.clone())];

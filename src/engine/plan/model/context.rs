@@ -9,22 +9,24 @@ use rustc_hash::FxHashMap;
 
 use crate::identity::{Address, Mode, PlacementPart};
 use crate::inputs::config::BlockRef;
-use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool};
-use crate::inputs::state::RecordedRow;
+use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool, Toolchain};
+use crate::inputs::state::{RecordedRow, RecordedRows};
 
 use super::mentioned_ids::RecordedIds;
 
 /// The inputs of a stack, and the facts that follow from its state and its tool alone.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct StackContext {
     pub(crate) input: StackInput,
+    /// The rows of the state. The workspace shares that state, so it must not keep them unpacked.
+    pub(super) records: RecordedRows,
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
     /// Set when the facts of a stack with this state are first built.
     pub(crate) recorded_ids: Arc<OnceLock<RecordedIds>>,
-    /// Read when a result first depends on it.
-    tool: OnceLock<Option<StackTool>>,
+    /// Read when a result first depends on it, also a result of a copy.
+    toolchain: Arc<OnceLock<Toolchain>>,
 }
 
 /// The value on which all rows of a provider agree, as far as it was needed.
@@ -51,44 +53,68 @@ impl StackContext {
     pub(crate) fn new(input: StackInput, before: Option<&Self>) -> Self {
         let before = before.filter(|it| input.has_same_state(it));
         let observed_types = before.map(|it| it.observed_types.clone());
+        let records = before.map_or_else(|| input.temporary_records(), |it| it.records.temporary());
         Self {
-            observed_types: observed_types.unwrap_or_else(|| observe_types(&input).into()),
+            observed_types: observed_types.unwrap_or_else(|| observe_types(&records).into()),
+            records,
             state_placement: before
                 .map(|it| it.state_placement.clone())
                 .unwrap_or_default(),
             recorded_ids: before.map(|it| it.recorded_ids.clone()).unwrap_or_default(),
             input,
-            tool: OnceLock::new(),
+            toolchain: Arc::default(),
         }
     }
 
     /// A context that serves only to evaluate expressions. It does not load the rows of the state.
     pub(crate) fn without_observed_types(input: StackInput) -> Self {
         Self {
+            records: input.temporary_records(),
             input,
             observed_types: Arc::default(),
             state_placement: Arc::default(),
             recorded_ids: Arc::default(),
-            tool: OnceLock::new(),
+            toolchain: Arc::default(),
         }
     }
 
-    /// The same with a tool that was read earlier.
-    pub(crate) fn with_tool(self, tool: Option<StackTool>) -> Self {
+    /// The same with a toolchain that was read earlier.
+    pub(crate) fn with_toolchain(self, toolchain: &Toolchain) -> Self {
         Self {
-            tool: tool.into(),
+            toolchain: Arc::new(toolchain.clone().into()),
             ..self
         }
     }
 
-    /// The tool that applies the stack. `None` if only `PATH` decides.
-    pub fn tool(&self) -> Option<StackTool> {
-        *self.tool.get_or_init(|| self.read_tool())
+    pub(crate) fn toolchain(&self) -> &Toolchain {
+        self.toolchain.get_or_init(|| self.read_toolchain())
     }
 
-    /// Whether the results so far are valid for a tool.
-    pub(crate) fn suits_tool(&self, tool: impl FnOnce() -> Option<StackTool>) -> bool {
-        self.tool.get().is_none_or(|used| *used == tool())
+    /// The tool that applies the stack. `None` if only `PATH` decides.
+    pub fn tool(&self) -> Option<StackTool> {
+        self.toolchain().tool
+    }
+
+    /// Whether the results so far are valid for the toolchain that the files name now.
+    pub(crate) fn suits_current_toolchain(&self) -> bool {
+        let used = self.toolchain.get();
+        used.is_none_or(|used| *used == self.read_toolchain())
+    }
+
+    /// The recorded row. `None` for a row that the next apply will create.
+    #[inline]
+    pub fn record(&self, row: RowId) -> Option<&RecordedRow> {
+        self.records.get(row.index())
+    }
+
+    /// It unpacks all rows. See [`Stack::temporary`](super::Stack::temporary).
+    pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
+        self.records.iter()
+    }
+
+    /// The recorded rows with their ids.
+    pub(crate) fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
+        (0..).map(RowId::new).zip(self.records())
     }
 
     /// Whether an ignore comment opts out a resource.
@@ -106,9 +132,9 @@ impl StackContext {
     }
 }
 
-fn observe_types(input: &StackInput) -> FxHashMap<ArcStr, TagObservation> {
+fn observe_types(records: &[RecordedRow]) -> FxHashMap<ArcStr, TagObservation> {
     let mut observed = FxHashMap::default();
-    for (record, RecordedRow { row, .. }) in input.records_enumerated() {
+    for (record, RecordedRow { row, .. }) in (0..).map(RowId::new).zip(records) {
         let attributes = &row.attributes;
         let shown = match (row.address.mode, &attributes.tags_all) {
             (Mode::Managed, Some(_)) => TagObservation::Taken { record },

@@ -8,7 +8,7 @@ use crate::base::limits::Limit;
 use crate::base::text::Source;
 use crate::language::eval::Location;
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct Footprint {
     /// The decoded YAML files. Findings can be located in them.
     pub data_files: DataFiles,

@@ -144,7 +144,7 @@ impl From<GapReason> for IdentityGap {
 }
 
 /// The reasons why the resources of providers without identities have no key, or no certain one.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct KeyGaps {
     /// `None` if the user turns the comparison off.
     pub by_row: BTreeMap<RowId, Option<GapReason>>,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::identity::Address;
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct PendingImports {
     pub by_address: BTreeMap<Address, PendingImport>,
     /// Whether a block has further instances, whose addresses are unknown.

@@ -17,7 +17,7 @@ use super::doubt::Doubt;
 use super::unknown_reference::UnknownReference;
 
 /// A data source that reads the outputs of a known state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct RemoteState {
     /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
     /// follow its references.

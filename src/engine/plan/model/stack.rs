@@ -6,8 +6,9 @@ use std::sync::{Arc, OnceLock};
 
 use index_vec::IndexVec;
 
-use crate::identity::{Address, Realm, TagScheme};
+use crate::identity::{Address, IdentityRegistry, ProviderRules, Realm, TagScheme};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
+use crate::inputs::state::RecordedRow;
 use crate::language::eval::{Location, Value};
 
 use super::configs::{ProviderConfig, ResourceConfig};
@@ -23,6 +24,7 @@ use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
+use super::resolved_rows::ResolvedRows;
 use super::row::ResolvedRow;
 use super::scopes::{NewName, ShownScope};
 use super::search::SearchableObjects;
@@ -31,11 +33,10 @@ use super::servers::RowServers;
 use super::successor::{Successor, Successors};
 
 /// A planned stack.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Stack {
     pub(crate) context: StackContext,
-    /// The recorded rows in the order of the state, then those that the next apply adds.
-    pub rows: IndexVec<RowId, ResolvedRow>,
+    pub rows: ResolvedRows,
     /// The slots, lists and parents of its rows, sorted by row.
     pub(crate) overlap_uses: Arc<[OverlapUse]>,
     /// The new resources whose identity is unknown, sorted by block.
@@ -71,11 +72,11 @@ pub struct Stack {
     pub(crate) footprint: Footprint,
     /// The declared rows, sorted by resource.
     rows_by_resource: Box<[RowId]>,
-    pub(in crate::engine::plan) indexes: LazyIndexes,
+    pub(in crate::engine::plan) indexes: Arc<LazyIndexes>,
     /// The strictest spelling that the realm at each location must suit. Built by the first fix.
     pub(crate) realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
-    /// Whether its objects are in an emulator. Decided by the first fix.
-    pub(crate) uses_emulator: OnceLock<bool>,
+    /// Whether an endpoint or a recorded row shows that its objects are in an emulator.
+    pub(crate) uses_emulator: bool,
 }
 
 /// The results that the planner collects for [`Stack::new`].
@@ -100,7 +101,7 @@ pub(crate) struct StackPlan {
     pub footprint: Footprint,
 }
 
-/// Each is built by the first search that needs it.
+/// Each is built by the first search that needs it. All copies of a stack share them.
 #[derive(Default, Debug)]
 pub(in crate::engine::plan) struct LazyIndexes {
     pub id_arguments: OnceLock<Vec<IdArgument>>,
@@ -137,7 +138,6 @@ impl Stack {
     ) -> Self {
         let read_states = list_read_states(&context, &plan.remote_states);
         context.input.readable_states = context.readable_states.select(&read_states);
-        plan.rows.shrink_to_fit();
         plan.resource_configs.shrink_to_fit();
         for (position, config) in (0..).zip(&plan.resource_configs) {
             if let Some(row) = config.row {
@@ -150,11 +150,12 @@ impl Stack {
         declared.sort_unstable();
         let claims = plan.rows.iter().filter_map(ResolvedRow::planned_claim);
         Self {
+            uses_emulator: uses_emulator(&context, &plan.provider_configs),
             state_address: context.find_state_address(),
             context,
             realms: claims.filter_map(|claim| claim.realm.clone()).collect(),
             rows_by_resource: declared.into_iter().map(|(_, id)| id).collect(),
-            rows: plan.rows,
+            rows: plan.rows.into(),
             overlap_uses: plan.overlap_uses.into(),
             unidentified: plan.unidentified.into(),
             new_names: plan.new_names.into(),
@@ -172,10 +173,34 @@ impl Stack {
             possible_reads: plan.possible_reads,
             outputs,
             footprint: plan.footprint,
-            indexes: LazyIndexes::default(),
+            indexes: Arc::default(),
             realm_schemes: OnceLock::new(),
-            uses_emulator: OnceLock::new(),
         }
+    }
+
+    /// The same stack without its unpacked rows. A real plan decides identities that do not follow
+    /// from the state, so its rows stay as they are.
+    pub(crate) fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
+        if self.plan.is_none() {
+            let records = self.records.packed();
+            self.rows = self.rows.packed(&self.context, &records, registry);
+            self.context.records = records;
+        }
+        self
+    }
+
+    /// A copy for work on all rows. It frees the rows that it unpacks.
+    pub(crate) fn temporary(&self) -> Self {
+        let mut copy = self.clone();
+        copy.context.records = self.records.temporary();
+        copy.rows = self.rows.temporary(&copy.records);
+        copy
+    }
+
+    /// The number of its rows that are in memory.
+    pub(crate) fn unpacked_row_count(&self) -> usize {
+        let records = self.records.unpacked_count();
+        records.max(self.rows.unpacked_count())
     }
 
     /// The states whose outputs it may evaluate, sorted.
@@ -185,7 +210,7 @@ impl Stack {
 
     /// The evaluated tags of a row, if the plan needed them.
     pub(crate) fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
-        self.config_of(&self.rows[row])
+        Some(&self.resource_configs[self.rows.config_index(row)? as usize])
     }
 
     /// The same for one of [`Self::rows`].
@@ -195,7 +220,7 @@ impl Stack {
 
     /// The rows that a resource block declares.
     pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
-        let resource_of = |at: &RowId| self.rows[*at].resource_id;
+        let resource_of = |at: &RowId| self.rows.resource_id(*at);
         let from = self
             .rows_by_resource
             .partition_point(|row| resource_of(row) < Some(resource));
@@ -207,7 +232,7 @@ impl Stack {
     pub(crate) fn search_index(&self) -> &SearchIndex {
         self.indexes
             .names
-            .get_or_init(|| SearchIndex::new(&self.name, &self.rows))
+            .get_or_init(|| SearchIndex::new(&self.name, &self.temporary().rows))
     }
 
     pub fn address(&self, row: RowId) -> &Address {
@@ -217,14 +242,14 @@ impl Stack {
     /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
         let index = &self.indexes.unplanned_successors;
-        let unplanned = index.get_or_init(|| self.successors.without_rows(&self.rows));
+        let unplanned = index.get_or_init(|| self.successors.without_rows(&self.temporary().rows));
         let found = unplanned.find(&LookupName::certain(id)).into_iter();
         found.filter_map(|successor| successor.address.as_ref())
     }
 
     pub(crate) fn related_removals(&self) -> &RelatedRemovals {
         let index = &self.indexes.related_removals;
-        index.get_or_init(|| RelatedRemovals::new(self))
+        index.get_or_init(|| RelatedRemovals::new(&self.temporary()))
     }
 
     /// The references of this stack to one output of a state.
@@ -265,6 +290,14 @@ impl Stack {
         exceeded.extend(cut_call);
         exceeded
     }
+}
+
+fn uses_emulator(stack: &StackContext, providers: &[ProviderConfig]) -> bool {
+    providers.iter().any(|provider| provider.emulator.is_some())
+        || stack.records().any(|RecordedRow { row, .. }| {
+            let rules = ProviderRules::for_type(&row.address.resource_type);
+            rules.behavior.is_in_emulator(row)
+        })
 }
 
 fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<[StateAddress]> {

@@ -12,7 +12,7 @@ use crate::engine::plan::model::{Action, Stack, StackContext};
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
 use crate::identity::IdentityRegistry;
-use crate::inputs::state::{OutputShape, OutputShapes, RecordedRow, SequenceKind, State};
+use crate::inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
 use crate::language::eval::{Type, Value, ValueData};
 
 /// The effect of a stack's next apply on its recorded outputs.
@@ -304,7 +304,7 @@ pub(super) fn to_visible_part(value: Value) -> Value {
 }
 
 pub(super) struct ShapeComparison<'a> {
-    pub(super) rows: &'a [RecordedRow],
+    pub(super) rows: &'a RecordedRows,
     /// The first of the certain differences so far.
     pub(super) change: Option<ShapeChange>,
 }

@@ -6,7 +6,7 @@ use crate::engine::plan::planner::with_evaluations;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{IdentityRegistry, Mode};
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
-use crate::inputs::state::{OutputShape, RecordedRow};
+use crate::inputs::state::{OutputShape, RecordedRows};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::{Expression, ExpressionKind};
 
@@ -77,7 +77,7 @@ impl Stack {
 }
 
 /// Whether a value has all parts of a recorded shape.
-fn compare_value(shape: &OutputShape, value: &Value, rows: &[RecordedRow]) -> Option<bool> {
+fn compare_value(shape: &OutputShape, value: &Value, rows: &RecordedRows) -> Option<bool> {
     match shape {
         OutputShape::Reference(row) if value.as_text().is_some() => {
             Some(row.text(rows)? == value.as_text()?)

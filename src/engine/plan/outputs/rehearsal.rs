@@ -78,6 +78,7 @@ impl NextOutputs {
     ) -> Self {
         let (stack, outputs) = (owner.force(), &owner.force().outputs);
         let planned = owner
+            .answers
             .planned_outputs
             .get_or_init(|| OutputPrediction::new(stack, registry).planned);
         let recorded = |name: &str| {
@@ -139,7 +140,7 @@ impl LazyStack {
     pub(crate) fn predict_output_changes(&self, registry: &IdentityRegistry) -> OutputChanges {
         let OutputPrediction { changes, planned } = OutputPrediction::new(self.force(), registry);
         if !changes.changed.is_empty() {
-            self.planned_outputs.get_or_init(|| planned);
+            self.answers.planned_outputs.get_or_init(|| planned);
         }
         changes
     }
@@ -149,13 +150,13 @@ impl LazyStack {
         rehearsal: Rehearsal,
         registry: &IdentityRegistry,
     ) -> ReadVerdicts {
-        if let Some((last, verdicts)) = self.last_rehearsal.lock().as_deref()
+        if let Some((last, verdicts)) = self.answers.last_rehearsal.lock().as_deref()
             && *last == rehearsal
         {
             return verdicts.clone();
         }
         let verdicts = rehearsal.find_verdicts(self, registry);
-        *self.last_rehearsal.lock() = Some(Box::new((rehearsal, verdicts.clone())));
+        *self.answers.last_rehearsal.lock() = Some(Box::new((rehearsal, verdicts.clone())));
         verdicts
     }
 }

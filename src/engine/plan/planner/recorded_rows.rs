@@ -20,7 +20,7 @@ use super::existing_resources::ExistingResource;
 impl Planner<'_> {
     pub(super) fn plan_recorded_rows(&mut self) -> StackPlan {
         let (stack, mut plan) = (self.stack, StackPlan::default());
-        plan.rows.reserve(stack.records().len());
+        plan.rows.reserve(stack.record_count());
         let old = stack.records().map(|record| &record.row.address);
         let mut moved =
             Moves::new(self.tree, stack).moved_addresses(old, &|it| self.is_declared(it));

@@ -68,7 +68,7 @@ impl Planner<'_> {
     /// The recorded rows of each `data` block.
     fn recorded_data_sources(&self, plan: &StackPlan) -> FxHashMap<ResourceId, RowsByAddress> {
         let mut blocks: FxHashMap<_, RowsByAddress> = FxHashMap::default();
-        for (at, row) in plan.rows.iter_enumerated().take(self.stack.records().len()) {
+        for (at, row) in plan.rows.iter_enumerated().take(self.stack.record_count()) {
             let address = row.planned_address();
             if let (Some(block), Mode::Data) = (row.resource_id, address.mode) {
                 blocks.entry(block).or_default().insert(address.clone(), at);

@@ -15,7 +15,7 @@ use crate::identity::replacement::{
 };
 use crate::identity::template::split_path;
 use crate::identity::{Address, InstanceKey, Mode, ProviderRules, ResourceType, StateRow};
-use crate::inputs::project::{LockedProvider, RowId};
+use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
 use super::Planner;
@@ -64,7 +64,6 @@ pub(super) struct SignFinder<'a> {
     likely: Evaluation<'a>,
     /// Without the defaults. Only this one proves a change.
     certain: OnceCell<Evaluation<'a>>,
-    locked_providers: OnceCell<Vec<LockedProvider>>,
 }
 
 /// One argument of a recorded row.
@@ -95,7 +94,6 @@ impl<'a> SignFinder<'a> {
             likely: planner.evaluation.with_references(references.clone()),
             references,
             certain: OnceCell::new(),
-            locked_providers: OnceCell::new(),
         }
     }
 
@@ -244,7 +242,7 @@ impl<'a> SignFinder<'a> {
             return true;
         };
         let rules = ProviderRules::for_type(&address.resource_type);
-        let locked = (self.locked_providers).get_or_init(|| self.planner.stack.read_lock_file());
+        let locked = &self.planner.stack.toolchain().providers;
         let mut own = locked.iter().filter(|it| rules.has_source(&it.provider));
         let resource = evaluation.resource_at(address);
         resource.is_some_and(|resource| evaluation.has_provider_rules(&resource))

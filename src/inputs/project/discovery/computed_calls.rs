@@ -73,7 +73,8 @@ impl CallEvaluator<'_> {
     /// default does not show which module made these rows.
     fn may_override_defaults(&self, path: &[&ModuleNode], name: &str) -> bool {
         let calls = || path[1..].iter().map(|node| &*node.name).chain([name]);
-        let mut modules = self.stack.records().map(|it| it.row.address.module.steps());
+        let records = self.stack.temporary_records();
+        let mut modules = records.iter().map(|it| it.row.address.module.steps());
         self.stack.completeness.inputs.is_partial()
             || modules.any(|steps| steps.iter().map(|it| &*it.0).take(path.len()).eq(calls()))
     }

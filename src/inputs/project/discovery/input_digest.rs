@@ -18,7 +18,7 @@ impl Workspace {
 }
 
 impl StackInput {
-    /// Leaves out the tool, the settings, and the files and states that expressions read. `None` if
+    /// Leaves out the toolchain, the settings, and the files and states that expressions read. `None` if
     /// the stack has a real plan or rows that stand in for a state, or if a file is too new.
     pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {

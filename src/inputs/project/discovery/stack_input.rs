@@ -13,14 +13,14 @@ use crate::inputs::project::{
     StackDefinition,
 };
 use crate::inputs::settings::{StackScopes, Tool};
-use crate::inputs::state::RecordedRow;
+use crate::inputs::state::RecordedRows;
 use crate::language::eval::Location;
 
-use super::tool::{LOCK_FILE, StackTool, tool_files};
+use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::project::loading::manifest::allows_only_older;
-use crate::inputs::project::loading::schemas::{LockedProvider, ProviderSchema, locked_providers};
+use crate::inputs::project::loading::schemas::{ProviderSchema, locked_providers};
 use crate::inputs::project::states::state_selection::StateSelection;
 
 index_vec::define_index_type! {
@@ -91,10 +91,11 @@ impl StackInput {
             || self.read_tool().is_some_and(|it| it.is_older_than(version))
     }
 
-    /// The provider versions in its lock file. All results then depend on that file.
-    pub(crate) fn read_lock_file(&self) -> Vec<LockedProvider> {
-        self.read_log.record(&self.directory.join(LOCK_FILE));
-        locked_providers(&self.directory)
+    pub(crate) fn read_toolchain(&self) -> Toolchain {
+        Toolchain {
+            tool: self.read_tool(),
+            providers: locked_providers(&self.directory).into(),
+        }
     }
 
     /// The files that decide which tool applies the stack, if they exist.
@@ -116,11 +117,6 @@ impl StackInput {
         let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
         let files = modules.flat_map(|module| &module.files);
         files.for_each(|it| it.drop_bodies());
-    }
-
-    /// The recorded row. `None` for a row that the next apply will create.
-    pub fn record(&self, row: RowId) -> Option<&RecordedRow> {
-        self.state.as_ref()?.file.rows.get(row.index())
     }
 
     /// The block of a resource.
@@ -158,17 +154,15 @@ impl StackInput {
         is_known.then_some(&*self.workspace)
     }
 
-    pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
-        let records = self.state.as_ref().map(|state| &state.file.rows[..]);
-        records.unwrap_or_default().iter()
+    /// The rows of its state. Those that the caller unpacks are freed with the result.
+    pub(crate) fn temporary_records(&self) -> RecordedRows {
+        match &self.state {
+            Some(state) => state.file.rows.temporary(),
+            None => Vec::new().into(),
+        }
     }
 
-    /// The recorded rows with their ids.
-    pub(crate) fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
-        (0..).map(RowId::new).zip(self.records())
-    }
-
-    /// The number of recorded rows. It does not load the rows of a cached state.
+    /// The number of recorded rows. It unpacks none of them.
     pub(crate) fn record_count(&self) -> usize {
         self.state.as_ref().map_or(0, |state| state.file.rows.len())
     }

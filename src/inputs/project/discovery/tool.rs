@@ -1,12 +1,14 @@
 //! Finds out whether OpenTofu or Terraform applies a stack, from files of the repository.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use crate::base::files;
 use crate::inputs::project::loading::manifest::allows_only_older;
+use crate::inputs::project::loading::schemas::LockedProvider;
 use crate::inputs::settings::Tool;
 
-pub(super) const LOCK_FILE: &str = ".terraform.lock.hcl";
+const LOCK_FILE: &str = ".terraform.lock.hcl";
 
 /// The names of version files. In one directory, the first one counts.
 const VERSION_FILES: [(&str, Tool, &str); 2] = [
@@ -21,6 +23,14 @@ const VERSION_FILES: [(&str, Tool, &str); 2] = [
         "`.terraform-version` asks for",
     ),
 ];
+
+/// The programs that apply a stack, as far as its [files](tool_files) name them.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Toolchain {
+    /// `None` if only `PATH` decides.
+    pub(crate) tool: Option<StackTool>,
+    pub(crate) providers: Arc<[LockedProvider]>,
+}
 
 /// The tool that applies a stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

@@ -1,7 +1,7 @@
 //! Loads states for a command that rarely needs their rows.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use rayon::prelude::*;
 
@@ -30,10 +30,9 @@ impl Workspace {
 fn read_header(path: Arc<Path>) -> Option<StateFile> {
     let stamp = FileStamp::from_path(&path);
     let header = InventoryHeader::read(&files::read_stamped(&path, stamp).ok()?)?;
-    let load_rows = move || Some(read_state(&path).ok()?.rows);
-    let loaded = load_state(
-        Ok(header.into_state(Arc::new(load_rows))),
-        LoadedState::default(),
-    );
+    // `refresh` can replace the file, so it must be read only once.
+    let state = LazyLock::new(move || read_state(&path).ok());
+    let load_rows = move || Some(state.as_ref()?.rows.to_vec());
+    let loaded = load_state(Ok(header.into_state(load_rows)), LoadedState::default());
     Some(StateFile { stamp, loaded })
 }

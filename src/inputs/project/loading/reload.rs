@@ -16,14 +16,14 @@ use crate::inputs::terragrunt::is_entry_file;
 use super::disk;
 use super::disk::Listing;
 use super::layout::WorkspaceLayout;
-use super::load::{load_config_file, load_state, read_state};
+use super::load::{load_config_file, load_state};
 use super::manifest::Manifest;
 use super::missing_content::may_have_unread_format;
 use super::paths::is_module_file;
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
 use super::schemas::reload_changed;
-use super::state_cache::read_cached_state;
+use super::state_cache::{read_cached_state, read_packed_state};
 use super::state_links::is_workspace_directory;
 use crate::inputs::project::{
     LoadedState, StateFile, TrackedConfigFile, Workspace, is_config_path, is_same_arc,
@@ -292,7 +292,7 @@ impl Workspace {
             .into_par_iter()
             .inspect(|_| self.progress.add_read())
             .map(|(path, old)| {
-                let (file, is_changed) = reload_state(&path, old, self.cache.as_ref());
+                let (file, is_changed) = reload_state(&path, old, self.cache.as_deref());
                 (path, file, is_changed)
             })
             .collect();
@@ -364,15 +364,11 @@ fn reload_config_file(
 
 /// Reads a state file again if its stamp changed. Also returns whether the state or its problem
 /// changed.
-fn reload_state(
-    path: &Path,
-    old: Option<StateFile>,
-    cache: Option<&Arc<Cache>>,
-) -> (StateFile, bool) {
+fn reload_state(path: &Path, old: Option<StateFile>, cache: Option<&Cache>) -> (StateFile, bool) {
     reload_state_with(path, old, |stamp, previous| {
         let read = match cache.zip(stamp) {
             Some((cache, stamp)) => read_cached_state(cache, path, stamp),
-            None => read_state(path),
+            None => read_packed_state(path),
         };
         load_state(read, previous.clone())
     })
@@ -408,6 +404,7 @@ mod tests {
 
     use super::*;
     use crate::fixture::state_json;
+    use crate::inputs::project::loading::load::read_state;
 
     #[test]
     fn a_state_that_is_replaced_during_the_read_is_read_again() {

@@ -1,22 +1,27 @@
-//! Takes unchanged states from the cache, so that a later start reads only changed state files.
+//! Packs the states of a workspace. The cache keeps them, so that their rows need no memory, and a
+//! later start reads only changed state files.
 
 use std::path::Path;
-use std::sync::Arc;
 
-use crate::base::cache::{Cache, Digest};
+use crate::base::cache::{Cache, Digest, StoredBytes};
 use crate::base::files;
 use crate::base::files::FileStamp;
 use crate::identity::UserFile;
 use crate::inputs::state;
 use crate::inputs::state::{
-    Freshness, InventoryHeader, ReadError, State, WrittenInventory, binary,
+    Freshness, InventoryHeader, ReadError, State, StateReader, WrittenInventory, binary,
 };
 
 use super::load::read_state;
 
+/// The state in a file, with its packed rows in memory.
+pub(super) fn read_packed_state(path: &Path) -> Result<State, ReadError> {
+    Ok(pack(read_state(path)?, path, StoredBytes::from))
+}
+
 /// The state in a file with this stamp. The stamp must be older than the call.
 pub(crate) fn read_cached_state(
-    cache: &Arc<Cache>,
+    cache: &Cache,
     path: &Path,
     stamp: FileStamp,
 ) -> Result<State, ReadError> {
@@ -33,7 +38,7 @@ pub(crate) fn read_cached_state(
         }
     }
     if !cache.trusts(&stamp) {
-        return read_state(path);
+        return read_packed_state(path);
     }
     find_or_read(
         cache,
@@ -69,18 +74,16 @@ fn identify_inventory(path: &Path, json: &[u8]) -> Option<(Freshness, Digest)> {
 }
 
 fn find_or_read(
-    cache: &Arc<Cache>,
+    cache: &Cache,
     key: Digest,
     path: &Path,
     read: impl FnOnce() -> Result<State, ReadError>,
 ) -> Result<State, ReadError> {
-    let state = match find_state(cache, key, path) {
+    let cached = cache.get_stored(key);
+    let cached = cached.and_then(|(bytes, stored)| State::packed(bytes, |_| stored, reader(path)));
+    let state = match cached {
         Some(state) => state,
-        None => read().inspect(|state| {
-            if let Some(bytes) = binary::encode(state) {
-                cache.insert_bytes(key, &bytes);
-            }
-        })?,
+        None => pack(read()?, path, |bytes| cache.store(key, bytes)),
     };
     Ok(State {
         digest: Some(key),
@@ -88,14 +91,16 @@ fn find_or_read(
     })
 }
 
-/// The rows stay in the cache's open file until they are used, also if the state changes.
-fn find_state(cache: &Arc<Cache>, key: Digest, path: &Path) -> Option<State> {
-    let bytes = cache.get_bytes(key)?;
-    let (cache, path) = (cache.clone(), path.to_owned());
-    let load_rows = move || {
-        let cached = cache.get_bytes(key).and_then(|it| binary::decode(&it));
-        let state = cached.or_else(|| read_state(&path).ok());
-        Some(state?.rows)
-    };
-    binary::decode_without_rows(&bytes, Arc::new(load_rows))
+/// A state without a binary form stays as it is.
+fn pack(state: State, path: &Path, store: impl FnOnce(Vec<u8>) -> StoredBytes) -> State {
+    let packed = binary::encode(&state).and_then(|it| State::packed(it, store, reader(path)));
+    match packed {
+        Some(State { rows, .. }) => State { rows, ..state },
+        None => state,
+    }
+}
+
+fn reader(path: &Path) -> StateReader {
+    let path = path.to_owned();
+    Box::new(move || read_state(&path).ok())
 }

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use crate::identity::StateRow;
 use crate::inputs::state::{
-    OutputShape, OutputShapes, PlannedShape, RecordedRow, RowReference, SequenceKind,
+    OutputShape, OutputShapes, PlannedShape, RecordedRows, RowReference, SequenceKind,
 };
 use crate::language::eval::{Type, Value, ValueData, ValueEntry};
 
 impl OutputShapes {
     /// The object that a reader gets. It may have further outputs. See [`OutputShape::to_value`].
-    pub(crate) fn to_value(&self, rows: &[RecordedRow], keeps_sets: bool) -> Value {
+    pub(crate) fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         let entries = self.iter();
         let entries =
             entries.map(|(name, it)| ValueEntry::new(name, it.to_value(rows, keeps_sets)));
@@ -20,7 +20,7 @@ impl OutputShapes {
     /// The same, with the value that `to_address` gives for the row behind each address.
     pub(super) fn to_value_with_addresses(
         &self,
-        rows: &[RecordedRow],
+        rows: &RecordedRows,
         to_address: &dyn Fn(&StateRow) -> Option<Value>,
     ) -> Value {
         let to_text = |reference: &RowReference| {
@@ -37,7 +37,7 @@ impl OutputShapes {
 
 impl OutputShape {
     /// The value that a reader gets. Without `keeps_sets`, a set arrives as a list, as in JSON.
-    pub(crate) fn to_value(&self, rows: &[RecordedRow], keeps_sets: bool) -> Value {
+    pub(crate) fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         self.convert(&|row| row.text(rows).map(Value::text), keeps_sets)
     }
 

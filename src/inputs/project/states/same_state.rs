@@ -133,7 +133,7 @@ impl StateIdentity {
             is_unconfirmed_environment: stack.is_unconfirmed_environment(),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
-            is_applied: state.is_some() && stack.records().len() > 0 || stack.plan.is_some(),
+            is_applied: state.is_some() && stack.record_count() > 0 || stack.plan.is_some(),
             modules: modules.collect(),
             origin: stack.origin.clone(),
         }

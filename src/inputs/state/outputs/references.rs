@@ -11,7 +11,7 @@ use super::addresses::RowAddresses;
 use crate::identity::mention::find_ids;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Mode, StateRow};
-use crate::inputs::state::RecordedRow;
+use crate::inputs::state::{RecordedRow, RecordedRows};
 
 /// The attributes by which an output can name a row.
 pub(super) const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
@@ -37,7 +37,7 @@ pub(super) enum RowPart {
 
 impl RowReference {
     /// `None` for an address, and if a damaged inventory refers to a text that its row lacks.
-    pub(crate) fn text<'a>(&'a self, rows: &'a [RecordedRow]) -> Option<&'a str> {
+    pub(crate) fn text<'a>(&'a self, rows: &'a RecordedRows) -> Option<&'a str> {
         match &self.part {
             RowPart::Attribute { position, start } => {
                 let name = NAMING_ATTRIBUTES.get(usize::from(*position))?;

@@ -29,7 +29,8 @@ impl Renamer<'_> {
             return Ok(());
         };
         let calls = tree.call_path(at.node);
-        for address in stack.records().map(|record| &record.row.address) {
+        let records = stack.temporary_records();
+        for address in records.iter().map(|record| &record.row.address) {
             let name = self.recorded_name(&calls, address);
             if name == Some(self.new) && !is_reversed {
                 return Err(Obstacle::NameInState(at.stack).into());

@@ -52,7 +52,7 @@ impl ReportPrinter<'_> {
         }
         self.write_field("state", status);
         if stack.state.is_some() {
-            let (rows, claims) = (stack.records().len(), report.claim_count());
+            let (rows, claims) = (stack.record_count(), report.claim_count());
             self.write_field("resources", &format!("{rows}, {claims} with an identity"));
         }
         for (index, line) in coverage.iter().enumerate() {

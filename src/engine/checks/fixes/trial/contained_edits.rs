@@ -8,6 +8,7 @@ use crate::engine::analysis::{ModuleNodeRef, Snapshot};
 use crate::engine::checks::Edit;
 use crate::engine::checks::fixes::forget_fix::removed_block;
 use crate::engine::checks::fixes::opt_out::may_opt_out;
+use crate::identity::search::SearchType;
 use crate::identity::{Mode, TagScheme};
 use crate::inputs::config::{BlockRef, ConfigFile, ReferencedPart};
 use crate::inputs::project::is_module_file;
@@ -147,6 +148,7 @@ impl<'a> EditedBlock<'a> {
             return None;
         };
         let argument = TagScheme::for_type(resource_type).own;
+        let can_be_found = SearchType::find(resource_type).is_some();
         for at in self.nodes() {
             let references = self
                 .snapshot
@@ -159,7 +161,7 @@ impl<'a> EditedBlock<'a> {
                 ReferencedPart::Attribute(name) => name.contains(argument),
                 ReferencedPart::Everything => true,
             });
-            if is_read || self.snapshot.claims.is_searched(at.stack) {
+            if is_read || can_be_found && self.snapshot.claims.is_searched(at.stack) {
                 return None;
             }
         }

@@ -1,11 +1,11 @@
 //! Compares the harm between stacks before and after some edits.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use arcstr::ArcStr;
 
 use crate::engine::analysis::{Snapshot, SnapshotDiff};
-use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef};
+use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
 use crate::engine::plan::{Action, ResolvedRow};
 use crate::identity::{Address, IdOrigin, Identity};
 use crate::inputs::project::StackId;
@@ -22,12 +22,15 @@ pub(super) fn check(
     after: &Snapshot,
     diff: &SnapshotDiff,
 ) -> Result<(), TrialFailure> {
-    let conflicts = find_harm(after, diff);
+    let mut keys = diff.shared.clone();
+    keys.extend(after.find_configured_losses(&diff.stacks));
+    let conflicts = find_harm(after, &keys);
     if conflicts.is_empty() {
         return Ok(());
     }
+    keys.extend(before.find_configured_losses(&diff.stacks));
     let mut worst: HashMap<PartyKey, Harm> = HashMap::new();
-    for (harm, conflict) in find_harm(before, diff) {
+    for (harm, conflict) in find_harm(before, &keys) {
         for party in conflict.parties() {
             let known = worst
                 .entry(party_key(before, &conflict, party))
@@ -46,8 +49,9 @@ pub(super) fn check(
     Ok(())
 }
 
-fn find_harm(snapshot: &Snapshot, diff: &SnapshotDiff) -> Vec<(Harm, Conflict)> {
-    let conflicts = diff.shared.iter().flat_map(|key| snapshot.conflicts(key));
+fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conflict)> {
+    let users = snapshot.find_configured_users(keys);
+    let conflicts = keys.iter().flat_map(|key| snapshot.conflicts(key, &users));
     conflicts.filter_map(|it| Some((it.harm?, it))).collect()
 }
 

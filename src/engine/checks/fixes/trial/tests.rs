@@ -243,3 +243,27 @@ output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_s
         assert_eq!(are_contained(&snapshot, &edits), is_contained, "{new}");
     }
 }
+
+#[test]
+fn a_new_tag_needs_a_plan_if_a_search_can_find_its_resource() {
+    let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
+    let fixture = Fixture::new(&format!(
+        r#"
+#- a/main.tf
+resource "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+resource "aws_iam_role" "r" {{ tags = {{ Role = "main" }} }}
+#- a/terraform.tfstate
+aws_vpc.v {vpc} tag:Vpc=main
+#- b/main.tf
+data "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+#- b/terraform.tfstate
+data.aws_vpc.v {vpc} tag:Vpc=main
+"#
+    ));
+    let snapshot = fixture.snapshot();
+    for (key, is_contained) in [("Vpc", false), ("Role", true)] {
+        let new = format!(r#""gantrycd:resource-identity" = "null", {key}"#);
+        let edits = [edit(&snapshot, ["a/main.tf", key, &new])];
+        assert_eq!(are_contained(&snapshot, &edits), is_contained, "{key}");
+    }
+}

@@ -13,7 +13,6 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::fixes::restore_fix::restore_fix;
 use crate::engine::checks::rules::tags::declaration_does_not_reach::find_unreached_tag;
-use crate::engine::checks::rules::tags::emulator_without_realm::uses_emulator;
 use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
 use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
@@ -296,7 +295,7 @@ fn advise_on_emulators(
     let declaration = |row: &RowRef| Some(find_unreached_tag(snapshot, *row)?.declaration);
     let mut emulated = rows
         .iter()
-        .filter(|row| uses_emulator(snapshot.stack(**row)));
+        .filter(|row| snapshot.stack(**row).uses_emulator);
     let stack = emulated.clone().next()?.stack;
     let declarations = BTreeSet::from_iter(rows.iter().map(declaration));
     if declarations.len() == rows.len()

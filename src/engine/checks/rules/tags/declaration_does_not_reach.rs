@@ -137,16 +137,15 @@ pub(in crate::engine::checks) fn find_unreached_tag(
     snapshot: &Snapshot,
     row_ref: RowRef,
 ) -> Option<UnreachedTag> {
-    let row = snapshot.row(row_ref);
-    let identity = row.recorded_claim()?;
-    if identity.origin != IdOrigin::Discovered || identity.realm.is_some() {
-        return None;
-    }
     let stack = snapshot.stack(row_ref);
-    let configured = stack.config_of(row)?;
+    let configured = stack.row_config(row_ref.row)?;
     if configured.provider.default_tags.is_empty()
         && configured.written_tags().all(|(_, tag)| tag.key.is_none())
     {
+        return None;
+    }
+    let identity = snapshot.row(row_ref).recorded_claim()?;
+    if identity.origin != IdOrigin::Discovered || identity.realm.is_some() {
         return None;
     }
     let resource_type = &snapshot.address(row_ref).resource_type;

@@ -46,7 +46,7 @@ use crate::engine::checks::fixes::{self, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{ProviderConfig, SectionTags, Stack};
-use crate::identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity, ProviderRules};
+use crate::identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity};
 use crate::inputs::project::{ProviderLookup, StackId, is_editable};
 use crate::language::eval::Location;
 
@@ -72,22 +72,6 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         findings.report(finding);
     }
     endpoints.into_iter().for_each(|it| findings.report(it));
-}
-
-/// Whether an endpoint or a recorded row shows that a stack uses an emulator.
-pub(crate) fn uses_emulator(stack: &Stack) -> bool {
-    *stack.uses_emulator.get_or_init(|| {
-        let (mut providers, mut rows) = (
-            stack.provider_configs.iter(),
-            stack.records().map(|it| &it.row),
-        );
-        providers.any(|provider| provider.emulator.is_some())
-            || rows.any(|row| {
-                ProviderRules::for_type(&row.address.resource_type)
-                    .behavior
-                    .is_in_emulator(row)
-            })
-    })
 }
 
 /// Reports the first endpoint on this machine or in a private network, if its resources have no

@@ -165,7 +165,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
 
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.
 fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
-    let stack = &snapshot.stacks[id];
+    let stack = snapshot.stacks[id].temporary();
     let of_rows = stack.rows.iter_enumerated().filter_map(|(row, resolved)| {
         if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
             return None;

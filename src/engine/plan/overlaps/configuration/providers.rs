@@ -147,12 +147,10 @@ impl StackConfiguration<'_> {
             return Some(key);
         }
         let recorded = self.recorded_providers.get_or_init(|| {
-            let records = self
-                .stack
-                .stored_state()
-                .or(self.stack.state.as_ref())
-                .into_iter()
-                .flat_map(|it| it.file.rows.iter());
+            let records = match self.stack.stored_state() {
+                Some(stored) if self.stack.plan.is_some() => stored.file.rows.iter(),
+                _ => self.stack.records(),
+            };
             let keys = records.filter_map(|record| {
                 let key =
                     OverlapType::recorded_reference(&record.row.attributes, PROVIDER_ATTRIBUTE);

@@ -41,7 +41,8 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = snapshot.claims.shared_keys();
-    let mut conflicts = conflicts.flat_map(|key| snapshot.conflicts(&key));
+    let mut conflicts =
+        conflicts.flat_map(|key| snapshot.conflicts(&key, &snapshot.find_configured_users([&key])));
     let waits = conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
     titles(&checks::run(&snapshot, &Default::default())) + if waits { WAITS } else { "" }
 }

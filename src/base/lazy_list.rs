@@ -1,0 +1,74 @@
+//! The unpacked items of a packed list.
+
+use std::sync::OnceLock;
+
+use elsa::sync::FrozenBTreeMap;
+
+/// Keeps each item from its first use on. Most lists are asked for a few items, or for all at once.
+pub(crate) struct LazyList<T> {
+    all: OnceLock<Box<[T]>>,
+    single: FrozenBTreeMap<usize, Box<T>>,
+}
+
+impl<T> Default for LazyList<T> {
+    fn default() -> Self {
+        Self {
+            all: OnceLock::new(),
+            single: FrozenBTreeMap::new(),
+        }
+    }
+}
+
+impl<T> From<Vec<T>> for LazyList<T> {
+    fn from(items: Vec<T>) -> Self {
+        Self {
+            all: items.into_boxed_slice().into(),
+            single: FrozenBTreeMap::new(),
+        }
+    }
+}
+
+impl<T> LazyList<T> {
+    /// The position must be in the list.
+    #[inline]
+    pub(crate) fn get(&self, position: usize, unpack: impl FnOnce() -> T) -> &T {
+        if let Some(all) = self.all.get() {
+            return &all[position];
+        }
+        let known = self.single.get(&position);
+        known.unwrap_or_else(|| self.single.insert(position, unpack().into()))
+    }
+
+    #[inline]
+    pub(crate) fn all(&self, unpack: impl FnOnce() -> Vec<T>) -> &[T] {
+        self.all.get_or_init(|| unpack().into())
+    }
+
+    pub(crate) fn has_all(&self) -> bool {
+        self.all.get().is_some()
+    }
+
+    /// The number of different items that are in memory.
+    pub(crate) fn unpacked_count(&self) -> usize {
+        self.all
+            .get()
+            .map_or_else(|| self.single.len(), |all| all.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_item_is_unpacked_once() {
+        let list = LazyList::default();
+        assert_eq!(*list.get(1, || 'b'), 'b');
+        assert_eq!(*list.get(1, || unreachable!()), 'b');
+        assert_eq!((list.unpacked_count(), list.has_all()), (1, false));
+
+        assert_eq!(list.all(|| vec!['a', 'b', 'c']), ['a', 'b', 'c']);
+        assert_eq!(*list.get(2, || unreachable!()), 'c');
+        assert_eq!((list.unpacked_count(), list.has_all()), (3, true));
+    }
+}

@@ -1,0 +1,272 @@
+//! The rows of a planned stack. Few of them are ever needed again, so they can be packed.
+
+use std::fmt;
+use std::ops::{Deref, Index};
+use std::sync::Arc;
+
+use index_vec::{IndexSlice, IndexVec};
+
+use crate::base::lazy_list::LazyList;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::state::{RecordedRow, RecordedRows};
+
+use super::change::{Change, ChangeEvidence, IdentityAfter};
+use super::context::StackContext;
+use super::row::ResolvedRow;
+use super::row_extras::SparseExtras;
+
+/// The recorded rows in the order of the state, then those that the next apply adds.
+///
+/// An index unpacks one row. Every use as a slice unpacks all, so it should go to a
+/// [temporary copy](super::Stack::temporary) of the stack.
+#[derive(Clone)]
+pub struct ResolvedRows {
+    count: usize,
+    unpacked: Arc<LazyList<ResolvedRow>>,
+    /// `None` if `unpacked` has had all rows from the start.
+    packed: Option<(Arc<PackedRows>, RecordedRows)>,
+}
+
+/// The parts of the rows that do not follow from the state.
+struct PackedRows {
+    registry: Arc<IdentityRegistry>,
+    recorded: Box<[PackedRow]>,
+    /// Most rows share one of a few changes.
+    changes: Box<[Change]>,
+    new: Box<[ResolvedRow]>,
+}
+
+/// A recorded row without its address and its identity.
+struct PackedRow {
+    resource_id: Option<ResourceId>,
+    config_index: Option<u32>,
+    /// A position in [`PackedRows::changes`].
+    change: u32,
+    is_ignored: bool,
+    extras: SparseExtras,
+}
+
+impl ResolvedRows {
+    /// Unpacks no row.
+    pub fn len(&self) -> usize {
+        self.count
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// Unpacks no row.
+    pub fn indices(&self) -> impl DoubleEndedIterator<Item = RowId> + Clone + use<> {
+        (0..self.count).map(RowId::new)
+    }
+
+    pub fn get(&self, row: RowId) -> Option<&ResolvedRow> {
+        (row.index() < self.count).then(|| &self[row])
+    }
+
+    /// The block that declares a row. It unpacks no recorded row.
+    pub(crate) fn resource_id(&self, row: RowId) -> Option<ResourceId> {
+        match self.packed_row(row) {
+            Some((_, recorded)) => recorded.resource_id,
+            None => self[row].resource_id,
+        }
+    }
+
+    /// It unpacks no recorded row.
+    pub(super) fn config_index(&self, row: RowId) -> Option<u32> {
+        match self.packed_row(row) {
+            Some((_, recorded)) => recorded.config_index,
+            None => self[row].config_index,
+        }
+    }
+
+    /// It unpacks no recorded row.
+    pub(crate) fn change(&self, row: RowId) -> &Change {
+        match self.packed_row(row) {
+            Some((packed, recorded)) => &packed.changes[recorded.change as usize],
+            None => &self[row].change,
+        }
+    }
+
+    fn packed_row(&self, row: RowId) -> Option<(&PackedRows, &PackedRow)> {
+        let (packed, _) = self.packed.as_ref()?;
+        Some((packed, packed.recorded.get(row.index())?))
+    }
+
+    /// A copy without unpacked rows. It will take their addresses and identities from `records`.
+    pub(super) fn packed(
+        &self,
+        stack: &StackContext,
+        records: &RecordedRows,
+        registry: &Arc<IdentityRegistry>,
+    ) -> Self {
+        let packed = match &self.packed {
+            Some((packed, _)) => packed.clone(),
+            None => PackedRows::new(self, stack, registry).into(),
+        };
+        Self {
+            count: self.count,
+            unpacked: Arc::default(),
+            packed: Some((packed, records.clone())),
+        }
+    }
+
+    /// A copy that frees the rows which it unpacks.
+    pub(super) fn temporary(&self, records: &RecordedRows) -> Self {
+        let packed = self.packed.as_ref();
+        Self {
+            count: self.count,
+            unpacked: if self.unpacked.has_all() {
+                self.unpacked.clone()
+            } else {
+                Arc::default()
+            },
+            packed: packed.map(|(packed, _)| (packed.clone(), records.clone())),
+        }
+    }
+
+    pub(crate) fn is_packed(&self) -> bool {
+        self.packed.is_some()
+    }
+
+    pub(super) fn unpacked_count(&self) -> usize {
+        self.unpacked.unpacked_count()
+    }
+
+    fn packed_form(&self) -> &(Arc<PackedRows>, RecordedRows) {
+        let packed = self.packed.as_ref();
+        packed.expect("a list that was never packed is in memory")
+    }
+}
+
+impl PackedRows {
+    fn new(rows: &ResolvedRows, stack: &StackContext, registry: &Arc<IdentityRegistry>) -> Self {
+        let (recorded, new) = rows.raw.split_at(stack.record_count());
+        let mut changes = ChangeList::default();
+        let pack = |(row, record): (&ResolvedRow, &RecordedRow)| PackedRow {
+            resource_id: row.resource_id,
+            config_index: row.config_index,
+            change: changes.add(&row.change),
+            is_ignored: match stack.tree {
+                Some(_) => stack.is_ignored(row.resource_id),
+                None => record.is_ignored_by_comment(),
+            },
+            extras: row.extras.clone(),
+        };
+        let packed = Self {
+            registry: registry.clone(),
+            recorded: recorded.iter().zip(stack.records()).map(pack).collect(),
+            changes: changes.all.into(),
+            new: new.into(),
+        };
+        debug_assert!((packed.unpack_all(stack.records()).iter().zip(rows)).all(
+            |(unpacked, row)| {
+                (&unpacked.address, &unpacked.claim, &unpacked.lookup)
+                    == (&row.address, &row.claim, &row.lookup)
+            }
+        ));
+        packed
+    }
+
+    fn unpack(&self, row: &PackedRow, record: &RecordedRow) -> ResolvedRow {
+        ResolvedRow {
+            change: self.changes[row.change as usize].clone(),
+            config_index: row.config_index,
+            extras: row.extras.clone(),
+            ..ResolvedRow::recorded(&self.registry, record, row.resource_id, row.is_ignored)
+        }
+    }
+
+    fn unpack_all(&self, records: std::slice::Iter<RecordedRow>) -> Vec<ResolvedRow> {
+        let recorded = self.recorded.iter().zip(records);
+        let recorded = recorded.map(|(row, record)| self.unpack(row, record));
+        recorded.chain(self.new.iter().cloned()).collect()
+    }
+}
+
+#[derive(Default)]
+struct ChangeList {
+    all: Vec<Change>,
+    /// The positions of the changes that have only an action and a reason. So they are few.
+    plain: Vec<u32>,
+}
+
+impl ChangeList {
+    /// Returns the position of the change.
+    fn add(&mut self, change: &Change) -> u32 {
+        let is_equal = |position: &u32| self.all[*position as usize] == *change;
+        if let Some(position) = self.plain.iter().copied().find(is_equal) {
+            return position;
+        }
+        let position = self.all.len() as u32;
+        self.all.push(change.clone());
+        if change.identity_after == IdentityAfter::Unchanged
+            && matches!(change.evidence, ChangeEvidence::Prediction(_))
+        {
+            self.plain.push(position);
+        }
+        position
+    }
+}
+
+impl From<IndexVec<RowId, ResolvedRow>> for ResolvedRows {
+    fn from(rows: IndexVec<RowId, ResolvedRow>) -> Self {
+        Self {
+            count: rows.len(),
+            unpacked: Arc::new(rows.raw.into()),
+            packed: None,
+        }
+    }
+}
+
+impl Deref for ResolvedRows {
+    type Target = IndexSlice<RowId, [ResolvedRow]>;
+
+    #[inline]
+    fn deref(&self) -> &Self::Target {
+        IndexSlice::new(self.unpacked.all(|| {
+            let (packed, records) = self.packed_form();
+            packed.unpack_all(records.iter())
+        }))
+    }
+}
+
+impl Index<RowId> for ResolvedRows {
+    type Output = ResolvedRow;
+
+    #[inline]
+    fn index(&self, row: RowId) -> &ResolvedRow {
+        self.unpacked.get(row.index(), || {
+            let (packed, records) = self.packed_form();
+            match records.get(row.index()) {
+                Some(record) => packed.unpack(&packed.recorded[row.index()], record),
+                None => packed.new[row.index() - records.len()].clone(),
+            }
+        })
+    }
+}
+
+impl Index<usize> for ResolvedRows {
+    type Output = ResolvedRow;
+
+    fn index(&self, position: usize) -> &ResolvedRow {
+        &self[RowId::new(position)]
+    }
+}
+
+impl<'a> IntoIterator for &'a ResolvedRows {
+    type Item = &'a ResolvedRow;
+    type IntoIter = std::slice::Iter<'a, ResolvedRow>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter()
+    }
+}
+
+impl fmt::Debug for ResolvedRows {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.deref().fmt(f)
+    }
+}
