@@ -11,6 +11,8 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 use tower_lsp::ls_types::MessageType;
 
+use crate::inputs::state::LostRows;
+
 use super::file_watcher::DirectoryWatcher;
 use super::init_notice::InitNotice;
 use super::open_workspaces::{AnalysisResult, OpenWorkspaces};
@@ -105,7 +107,13 @@ async fn run_in_background(
     let (task_session, task_workspaces) = (session.clone(), workspaces.clone());
     let task = tokio::task::spawn_blocking(move || {
         let mut workspaces = task_workspaces.lock();
-        step(&task_session, &mut workspaces)
+        LostRows::catch(|| step(&task_session, &mut workspaces)).unwrap_or_else(|_| {
+            let changes = SessionChanges {
+                has_lost_rows: true,
+                ..SessionChanges::default()
+            };
+            workspaces.update(&task_session, changes)
+        })
     });
     let result = task.await.unwrap_or_else(|error| {
         let message = format!("The analysis failed and starts again with the next change: {error}");

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use tokio::time::Instant;
+use tower_lsp::ls_types::MessageType;
 
 use crate::base::cache::Cache;
 use crate::engine::analysis::{Analyzer, Snapshot, SnapshotDiff};
@@ -82,6 +83,12 @@ impl OpenWorkspaces {
                 result.stale_decorations = StaleDecorations::ALL;
             }
             self.view.editor_settings = settings.clone();
+        }
+        if changes.has_lost_rows {
+            let message =
+                "The cache is damaged, and a state has changed. All stacks are read again.";
+            session.log_to_client(MessageType::WARNING, message.to_owned());
+            self.reset();
         }
         let folders_changed = self.update_folders(session, &changes);
         let mut directories_changed = self.reload_files(&changes.files) || folders_changed;
@@ -228,7 +235,7 @@ impl OpenWorkspaces {
         workspaces.for_each(|workspace| workspace.close_document(path));
     }
 
-    /// Closes all workspaces after a panic. The next update opens them again.
+    /// Closes all workspaces after a failure. The next update opens them again.
     pub(super) fn reset(&mut self) -> AnalysisResult {
         *self = Self {
             folders: std::mem::take(&mut self.folders),

@@ -75,6 +75,8 @@ pub(super) struct SessionChanges {
     pub(super) editor_settings: Option<Arc<Settings>>,
     /// A request for diagnostics got a preview, so the client must ask again.
     pub(super) has_sent_preview: bool,
+    /// The workspaces must be opened again. See [`LostRows`](crate::inputs::state::LostRows).
+    pub(super) has_lost_rows: bool,
 }
 
 impl Session {

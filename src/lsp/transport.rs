@@ -25,6 +25,8 @@ use tower_lsp::ls_types::{DidChangeTextDocumentParams, MessageType, Uri};
 use tower_lsp::{ClientSocket, Loopback, LspService};
 use tower_service::Service as _;
 
+use crate::inputs::state::LostRows;
+
 use super::codec::{self, InvalidMessage, Message};
 use super::session::Session;
 use super::session_log::SessionLog;
@@ -202,6 +204,10 @@ impl Transport {
                 // tower-lsp leaves unknown `$/…` requests without an answer
                 Ok(Ok(None)) => id.map(|id| Response::from_error(id, Error::method_not_found())),
                 Ok(response) => response.ok().flatten(),
+                Err(panic) if panic.is::<LostRows>() => {
+                    session.record_change(|changes| changes.has_lost_rows = true);
+                    id.map(|id| Response::from_error(id, Error::content_modified()))
+                }
                 Err(_) => {
                     let message = format!("{method} failed because of a bug in gantrycd-ls");
                     session.log_to_client(MessageType::ERROR, message);

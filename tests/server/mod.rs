@@ -1,6 +1,8 @@
 //! The language server, as a client sees it.
 
 mod completion;
+#[cfg(unix)]
+mod damaged_cache;
 mod editing;
 mod init_notice;
 mod large_workspace;
