@@ -4,6 +4,7 @@ use std::io::{self, Cursor, Read};
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::support::tools::can_run_slow;
 use gantrycd_ls::identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
 use gantrycd_ls::inputs::state::{
     Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
@@ -1236,6 +1237,9 @@ fn texts_can_be_long() {
 /// No value of a wrong type may stop the parser: its errors would quote the value.
 #[test]
 fn only_syntax_errors_refuse_a_damaged_file() {
+    if !can_run_slow("only_syntax_errors_refuse_a_damaged_file") {
+        return;
+    }
     let mut random = Random(4);
     let bytes = b"\"{}[],:0-e.+n tx\n\t\x01\x0c";
     for json in all_formats() {

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::support::tools::can_run_slow;
 use serde_json::{Value, json};
 
 fn workspaces() -> Vec<PathBuf> {
@@ -158,6 +159,9 @@ fn single_rows_of_all_providers_have_their_expected_identities() {
 
 #[test]
 fn export_is_reproducible() {
+    if !can_run_slow("export_is_reproducible") {
+        return;
+    }
     for root in workspaces() {
         assert!(export(&root) == export(&root), "{}", root.display());
     }

@@ -12,6 +12,7 @@ use gantrycd_ls::inputs::project::Workspace;
 use serde_json::{Value, json};
 
 use super::Run;
+use crate::support::tools::can_run_slow;
 
 const ID: &str = "gantrycd:resource-identity";
 const REALM: &str = "gantrycd:resource-identity-realm";
@@ -870,6 +871,9 @@ fn an_id_explains_owners_readers_and_duplicates() {
 
 #[test]
 fn an_unknown_address_is_an_error_with_a_suggestion() {
+    if !can_run_slow("an_unknown_address_is_an_error_with_a_suggestion") {
+        return;
+    }
     let example = shared();
     for (subject, expected) in [
         (

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::{json, run};
 use crate::support::example::Example;
+use crate::support::tools::can_run_slow;
 
 /// Two stacks with the same buckets in one block, and more text in the first one.
 fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
@@ -36,6 +37,9 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
 
 #[test]
 fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
+    if !can_run_slow("the_fixes_of_one_block_do_not_grow_with_each_finding") {
+        return;
+    }
     let import =
         |key: &str| format!("import {{\n  to = aws_s3_bucket.b[{key:?}]\n  id = {key:?}\n}}\n");
     for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {

@@ -121,6 +121,9 @@ fn source_files_are_fixed_completely_or_not_at_all() {
 
 #[test]
 fn a_baseline_and_a_graph_are_written_completely_or_not_at_all() {
+    if !tools::can_run_slow("a_baseline_and_a_graph_are_written_completely_or_not_at_all") {
+        return;
+    }
     let workspace = two_stacks();
     for _ in ["new", "existing"] {
         assert_loses_nothing(&workspace, &["check", "--write-baseline", "output"]);

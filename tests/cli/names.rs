@@ -14,6 +14,7 @@ use crate::cli::{binary, run};
 use crate::support::client::{Client, range};
 use crate::support::example::Example;
 use crate::support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
+use crate::support::tools::can_run_slow;
 
 /// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
 const OWNER: &str = r#"
@@ -142,6 +143,9 @@ fn output(example: &Example, arguments: &[&str]) -> String {
 
 #[test]
 fn names_stay_text_in_the_output_of_every_command() {
+    if !can_run_slow("names_stay_text_in_the_output_of_every_command") {
+        return;
+    }
     let (example, files) = workspace();
     let mut commands: Vec<Vec<&str>> = [
         "check",

@@ -162,6 +162,9 @@ fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
 
 #[test]
 fn any_file_recreates_the_repository_after_export_writes_it() {
+    if !can_run_slow("any_file_recreates_the_repository_after_export_writes_it") {
+        return;
+    }
     for seed in 0..80 {
         let random = &mut Random(seed);
         let (sandbox, _) = random_sandbox(random, "");

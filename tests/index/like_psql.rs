@@ -145,6 +145,9 @@ impl TlsServer {
 
 #[test]
 fn certificates_are_accepted_and_refused_as_by_psql() {
+    if !tools::can_run_slow("certificates_are_accepted_and_refused_as_by_psql") {
+        return;
+    }
     let Some(server) = TlsServer::start() else {
         return;
     };
@@ -231,6 +234,9 @@ fn certificates_are_accepted_and_refused_as_by_psql() {
 
 #[test]
 fn parameters_and_variables_work_as_in_psql() {
+    if !tools::can_run_slow("parameters_and_variables_work_as_in_psql") {
+        return;
+    }
     let Some(server) = TlsServer::start() else {
         return;
     };

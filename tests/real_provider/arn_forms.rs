@@ -10,6 +10,7 @@ use crate::real_provider::{aws_types, managed_objects, read_state, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
+use crate::support::tools::can_run_slow;
 
 const FEATURE: &str = "confirmation of recorded ARNs";
 const RESOURCES: &str = include_str!("arn_forms.tf");
@@ -101,6 +102,9 @@ fn predict(workspace: &Example, address: &str) -> Json {
 
 #[test]
 fn new_resources_get_the_recorded_arns() {
+    if !can_run_slow("new_resources_get_the_recorded_arns") {
+        return;
+    }
     let mut arns: Arns = terraform::read_recorded(RECORDING);
     arns.retain(|address, _| !address.ends_with(".partial"));
     let workspace = write_stack(RESOURCES, &Arns::new());
@@ -117,6 +121,9 @@ fn new_resources_get_the_recorded_arns() {
 
 #[test]
 fn only_a_new_name_differs_from_a_recorded_arn() {
+    if !can_run_slow("only_a_new_name_differs_from_a_recorded_arn") {
+        return;
+    }
     let arns: Arns = terraform::read_recorded(RECORDING);
     // The state lacks these subnets, and their new ids would replace a node group.
     let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);

@@ -23,6 +23,9 @@ struct ReplayWorkspace {
 
 #[test]
 fn predictions_report_exactly_the_harmed_resources() {
+    if !tools::can_run_slow("predictions_report_exactly_the_harmed_resources") {
+        return;
+    }
     let workspace = ReplayWorkspace::edited();
     assert_harm(&workspace.check(&[]), &recorded_harm());
 }
@@ -56,6 +59,9 @@ fn stacks_with_different_declared_endpoints_have_no_finding() {
 
 #[test]
 fn no_planted_text_is_stored() {
+    if !tools::can_run_slow("no_planted_text_is_stored") {
+        return;
+    }
     let workspace = ReplayWorkspace::edited();
     let names = ["same-name", "same-field-manager", "renamed", "no-list"];
     for (scenario, _) in RECORDED.iter().filter(|(it, _)| names.contains(&it.name)) {

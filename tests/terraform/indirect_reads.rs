@@ -11,6 +11,7 @@ use crate::support::example::Example;
 use crate::support::programs;
 use crate::support::terraform::{confirm_recording, read_recorded, write_files};
 use crate::support::terragrunt::search_path;
+use crate::support::tools::can_run_slow;
 
 const RECORDING: &str = "indirect_reads";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}";
@@ -192,6 +193,9 @@ fn find_answer(workspace: &Example) -> String {
 
 #[test]
 fn a_reader_that_starts_to_fail_gets_a_finding_or_a_gap() {
+    if !can_run_slow("a_reader_that_starts_to_fail_gets_a_finding_or_a_gap") {
+        return;
+    }
     let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
     let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"] });
     for reader in Reader::all() {

@@ -19,6 +19,7 @@ use serde_json::{Value as Json, json};
 use crate::support::programs::Tool;
 use crate::support::simulated_aws::SimulatedAws;
 use crate::support::terraform;
+use crate::support::tools::can_run_slow;
 use crate::terraform::planned::{describe, predictions};
 use crate::terraform::{analyse, write_instances};
 
@@ -256,12 +257,18 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
 
 #[test]
 fn planned_identities_equal_those_of_terraform() {
+    if !can_run_slow("planned_identities_equal_those_of_terraform") {
+        return;
+    }
     let runs = real_runs(Tool::Terraform, 500);
     assert_eq!(compare(Tool::Terraform, &runs, false), (1981, 145));
 }
 
 #[test]
 fn planned_identities_equal_those_of_opentofu() {
+    if !can_run_slow("planned_identities_equal_those_of_opentofu") {
+        return;
+    }
     let runs = real_runs(Tool::OpenTofu, 100);
     assert_eq!(compare(Tool::OpenTofu, &runs, false), (404, 29));
 }
@@ -269,6 +276,9 @@ fn planned_identities_equal_those_of_opentofu() {
 /// `destroy = false` in a resource needs OpenTofu 1.12, so the pinned version cannot repeat these runs.
 #[test]
 fn planned_identities_equal_a_recording_of_opentofu_1_12() {
+    if !can_run_slow("planned_identities_equal_a_recording_of_opentofu_1_12") {
+        return;
+    }
     let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
     assert_eq!(compare(Tool::OpenTofu, &runs, true), (404, 29));
 }

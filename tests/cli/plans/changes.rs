@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::{assert_hidden, case, edit_plan, findings, harms, run_with_plan};
 use crate::support::example::Example;
+use crate::support::tools::can_run_slow;
 
 const REALM: &str = "gantrycd:resource-identity-realm";
 
@@ -252,6 +253,9 @@ fn the_creation_of_a_vanished_object_does_not_fail() {
 
 #[test]
 fn a_deleted_object_with_a_sensitive_name_is_reported_without_it() {
+    if !can_run_slow("a_deleted_object_with_a_sensitive_name_is_reported_without_it") {
+        return;
+    }
     let mut policy = resource(
         "aws_iam_role_policy",
         &json!({ "name": "heron", "role": "r" }),

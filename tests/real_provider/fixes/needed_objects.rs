@@ -14,6 +14,7 @@ use crate::real_provider::{check, items, packed, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::terraform::write_files;
+use crate::support::tools::can_run_slow;
 
 const APPLIED: &str = include_str!("applied.txt");
 const EDITED: &str = include_str!("edited.txt");
@@ -38,11 +39,17 @@ struct Recording {
 
 #[test]
 fn no_fix_of_terraform_leaves_harm() {
+    if !can_run_slow("no_fix_of_terraform_leaves_harm") {
+        return;
+    }
     compare_with_recording(Tool::Terraform);
 }
 
 #[test]
 fn no_fix_of_opentofu_leaves_harm() {
+    if !can_run_slow("no_fix_of_opentofu_leaves_harm") {
+        return;
+    }
     compare_with_recording(Tool::OpenTofu);
 }
 

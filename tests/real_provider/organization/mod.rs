@@ -88,6 +88,9 @@ fn harmful_edits_are_found_and_legitimate_ones_pass() {
 
 #[test]
 fn real_applies_succeed_in_the_printed_order() {
+    if !can_run_slow("real_applies_succeed_in_the_printed_order") {
+        return;
+    }
     let mut checker = restore_unedited();
     let edits = edit::read(HISTORY, &RECORDING.states);
     let judge = |edit| judge_applied_edit(edit, &mut checker);

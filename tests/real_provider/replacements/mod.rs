@@ -12,6 +12,7 @@ use self::prediction::{Prediction, predict};
 use self::recording::{Recording, record};
 use self::stacks::{Catalog, UNEDITED};
 use super::text;
+use crate::support::tools::can_run_slow;
 
 const PROVIDERS: [&str; 2] = ["azurerm", "google"];
 
@@ -48,6 +49,9 @@ impl Verdict {
 
 #[test]
 fn replacements_of_azure_are_predicted() {
+    if !can_run_slow("replacements_of_azure_are_predicted") {
+        return;
+    }
     assert_predictions("azurerm");
 }
 

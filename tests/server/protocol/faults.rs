@@ -9,6 +9,7 @@ use super::{
     workspace_with_finding,
 };
 use crate::support::client::{Client, server, uri};
+use crate::support::tools::can_run_slow;
 
 #[test]
 fn cancelled_requests_are_answered_immediately() {
@@ -199,6 +200,9 @@ fn deeply_nested_text_is_analysed() {
 
 #[test]
 fn a_text_of_50_megabytes_is_analysed() {
+    if !can_run_slow("a_text_of_50_megabytes_is_analysed") {
+        return;
+    }
     // realistic large files contain data in a string
     let line = format!("    {}\n", "0123456789abcdef".repeat(1 << 12));
     let data = line.repeat(50_000_000 / line.len());
