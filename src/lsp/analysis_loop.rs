@@ -7,17 +7,14 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
-use tower_lsp::ls_types::MessageType;
 
-use crate::inputs::state::LostRows;
-
+use super::analysis_thread::{AnalysisThread, Event};
 use super::file_watcher::DirectoryWatcher;
 use super::init_notice::InitNotice;
-use super::open_workspaces::{AnalysisResult, OpenWorkspaces};
+use super::open_workspaces::AnalysisResult;
 use super::publish::Publisher;
-use super::session::{Session, SessionChanges};
+use super::session::Session;
 
 /// The checks that compare stacks run after the user has not typed for this long.
 const TYPING_PAUSE: Duration = Duration::from_millis(150);
@@ -25,19 +22,9 @@ const TYPING_PAUSE: Duration = Duration::from_millis(150);
 /// The longest delay of these checks if the user types without a pause.
 const MAX_DELAY: Duration = Duration::from_secs(1);
 
-/// Why the analysis runs.
-enum Event {
-    /// The client changed something, or files changed on disk. Has all changes since the last run.
-    Changed(SessionChanges),
-    /// Some stacks are not loaded yet.
-    Loading,
-    /// The user stopped typing, or [`MAX_DELAY`] is over.
-    Paused,
-}
-
 /// Handles events until the process ends.
 pub(super) async fn run(session: Arc<Session>) {
-    let workspaces = Arc::new(Mutex::new(OpenWorkspaces::default()));
+    let analysis = AnalysisThread::start(session.clone());
     let mut watcher = DirectoryWatcher::new(&session);
     let mut publisher = Publisher::new(&session);
     let mut init_notice = InitNotice::default();
@@ -45,23 +32,19 @@ pub(super) async fn run(session: Arc<Session>) {
     loop {
         let event = next_event(&session, &result).await;
         let mut previewed = result.view.revision;
-        let mut step = pin!(run_in_background(
-            &session,
-            &workspaces,
-            move |session, workspaces| match event {
-                Event::Changed(changes) => workspaces.update(session, changes),
-                Event::Loading => workspaces.update(session, SessionChanges::default()),
-                Event::Paused => workspaces.run_cross_stack_checks(session),
-            },
-        ));
+        let mut step = pin!(analysis.run(event));
         result = loop {
             tokio::select! {
                 biased;
-                result = &mut step => break result,
+                result = &mut step => match result {
+                    Some(result) => break result,
+                    None => return,
+                },
                 () = session.wait_for_change_after(previewed) => previewed = session.revision(),
             }
             publisher.publish_previews(&session).await;
         };
+        session.view.send_replace(result.view.clone());
         if let Some((directories, folders)) = result.watch_targets.take() {
             // before the client receives findings, because the user may then edit these files
             watcher.watch_workspaces(directories, folders);
@@ -95,31 +78,4 @@ async fn next_event(session: &Session, last: &AnalysisResult) -> Event {
         session.wait_for_change_after(revision).await;
     }
     Event::Changed(session.take_changes())
-}
-
-/// Runs one step of the analysis on a thread for blocking work. After a panic, all workspaces are
-/// loaded again with the next change; an immediate retry would fail again.
-async fn run_in_background(
-    session: &Arc<Session>,
-    workspaces: &Arc<Mutex<OpenWorkspaces>>,
-    step: impl FnOnce(&Session, &mut OpenWorkspaces) -> AnalysisResult + Send + 'static,
-) -> AnalysisResult {
-    let (task_session, task_workspaces) = (session.clone(), workspaces.clone());
-    let task = tokio::task::spawn_blocking(move || {
-        let mut workspaces = task_workspaces.lock();
-        LostRows::catch(|| step(&task_session, &mut workspaces)).unwrap_or_else(|_| {
-            let changes = SessionChanges {
-                has_lost_rows: true,
-                ..SessionChanges::default()
-            };
-            workspaces.update(&task_session, changes)
-        })
-    });
-    let result = task.await.unwrap_or_else(|error| {
-        let message = format!("The analysis failed and starts again with the next change: {error}");
-        session.log_to_client(MessageType::ERROR, message);
-        workspaces.lock().reset()
-    });
-    session.view.send_replace(result.view.clone());
-    result
 }

@@ -11,6 +11,7 @@
 
 mod actions;
 mod analysis_loop;
+mod analysis_thread;
 mod call_hierarchy;
 mod capabilities;
 mod code_lens;

@@ -422,7 +422,10 @@ fn find_text_edit(
         .first()
         .filter(|_| diff.files.len() == 1 && !diff.stack_list_changed)?;
     let keeps_rows = |stack: &StackId| {
-        let [old, new] = [old, new].map(|it| it.stacks[*stack].rows.iter().map(|row| &row.address));
+        let versions = [old, new].map(|it| it.stacks[*stack].temporary());
+        let [old, new] = versions
+            .each_ref()
+            .map(|it| it.rows.iter().map(|row| &row.address));
         old.len() <= new.len() && old.zip(new).all(|(old, new)| old == new)
     };
     let (before, after) = (old.source(path)?.text(), new.source(path)?.text());
