@@ -285,6 +285,24 @@ pub const SHAPES: &[GrowingShape] = &[
         },
     ),
     shape(
+        "stacks that delete used buckets",
+        JSON,
+        ("breaks-reader", |n| n),
+        |n| {
+            let pair = |number: usize| {
+                let rename = |text: String| text.replace("files-0", &format!("files-{number}"));
+                let (block, uses) = bucket_user(number);
+                let backend = "terraform {\n  backend \"local\" {}\n}\n".into();
+                let owner = (backend, rename(state(buckets("b", 1))));
+                [
+                    stack(&format!("a{number}"), owner),
+                    stack(&format!("b{number}"), (rename(block), rename(uses))),
+                ]
+            };
+            (0..n).flat_map(pair).flatten().collect()
+        },
+    ),
+    shape(
         "deleted buckets of one reader",
         JSON,
         ("breaks-reader", |n| n),

@@ -159,18 +159,22 @@ impl Typed {
 }
 
 /// Times from an edit that resolves a duplicate to the diagnostics of the other stack, and from the
-/// edit that restores it.
-pub fn across(editor: &mut Editor, here: &FileLine, there: &FileLine) -> [Times; 2] {
+/// edit that restores it. Each pair of edits is about another object.
+pub fn across(editor: &mut Editor, objects: &[Vec<FileLine>]) -> [Times; 2] {
     const IGNORED: &str = "# gantrycd:resource-identity: ignore=true\n";
-    editor.open_from_disk(&here.path);
-    let lines = editor.text(&here.path).split_inclusive('\n');
-    let at: usize = lines.take(here.line).map(str::len).sum();
+    let pairs = objects.iter().filter_map(|owners| match &owners[..] {
+        [here, there] => Some((here, there)),
+        _ => None,
+    });
     let mut times = [Times::default(), Times::default()];
-    let edits = [(at..at, IGNORED), (at..at + IGNORED.len(), "")];
     let begin = Instant::now();
-    while times[1].len() < ENOUGH / 3 && begin.elapsed() < BUDGET {
-        for ((bytes, text), times) in edits.iter().zip(&mut times) {
-            editor.replace(&here.path, bytes.clone(), text);
+    for (here, there) in pairs.take_while(|_| begin.elapsed() < 2 * BUDGET) {
+        editor.open_from_disk(&here.path);
+        let lines = editor.text(&here.path).split_inclusive('\n');
+        let at: usize = lines.take(here.line).map(str::len).sum();
+        let edits = [(at..at, IGNORED), (at..at + IGNORED.len(), "")];
+        for ((bytes, text), times) in edits.into_iter().zip(&mut times) {
+            editor.replace(&here.path, bytes, text);
             let has_diagnostics =
                 editor.read_until(MAX_WAIT, |it| is_duplicate(it, there) == text.is_empty());
             assert!(has_diagnostics, "no diagnostics of {there:?}");
@@ -178,8 +182,8 @@ pub fn across(editor: &mut Editor, here: &FileLine, there: &FileLine) -> [Times;
             // waits until the server has handled the edit completely
             editor.read_until_silent(Duration::from_millis(200));
         }
+        editor.close(&here.path);
     }
-    editor.close(&here.path);
     times
 }
 

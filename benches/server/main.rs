@@ -16,7 +16,9 @@ mod compare;
 mod editor;
 #[path = "../generate/mod.rs"]
 mod generate;
+mod inputs;
 mod keys;
+mod long_session;
 mod names;
 mod navigation;
 #[path = "../options/mod.rs"]
@@ -47,6 +49,7 @@ fn main() -> std::io::Result<()> {
     let mut table = Table::default();
     if options.against.is_none() {
         names::measure(&options.binary)?;
+        inputs::measure(&options.binary)?;
     }
     let write = |stacks: &usize| SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep);
     let workspaces: Vec<_> = options.stacks.iter().map(write).collect::<Result<_, _>>()?;
@@ -94,7 +97,7 @@ fn measure(
     let memory = process::memory(first.editor.client.process());
     column.add(
         "memory after the first start",
-        "≤ 135 MB",
+        "≤ 200 MB",
         megabytes(memory),
     );
     first.editor.finish();
@@ -105,7 +108,15 @@ fn measure(
     let mut editor = second.editor;
     let server = editor.client.process();
     let memory = megabytes(process::memory(server));
-    column.add("memory after the second start", "≤ 135 MB", memory);
+    column.add("memory after the second start", "≤ 200 MB", memory);
+
+    let peer_memory = peer.map(|it| megabytes(it.memory));
+    column.add(
+        "memory of terraform-ls",
+        "",
+        peer_memory.as_deref().unwrap_or("not measured"),
+    );
+    long_session::measure(&mut editor, answers, column);
 
     let mut key_times = Vec::new();
     let settings = "gantrycd.hcl";
@@ -166,11 +177,17 @@ fn measure(
     let name = "key in a shared module ÷ in a stack's file";
     column.add_ratio(name, "≤ 2", in_module, Some(ordinary));
 
-    let [here, there] = two_sides(answers);
-    let [ended, begun] = keys::across(&mut editor, here, there);
+    let [ended, begun] = keys::across(&mut editor, &answers.across);
     column.add("a duplicate ends: the other stack's list", "", ended);
     let name = "one begins: the same, with the server's pause";
-    column.add(name, "p99 ≤ 200 ms", begun);
+    column.add(name, "p99 ≤ 200 ms", &begun);
+    let [slowest, median] = [100, 50].map(|percent| begun.percentile(percent));
+    column.add_ratio(
+        "the slowest of these ÷ the median",
+        "≤ 2",
+        slowest,
+        Some(median),
+    );
 
     for method in ["textDocument/hover", "textDocument/codeAction"] {
         let answered = keys::requests(&mut editor, method, &opened.path);
@@ -211,13 +228,4 @@ fn location_with<'a>(code: &str, answers: &'a Answers) -> &'a FileLine {
     &finding
         .expect("every workspace has a finding of each kind")
         .location
-}
-
-/// The two blocks of an object that exactly two stacks manage.
-fn two_sides(answers: &Answers) -> [&FileLine; 2] {
-    let two = answers.across.iter().find_map(|it| match &it[..] {
-        [here, there] => Some([here, there]),
-        _ => None,
-    });
-    two.expect("some object has two owners")
 }

@@ -21,6 +21,8 @@ pub struct Peer {
     pub start: Duration,
     /// The median from a key that breaks or mends the syntax to the diagnostics of the new text.
     pub key: Duration,
+    /// In bytes, after these keys.
+    pub memory: u64,
 }
 
 impl Peer {
@@ -66,7 +68,8 @@ impl Peer {
             keys.add(pressed.elapsed());
         }
         let key = keys.percentile(50);
-        Ok(Some(Self { start, key }))
+        let memory = crate::process::memory(client.process());
+        Ok(Some(Self { start, key, memory }))
     }
 }
 

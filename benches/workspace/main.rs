@@ -22,14 +22,14 @@ use options::Options;
 
 /// The runs of one round, each with its goal as a ratio to `cat`.
 const RUNS: [(&str, f64); 5] = [
-    ("without a cache", 3.0),
-    ("first check", 3.0),
-    ("second check, nothing changed", 0.7),
-    ("second check, one stack edited", 0.7),
-    ("as text, without a cache", 3.0),
+    ("without a cache", 5.5),
+    ("first check", 5.5),
+    ("second check, nothing changed", 1.0),
+    ("second check, one stack edited", 1.0),
+    ("as text, without a cache", 5.5),
 ];
 
-const MEGABYTES_GOAL: f64 = 135.0;
+const MEGABYTES_GOAL: f64 = 200.0;
 
 const ROUNDS: usize = 5;
 

@@ -1,0 +1,85 @@
+//! Measures key presses in the files that give values to stacks.
+
+use std::path::Path;
+use std::{fs, io};
+
+use crate::keys::Typed;
+use crate::table::Column;
+
+/// Half of them are Terragrunt units.
+const STACKS: usize = 1000;
+const QUEUES: usize = 20;
+
+const ROOT: &str = r#"remote_state {
+  backend  = "s3"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { bucket = "states", key = path_relative_to_include() }
+}
+"#;
+
+const UNIT: &str = r#"include "root" {
+  path = find_in_parent_folders("root.hcl")
+}
+terraform {
+  source = "../../modules/queues"
+}
+"#;
+
+const CALLER: &str = r#"terraform {
+  backend "s3" {}
+}
+variable "realm" { default = "blue" }
+module "queues" {
+  source = "../../modules/queues"
+  realm  = var.realm
+}
+"#;
+
+/// Each letter at `|` changes a finding in the file.
+const VALUE: &str = "realm = \"a b|\"\n";
+const INPUTS: &str = "inputs = { realm = \"a b|\" }\n";
+
+pub fn measure(binary: &Path) -> io::Result<()> {
+    let (workspace, cache) = (tempfile::tempdir()?, tempfile::tempdir()?);
+    write_workspace(workspace.path())?;
+    let mut editor = crate::start::connect(workspace.path(), binary, cache.path());
+    let mut column = Column::new(STACKS);
+    for (what, file, text) in [
+        ("a .tfvars file", "live/0/terraform.tfvars", VALUE),
+        ("terragrunt.hcl", "units/0/terragrunt.hcl", INPUTS),
+        ("a file that all units include", "units/root.hcl", INPUTS),
+    ] {
+        editor.open_from_disk(file);
+        let end = editor.text(file).len();
+        let mut typed = Typed::begin(&mut editor, file, end, text);
+        let name = format!("key to its list, {what}");
+        column.add(name, "", typed.keys(&mut editor));
+        typed.undo(&mut editor);
+    }
+    editor.finish();
+    Ok(())
+}
+
+fn write_workspace(root: &Path) -> io::Result<()> {
+    let write = |directory: &str, name: &str, text: &str| {
+        fs::create_dir_all(root.join(directory))?;
+        fs::write(root.join(directory).join(name), text)
+    };
+    let mut module = "variable \"realm\" { default = \"blue\" }\n".to_owned();
+    for number in 0..QUEUES {
+        module += &format!(
+            r#"resource "aws_sqs_queue" "q{number}" {{
+  tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
+}}
+"#
+        );
+    }
+    write("modules/queues", "main.tf", &module)?;
+    write("units", "root.hcl", ROOT)?;
+    for number in 0..STACKS / 2 {
+        write(&format!("units/{number}"), "terragrunt.hcl", UNIT)?;
+        write(&format!("live/{number}"), "main.tf", CALLER)?;
+        write(&format!("live/{number}"), "terraform.tfvars", "")?;
+    }
+    Ok(())
+}
