@@ -98,7 +98,7 @@ impl Run {
             return;
         }
         for (old, new) in self.before.stacks.plan_all().zip(now.stacks.plan_all()) {
-            let same = Arc::ptr_eq(old, new);
+            let same = old.is_same_plan(new);
             assert_eq!(
                 same,
                 !change.stacks.contains(&new.id),

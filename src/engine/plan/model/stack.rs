@@ -197,6 +197,11 @@ impl Stack {
         copy
     }
 
+    /// Whether both come from one planning, although one of them may be a packed copy.
+    pub fn is_same_plan(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.indexes, &other.indexes)
+    }
+
     /// The number of its rows that are in memory.
     pub(crate) fn unpacked_row_count(&self) -> usize {
         let records = self.records.unpacked_count();
