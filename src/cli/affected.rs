@@ -55,14 +55,14 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
     let mut files: BTreeSet<_> = files.collect();
-    let mut deleted = Vec::new();
+    let (mut deleted, mut snapshot) = (Vec::new(), loaded.snapshot.clone());
     if let Some(since) = since {
         let change = since.finish()?;
         let older = change.analyse_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
+        snapshot = older.compared_workspace();
     }
-    let snapshot = loaded.snapshot;
     if files.iter().any(|path| path.is_dir()) {
         let mut all = list_all_files(&snapshot.root, snapshot.settings());
         all.retain(|file| file.ancestors().any(|it| files.contains(it)));

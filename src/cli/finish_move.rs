@@ -11,11 +11,10 @@ use similar::{ChangeTag, TextDiff};
 use crate::base::text::{Span, join_briefly, with_unix_line_ends};
 use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::checks::{DirectoryMove, Edit};
-use crate::engine::plan::Action;
-use crate::identity::ResourceType;
 use crate::language::eval::Location;
 use crate::views::setup::{Advisor, CoverageReport};
 
+use super::since::RevisionLookup;
 use super::{apply, print_error, print_message};
 
 const NEXT_STEPS: &str = "Next, mend the references, and run `gantrycd-ls check`, which names the \
@@ -30,6 +29,10 @@ pub(super) struct FinishMoveArgs {
     /// Change the files. Without it, the command only prints the diff
     #[arg(long)]
     write: bool,
+    /// Also compare with the merge base of this commit or branch. That finds blocks with new labels,
+    /// and those of a deleted stack
+    #[arg(long, value_name = "REV")]
+    since: Option<String>,
 }
 
 /// The workspace after some fixes, which are not written yet.
@@ -40,8 +43,12 @@ struct FinishedMoves {
 
 pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     let path = super::resolve(&arguments.path)?;
-    let loaded = super::load_workspace(&arguments.path)?;
-    let before = &loaded.snapshot;
+    let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&path, name));
+    let mut loaded = super::load_workspace(&arguments.path)?;
+    let before = &match since {
+        Some(since) => (since.finish()?.analyse_older(&mut loaded)).compared_workspace(),
+        None => loaded.snapshot.clone(),
+    };
     super::warn_unreadable_states(before);
     let Some(FinishedMoves { after, files }) = finish_all(before, &path) else {
         print_message("No file was changed.");
@@ -116,22 +123,15 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
 
 /// A block with a new name or a new address may be a move that nothing shows.
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
-    for stack in snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|it| it.outline.removes_objects)
-    {
-        for row in &stack.force().rows {
-            let known = ResourceType::find(&row.address.resource_type);
-            if matches!(row.change.action, Action::Destroy | Action::Replace)
-                && known.is_irreplaceable()
-            {
-                print_message(format!(
-                    "warning: the next apply of {} still destroys {}",
-                    stack.id, row.address
-                ));
-            }
-        }
+    let losses = snapshot.data_losses(|_| true);
+    for row in &losses {
+        let (stack, address) = (row.stack, snapshot.address(*row));
+        print_message(format!(
+            "warning: the next apply of {stack} still destroys {address}"
+        ));
+    }
+    if !losses.is_empty() && snapshot.revision_name().is_none() {
+        print_message("note: to find a pasted block with a new label, add `--since HEAD`");
     }
 }
 

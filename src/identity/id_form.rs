@@ -87,6 +87,12 @@ impl IdForm {
         self.parts.iter().map(|(_, template)| template)
     }
 
+    /// Whether each id of this form shows the account or the project of its object.
+    pub(super) fn has_scope(&self) -> bool {
+        let mut parts = self.templates().map(placement_part);
+        parts.any(|part| part == Some(PlacementPart::Account))
+    }
+
     pub(super) fn is_predictable(&self) -> bool {
         let mut terms = self.templates().flat_map(ValueTemplate::terms);
         !terms.any(|term| matches!(term, TemplateTerm::Generated(_)))

@@ -3,6 +3,8 @@
 //! The attribute `id` is often not that text: a route has the id `r-rtb-1234567`, and its import takes
 //! `rtb-1_10.0.0.0/8`. So each type has a template, and a type without one is refused.
 
+mod effects;
+
 use std::borrow::Cow;
 use std::cell::Cell;
 
@@ -14,11 +16,9 @@ use super::overlap::{OverlapType, RuleEvidence, is_hashed, is_value, split_eleme
 use super::stand_in::has_stand_in;
 use super::tables::TABLES;
 use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
-use super::{Mode, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
+use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
-/// Stands among the import values of a row for the first argument of `replaced_with` that is set.
-/// The value of that argument can be a secret, so only its name is kept.
-const REPLACING_ARGUMENT: &str = "@replaced_with";
+pub(crate) use effects::{ImportEffect, ImportEffects, UnreadArgument};
 
 /// Finds the values of an argument, or of a path such as `condition.title`, in a block.
 type BlockValues<'a> = &'a dyn Fn(&str) -> KeyValues<'static>;
@@ -33,8 +33,10 @@ pub(crate) struct ImportRule {
     unsupported: bool,
     /// The harm of an import, as a clause. Beside `id`, it counts for the values that `id` refuses.
     harm: Option<&'static str>,
-    /// The arguments that an import cannot read, and whose change replaces the object.
-    pub(super) replaced_with: Vec<&'static str>,
+    /// The arguments that say where the object is, and that an import does not use.
+    pub(super) refused_with: Vec<&'static str>,
+    /// Only for a provider without `imports.json`.
+    effects: ImportEffects,
     pub(super) evidence: RuleEvidence,
 }
 
@@ -47,10 +49,10 @@ pub enum ImportRefusal {
     Unsupported,
     #[error("{0}")]
     Harmful(&'static str),
-    #[error(
-        "an import cannot read `{0}`, so the next apply would replace the object unless `ignore_changes` has that argument"
-    )]
-    ReplacedWith(&'static str),
+    #[error("an import does not use `{0}`, so it would look for another object")]
+    RefusedWith(&'static str),
+    #[error("the provider imports this type only from version {0} on")]
+    OldProvider(&'static str),
     #[error("the import id would show a sensitive value")]
     Sensitive,
     #[error("the import id needs `{0}`, which can name a person and is only stored as a hash")]
@@ -79,8 +81,8 @@ impl StateRow {
     }
 
     /// Like [`Self::import_id`], with the values that the new block has for an argument or a path.
-    /// They avoid refusals. An older inventory does not show whether a table was restored from a
-    /// backup, which only matters if the block says so. And the block has the name behind a hash.
+    /// They avoid refusals: a value that an older inventory lacks only matters if the block sets it,
+    /// and the block has the name behind a hash.
     ///
     /// # Errors
     /// As for [`Self::import_id`].
@@ -92,9 +94,8 @@ impl StateRow {
             return Err(ImportRefusal::NoTemplate);
         }
         let form = rule.form()?;
-        let may_be_set = |name: &&str| block(name).iter().any(|it| it.as_deref() != Some("false"));
-        if rule.replaced_with.iter().any(may_be_set) {
-            rule.check_replacement(&self.attributes)?;
+        if let Some(name) = rule.refused_with.iter().find(|it| !block(it).is_empty()) {
+            return Err(ImportRefusal::RefusedWith(name));
         }
         // The provider copies a name into `arn` and `id` without its mark. `sg-1a2b` has no name.
         if self.attributes.has_sensitive_name && !known_type.has_short_id() {
@@ -123,6 +124,19 @@ impl StateRow {
         id.ok_or_else(|| refusal.into_inner())
     }
 
+    /// The account or project of its object. Unlike the scope in an id, it says nothing about the
+    /// provider configuration.
+    pub(crate) fn object_scope(&self) -> Option<&str> {
+        let behavior = ProviderRules::for_type(&self.address.resource_type).behavior;
+        if let Some(scope) = behavior.recorded_scope(self) {
+            return Some(scope);
+        }
+        let known_type = ResourceType::find(&self.address.resource_type);
+        let name = behavior.placement_argument(PlacementPart::Account)?;
+        let scope = known_type.find_kept_text(&self.attributes, name)?;
+        behavior.is_scope_id(scope).then_some(scope)
+    }
+
     /// Whether its provider only shares the names of its types with the one that the tables describe.
     fn has_foreign_provider(&self) -> bool {
         let described = ProviderRules::for_type(&self.address.resource_type);
@@ -141,8 +155,7 @@ impl ImportRule {
     }
 
     pub(super) fn attributes(&self) -> impl Iterator<Item = &'static str> {
-        let in_id = self.id_attributes().map(|(name, _)| name);
-        in_id.chain(self.replaced_with.iter().copied())
+        self.id_attributes().map(|(name, _)| name)
     }
 
     fn id_attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
@@ -159,36 +172,15 @@ impl ImportRule {
             (None, None) => Err(ImportRefusal::NoTemplate),
         }
     }
-
-    fn check_replacement(&self, attributes: &RowAttributes) -> Result<(), ImportRefusal> {
-        let argument = attributes.import_values.get(REPLACING_ARGUMENT);
-        match argument.ok_or(ImportRefusal::NotStored)?.as_str() {
-            "" => Ok(()),
-            SENSITIVE => Err(ImportRefusal::Sensitive),
-            argument => match self.replaced_with.iter().find(|name| **name == argument) {
-                Some(name) => Err(ImportRefusal::ReplacedWith(name)),
-                // A release with another list stored the row.
-                None => Err(ImportRefusal::NotStored),
-            },
-        }
-    }
 }
 
 impl ResourceType {
-    /// Whether an import cannot read this argument, so that setting it replaces the object.
-    pub(crate) fn is_import_replaced_with(&self, path: &str) -> bool {
-        self.import
-            .iter()
-            .any(|rule| rule.replaced_with.contains(&path))
-    }
-
     /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
-    /// `kept`. `texts` and `is_set` look at the whole resource in its state.
+    /// `kept`. `texts` looks at the whole resource in its state.
     pub(crate) fn select_import_values<'a, T: Iterator<Item = &'a str>>(
         &'static self,
         kept: &RowAttributes,
         texts: impl Fn(&'static str) -> T,
-        is_set: impl Fn(&str) -> bool,
     ) -> SmallVec<[(&'static str, Cow<'a, str>); 2]> {
         let mut values = SmallVec::<[(&str, Cow<str>); 2]>::new();
         let Some(rule) = &self.import else {
@@ -217,9 +209,12 @@ impl ResourceType {
             };
             values.extend(text.map(|text| (name, text)));
         }
-        if !rule.replaced_with.is_empty() {
-            let argument = rule.replaced_with.iter().copied().find(|name| is_set(name));
-            values.push((REPLACING_ARGUMENT, argument.unwrap_or_default().into()));
+        if let Some(name) = self.scope_attribute
+            && values.iter().all(|(other, _)| *other != name)
+            && self.find_kept_text(kept, name).is_none()
+            && let Some(scope) = texts(name).next()
+        {
+            values.push((name, scope.into()));
         }
         values
     }

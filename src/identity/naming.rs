@@ -119,7 +119,7 @@ pub(crate) fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
 }
 
 /// An id that the cloud generates ends with at least this many hexadecimal digits.
-const GENERATED_DIGITS: usize = 8;
+pub(crate) const GENERATED_DIGITS: usize = 8;
 
 /// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
 pub(crate) fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {

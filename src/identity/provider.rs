@@ -61,6 +61,8 @@ pub struct ProviderRules {
     pub(super) types: fn() -> &'static str,
     /// The text of its `replaces.json`.
     pub(super) replaces: fn() -> &'static str,
+    /// The text of its `imports.json`.
+    pub(super) imports: fn() -> &'static str,
     /// The identity rules in order. The last one always decides. Empty if it has no identities.
     pub(super) rules: &'static [IdentityRule],
     /// The start of a full id in an argument.
@@ -93,6 +95,7 @@ impl ProviderRules {
             sources,
             types: || "{}",
             replaces: || "{}",
+            imports: || "{}",
             rules: &[],
             id_prefix: None,
             ids: None,

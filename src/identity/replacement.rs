@@ -10,13 +10,13 @@ mod recorded;
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::LazyLock;
 
-use rustc_hash::FxHashMap;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use smallvec::SmallVec;
 
+use super::line_table::{CloudTables, LineTable};
 use super::{CLOUDS, Mode, ResourceType};
 
 pub(crate) use comparison::{ArgumentChange, ConfiguredArgument};
@@ -128,7 +128,7 @@ impl ComparedArgument {
         let list = match mode {
             Mode::Data => written().stable_results.as_ref().map(|it| &it.arguments),
             Mode::Managed => match ReplacementTable::for_type(resource_type) {
-                Some(table) => table.find(resource_type),
+                Some(table) => table.0.find(resource_type),
                 None => Some(&written().compared_arguments),
             },
         };
@@ -140,21 +140,16 @@ impl ComparedArgument {
     }
 }
 
-/// The content of one `replaces.json`. A workspace uses few of its types, so each line is parsed at
-/// its first use.
-pub(crate) struct ReplacementTable {
-    /// The version of the provider that was asked.
-    version: &'static str,
-    types: FxHashMap<&'static str, (&'static str, OnceLock<ArgumentList>)>,
-}
+static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| (cloud.replaces)());
+
+/// The content of one `replaces.json`.
+#[derive(Clone, Copy)]
+pub(crate) struct ReplacementTable(&'static LineTable<ArgumentList>);
 
 impl ReplacementTable {
     /// `None` for a type of no cloud.
-    pub(crate) fn for_type(resource_type: &str) -> Option<&'static Self> {
-        static TABLES: [OnceLock<ReplacementTable>; CLOUDS.len()] =
-            [const { OnceLock::new() }; CLOUDS.len()];
-        let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
-        Some(TABLES[position].get_or_init(|| Self::split((CLOUDS[position].replaces)())))
+    pub(crate) fn for_type(resource_type: &str) -> Option<Self> {
+        TABLES.for_type(resource_type).map(Self)
     }
 
     /// Differs between two releases if one of their tables does.
@@ -170,34 +165,9 @@ impl ReplacementTable {
         *CHECKSUM
     }
 
-    fn split(text: &'static str) -> Self {
-        let mut table = Self {
-            version: "",
-            types: FxHashMap::default(),
-        };
-        let members = text
-            .lines()
-            .filter_map(|line| line.strip_prefix('"')?.split_once("\":"));
-        for (key, value) in members {
-            let value = value.trim().trim_end_matches(',');
-            if key == "version" {
-                table.version = value.trim_matches('"');
-            } else if value.ends_with('}') {
-                table.types.insert(key, (value, OnceLock::new()));
-            }
-        }
-        table
-    }
-
-    fn find(&'static self, resource_type: &str) -> Option<&'static ArgumentList> {
-        let (text, list) = self.types.get(resource_type)?;
-        let parse = || serde_json::from_str(text).expect("the table ships with the build");
-        Some(list.get_or_init(parse))
-    }
-
     /// Whether a provider has a newer major version than the one that was asked. It may replace less.
     pub(crate) fn is_older_than(&self, version: &str) -> bool {
         let major = |version: &str| version.split('.').next()?.parse::<u32>().ok();
-        major(self.version) < major(version)
+        major(self.0.version) < major(version)
     }
 }

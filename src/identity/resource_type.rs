@@ -92,9 +92,10 @@ pub(crate) struct ResourceType {
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
     pub is_key: bool,
-    /// Only for a type whose new resources have new values, such as a random suffix: the arguments that
-    /// generate them again, each with the value that it has after an import.
-    pub generated_with: BTreeMap<&'static str, Option<&'static str>>,
+    /// For a type that holds no data: what its object has that a new one lacks, such as "its messages".
+    pub loses: Option<&'static str>,
+    /// Whether each new resource has new values, as a random suffix has.
+    pub is_generated: bool,
     /// For a type without a generated table: the arguments that replace or update its objects.
     pub(super) compared_arguments: ArgumentList,
     pub stable_results: Option<Box<StableResults>>,
@@ -124,6 +125,9 @@ pub(crate) struct ResourceType {
     pub(super) keys: OverlapType,
     #[serde(skip)]
     tag_scheme: Option<&'static TagScheme>,
+    /// The attribute with the project of its object, if no form of its id has that.
+    #[serde(skip)]
+    pub(super) scope_attribute: Option<&'static str>,
 }
 
 /// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
@@ -160,6 +164,9 @@ impl ResourceType {
         self.keys.references = take(&mut self.references);
         for name in self.stable_results.iter().flat_map(|it| &it.lists) {
             self.keys.keep(Mode::Data, name, &[]);
+        }
+        if !matches!(&self.id[..], [form] if form.has_scope()) {
+            self.scope_attribute = provider.behavior.placement_argument(PlacementPart::Account);
         }
         self.tag_scheme = provider.tags.as_ref().map(|tags| tags.scheme);
         if self.own_tags.is_some() || self.tags_select {

@@ -7,6 +7,7 @@ mod git;
 mod moved_stacks;
 mod moves;
 mod new_findings;
+mod renamed_moves;
 mod replacements;
 mod used_files;
 

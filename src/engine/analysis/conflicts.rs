@@ -71,6 +71,7 @@ impl Snapshot {
                 | ConflictSubject::State
                 | ConflictSubject::UnfitOutputs
                 | ConflictSubject::ReplacedImport
+                | ConflictSubject::MissingImport
                 | ConflictSubject::Move { .. }
                 | ConflictSubject::Order(_) => {}
                 ConflictSubject::Overlap(_)

@@ -6,7 +6,7 @@ use petgraph::algo::has_path_connecting;
 use petgraph::graphmap::DiGraphMap;
 
 use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
-use crate::engine::plan::{Arrival, rows};
+use crate::engine::plan::rows;
 use crate::identity::naming::id_segments;
 use crate::identity::{IdHash, find_ids};
 use crate::inputs::project::StackId;
@@ -40,12 +40,12 @@ impl Snapshot {
             let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
             // The other order destroys nothing. So it wins if the new stack needs it, for example for
             // a new output.
-            if has_path_connecting(&waits, to, from, None) {
+            // A deleted stack has no apply that could wait.
+            if found.is_merge || has_path_connecting(&waits, to, from, None) {
                 continue;
             }
             let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
-                !object.is_destroyed
-                    && (object.arrival == Arrival::Imported || found.is_credible(object))
+                !object.is_destroyed && (object.has_import() || found.is_credible(object))
             }));
             forgotten.sort_by_key(|object| !object.is_irreplaceable());
             if let Some(first) = forgotten.first() {
@@ -128,8 +128,7 @@ impl Snapshot {
 
     /// Whether a resource without a row certainly is not applied yet.
     pub(crate) fn knows_all_rows(&self, stack: StackId) -> bool {
-        let stack = self.stacks.lazy(stack);
-        stack.plan.is_some() || stack.local_state().is_some() || stack.is_never_applied()
+        self.stacks.lazy(stack).knows_all_rows()
     }
 }
 

@@ -5,8 +5,10 @@
 
 mod assumptions;
 mod collisions;
+mod equal_blocks;
 mod heirs;
 mod imports;
+mod merges;
 mod missing_modules;
 mod orphans;
 mod pasted_blocks;
@@ -18,14 +20,18 @@ use std::sync::Arc;
 
 use crate::base::files::Overlay;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{LazyStack, MoveSign};
+use crate::engine::plan::{LazyStack, MoveSign, PendingImport};
+use crate::identity::Address;
 use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
+use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedRead, find_orphaned_reads};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
+
+pub(crate) use merges::MergedStack;
 
 /// The differences between the stacks of an older revision and those of the workspace.
 pub(crate) struct Revision {
@@ -40,6 +46,7 @@ pub(crate) struct Revision {
     /// Those of these states whose configuration lives on at another address.
     pub(super) inherited_states: Vec<AbandonedState>,
     added: AddedSigns,
+    pub(super) pasted: PastedBlocks,
     pub(crate) orphaned_reads: BTreeSet<OrphanedRead>,
 }
 
@@ -125,6 +132,7 @@ impl Revision {
         let mut revision = Self {
             name: name.into(),
             added: find_added_signs([older, current], &diff.stacks, &successors),
+            pasted: find_pasted_blocks([older, current], &diff.stacks, &successors),
             successors,
             edited,
             abandoned_states,
@@ -173,7 +181,35 @@ impl Revision {
     }
 }
 
+impl Snapshot {
+    /// The revision with which the workspace is compared, as the user has named it.
+    pub(crate) fn revision_name(&self) -> Option<&str> {
+        Some(&self.revision.as_ref()?.name)
+    }
+
+    /// Whether the change since the revision adds an import or its resource.
+    pub(crate) fn is_import_added(
+        &self,
+        stack: StackId,
+        address: &Address,
+        import: &PendingImport,
+    ) -> bool {
+        let by_id = import.id.iter().map(|id| MoveSign::for_import(address, id));
+        let mut signs = by_id.chain([MoveSign::for_block(address)]);
+        let revision = self.revision.as_ref();
+        revision.is_some_and(|revision| signs.any(|sign| revision.adds(stack, &sign)))
+    }
+}
+
 impl OlderSnapshot {
+    /// Today's workspace, which knows the differences but assumes no state.
+    pub(crate) fn compared_workspace(&self) -> Snapshot {
+        let mut snapshot = self.current.clone();
+        snapshot.revision = Some(self.revision.clone());
+        snapshot.overview = Arc::default();
+        snapshot
+    }
+
     /// Whether the change adds the block of a recorded row. The user has then applied the change
     /// already, and the row does not belong to the older revision.
     pub(crate) fn is_applied_later(&self, row: RowRef) -> bool {

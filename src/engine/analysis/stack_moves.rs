@@ -10,7 +10,8 @@ use rustc_hash::FxHashMap;
 
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{
-    Arrival, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress, PlacementMatch, rows,
+    Arrival, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
+    PlacementMatch, rows,
 };
 use crate::identity::Address;
 use crate::inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
@@ -22,7 +23,10 @@ use super::Snapshot;
 pub(crate) const UNFINISHED_MOVE: &str = "unfinished-move";
 
 /// An address or a name that leaves more stacks than this at once does not show where an object goes.
-const MAX_STACKS_PER_SIGN: usize = 64;
+pub(super) const MAX_STACKS_PER_SIGN: usize = 64;
+
+/// A common type alone makes the planner compare at most this many pairs of stacks.
+const MAX_PAIRS_PER_TYPE: usize = 256;
 
 /// All objects that go from one stack to another.
 #[derive(Debug)]
@@ -39,6 +43,12 @@ pub(crate) struct StackMove {
     lacks_state_file: bool,
     /// Whether most new blocks of `to` leave `from`.
     is_split_off: bool,
+    /// Whether a revision shows that `to` had its blocks before, so that they are probably applied.
+    had_blocks: bool,
+    /// Whether `from` is deleted. It then needs no `removed` blocks, and has no next apply.
+    pub is_merge: bool,
+    /// Whether only the comparison with a revision shows the move, or a part of it.
+    pub needs_revision: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
 }
@@ -64,18 +74,30 @@ impl StackMove {
     /// Whether enough is known about the move of an object to stop a pipeline.
     pub(crate) fn is_credible(&self, object: &MovedObject) -> bool {
         let is_same_place = object.placement == PlacementMatch::Same;
+        // The old stack destroys the data, whatever is unknown about the new one.
+        let is_lost = object.is_destroyed
+            && object.is_irreplaceable()
+            && object.placement <= PlacementMatch::Unknown
+            && !self.had_blocks;
         match object.evidence {
             MoveEvidence::Id => true,
-            MoveEvidence::Name => self.is_new || self.is_split_off || is_same_place,
-            MoveEvidence::Address | MoveEvidence::Company => self.is_new && is_same_place,
+            MoveEvidence::Name => is_lost || self.is_new || self.is_split_off || is_same_place,
+            MoveEvidence::Arguments => is_lost || self.is_new,
+            MoveEvidence::Address | MoveEvidence::Company => {
+                is_lost || self.is_new && is_same_place
+            }
         }
     }
 
     /// The objects that one of the applies destroys, in each order.
     pub(crate) fn lost_objects(&self) -> impl Iterator<Item = &MovedObject> {
         self.objects.iter().filter(|object| {
-            (object.is_destroyed || matches!(object.arrival, Arrival::Replaced(_)))
-                && self.is_credible(object)
+            let is_replaced = match object.arrival {
+                Arrival::Replaced(_) => true,
+                Arrival::ImportedInPart => object.risks.unread[0].is_certain,
+                Arrival::Created(_) | Arrival::Imported => false,
+            };
+            (object.is_destroyed || is_replaced) && self.is_credible(object)
         })
     }
 
@@ -121,7 +143,10 @@ impl Snapshot {
             ..
         } in &mut moves
         {
-            accepted.extend(objects.extract_if(.., |object| self.is_loss_accepted(*to, object)));
+            accepted.extend(objects.extract_if(.., |object| {
+                object.arrival != Arrival::Imported
+                    && self.allows_new_object(*to, &object.new_address)
+            }));
         }
         moves
     }
@@ -139,11 +164,28 @@ impl Snapshot {
         if leaving.is_empty() {
             return common;
         }
+        let mut arriving = BTreeMap::<_, Vec<_>>::new();
         for stack in self.stacks.iter_lazy() {
-            for sign in &stack.outline.move_signs.arriving {
-                for from in leaving.get(sign).into_iter().flatten() {
-                    common.entry((*from, stack.id)).or_default().push(*sign);
+            let signs = stack.outline.move_signs.arriving.iter();
+            for sign in signs.filter(|sign| leaving.contains_key(sign)) {
+                arriving.entry(sign).or_default().push(stack.id);
+            }
+        }
+        for (sign, targets) in arriving {
+            let sources = &leaving[sign];
+            if sign.is_type() && sources.len() * targets.len() > MAX_PAIRS_PER_TYPE {
+                continue;
+            }
+            for from in sources {
+                for to in &targets {
+                    common.entry((*from, *to)).or_default().push(*sign);
                 }
+            }
+        }
+        for &(from, to) in self.revision.iter().flat_map(|it| it.pasted.keys()) {
+            // A deleted stack without a state is no longer in the workspace.
+            if self.stacks.get_lazy(from).is_some() {
+                common.entry((from, to)).or_default();
             }
         }
         common
@@ -151,32 +193,43 @@ impl Snapshot {
 
     fn compare_stacks(&self, from: StackId, to: StackId, signs: &[MoveSign]) -> Option<StackMove> {
         let (old, new) = (self.stacks.lazy(from), self.stacks.lazy(to));
-        // A whole stack that moves needs its state, and no imports.
-        if !new.completeness.is_root_module()
-            || self.may_be_one_stack(from, to)
-            || self.abandoned_copy(old).is_some()
-        {
+        if !new.completeness.is_root_module() || self.may_be_one_stack(from, to) {
             return None;
         }
+        let is_merge = self.is_merged_into(old, new);
+        // A whole stack that moves needs its state, and no imports.
+        if !is_merge && (old.has_only_state() || self.abandoned_copy(old).is_some()) {
+            return None;
+        }
+        let revision = self.revision.as_deref();
+        let pasted = revision.and_then(|it| it.pasted.get(&(from, to)));
+        let pasted = pasted.map_or(&[][..], Vec::as_slice);
         // Without a state, each resource looks new. A stack that was split off consists mostly of the
         // blocks that leave the old one, but an example or another environment does not.
         let count_blocks = |signs: &[MoveSign]| signs.iter().filter(|it| it.is_block()).count();
         let is_split_off = 2 * count_blocks(signs) > count_blocks(&new.outline.move_signs.arriving);
         let is_unapplied = !new.completeness.is_deployed();
-        let is_added = |sign| (self.revision.as_ref()).is_some_and(|it| it.adds(to, sign));
-        let is_new =
-            self.knows_all_rows(to) || signs.iter().any(is_added) || is_unapplied && is_split_off;
+        let is_added = !pasted.is_empty()
+            || revision.is_some_and(|revision| signs.iter().any(|sign| revision.adds(to, sign)));
+        let is_new = self.knows_all_rows(to) || is_added || is_unapplied && is_split_off;
         let has_id = signs
             .iter()
             .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
-        let needed = if is_new || is_split_off {
+        let needed = if is_merge && pasted.is_empty() {
+            // The copy of a state can outlive its objects by months.
+            MoveEvidence::Name
+        } else if is_new || is_split_off {
             MoveEvidence::Address
         } else if has_id || is_unapplied {
             MoveEvidence::Name
         } else {
             return None;
         };
-        let objects = self.find_moved_objects(old, new);
+        let had_blocks = revision.is_some() && !is_added && !self.knows_all_rows(to);
+        let objects = self.find_moved_objects(old, new, pasted, is_new && !had_blocks);
+        let needs_revision = is_merge && old.orphaned_copy().is_none()
+            || is_added && !self.knows_all_rows(to)
+            || pasted.iter().any(|it| it.old != it.new);
         let found = StackMove {
             from,
             to,
@@ -185,13 +238,36 @@ impl Snapshot {
             is_new,
             lacks_state_file: [old, new].map(|it| has_state_file(it)) == [Some(true), Some(false)],
             is_split_off,
+            had_blocks,
+            is_merge,
+            needs_revision,
             rival: None,
         };
         (found.best_evidence() >= needed).then_some(found)
     }
 
-    fn find_moved_objects(&self, old: &LazyStack, new: &LazyStack) -> Vec<MovedObject> {
-        let mut objects = rows::moved_objects(old.force(), new.force(), &self.registry);
+    /// Whether a stack is deleted, and the other one has a state of its own.
+    fn is_merged_into(&self, old: &LazyStack, new: &LazyStack) -> bool {
+        // Without a revision, a state beside no configuration may belong to another tool or checkout.
+        let is_deleted = match &self.revision {
+            Some(revision) if revision.successor(old.id).is_none() => true,
+            _ => old.orphaned_copy().is_some() && !self.missing_content.is_sparse,
+        };
+        let is_older_stack = self
+            .revision
+            .as_ref()
+            .is_some_and(|it| it.edited.contains_key(&new.id));
+        old.has_only_state() && is_deleted && (new.local_state().is_some() || is_older_stack)
+    }
+
+    fn find_moved_objects(
+        &self,
+        old: &LazyStack,
+        new: &LazyStack,
+        pasted: &[PastedBlock],
+        are_blocks_new: bool,
+    ) -> Vec<MovedObject> {
+        let mut objects = rows::moved_objects(old.force(), new.force(), pasted, &self.registry);
         let renamed = rows::new_addresses(old.force(), &self.registry);
         objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
         objects.retain(|it| {
@@ -212,7 +288,11 @@ impl Snapshot {
                 object.placement = PlacementMatch::Same;
             }
         }
-        // Another profile or role mostly means another account.
+        // Another profile or role mostly means another account. That is too weak to hide a loss.
+        let loses_data = |it: &MovedObject| it.is_destroyed && it.is_irreplaceable();
+        if are_blocks_new && objects.iter().any(loses_data) {
+            return objects;
+        }
         let logins = new.logins();
         let has_other_login = !logins.is_empty()
             && logins
@@ -232,7 +312,8 @@ impl Snapshot {
     fn stays_in_third_stack(&self, old: RowRef, new: StackId) -> bool {
         self.claims.duplicates_of_row(old).any(|(duplicate, _)| {
             let mut owners = duplicate.recorded.rows.iter();
-            owners.any(|row| row.stack != new && duplicate.planned.rows.contains(row))
+            owners
+                .any(|row| row.stack != new && *row != old && duplicate.planned.rows.contains(row))
         })
     }
 
@@ -246,13 +327,13 @@ impl Snapshot {
         new.is_same(old) || new.may_repeat(old, claim)
     }
 
-    fn is_loss_accepted(&self, stack: StackId, object: &MovedObject) -> bool {
-        let locations = self.declaration_locations(stack, &object.new_address);
-        object.arrival != Arrival::Imported
-            && locations.iter().any(|Location { path, span }| {
-                self.file(path)
-                    .is_some_and(|file| file.allows(UNFINISHED_MOVE, span.start))
-            })
+    /// Whether a comment accepts that a resource gets a new object in place of the old one.
+    pub(super) fn allows_new_object(&self, stack: StackId, address: &Address) -> bool {
+        let locations = self.declaration_locations(stack, address);
+        locations.iter().any(|Location { path, span }| {
+            self.file(path)
+                .is_some_and(|file| file.allows(UNFINISHED_MOVE, span.start))
+        })
     }
 
     /// The written text that declares an address: the source of a unit, the calls from the root module

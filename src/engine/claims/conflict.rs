@@ -53,8 +53,11 @@ pub(crate) enum ConflictSubject {
         /// The one of the two that must be applied after the other.
         waiting: Option<StackId>,
     },
-    /// An object that a stack imports and replaces. That stack is the cause and the victim.
+    /// An object that a stack imports, and then replaces or overwrites. That stack is the cause and
+    /// the victim.
     ReplacedImport,
+    /// The objects of a deleted stack that another stack creates. That stack is the cause and the victim.
+    MissingImport,
     /// The causes must be applied after the victims.
     Order(WaitReason),
 }

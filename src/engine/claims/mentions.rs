@@ -216,6 +216,17 @@ impl ClaimIndex {
         !user.is_new && held_by.iter().any(|name| *name == attribute.as_str())
     }
 
+    /// The first recorded row of another stack that makes the cloud refuse to delete an object.
+    pub(crate) fn find_holder(&self, owner: RowRef) -> Option<RowRef> {
+        let held_by = &ResourceType::find(&self.removed_object(owner)?.resource_type).held_by;
+        let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
+        let mut mentions = ids.flat_map(|id| self.mentions_of(owner, id));
+        let (holder, _) = mentions.find(|(_, used)| {
+            used.action == Action::Keep && held_by.contains(&used.mention.attribute.as_str())
+        })?;
+        Some(holder)
+    }
+
     /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
     pub(crate) fn is_bound_to(&self, owner: RowRef, user: &Victim) -> bool {
         let mut mentions = self.lost_mentions(owner, user);

@@ -15,8 +15,8 @@ use crate::inputs::config::{ConfigFile, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId, is_editable, relative};
 
 use super::model::{
-    Doubt, GapReason, IdentityAfter, ResolvedRow, Stack, StackContext, UnidentifiedInstances,
-    overlap_uses_of_row,
+    Doubt, GapReason, IdentityAfter, PendingImport, ResolvedRow, Stack, StackContext,
+    UnidentifiedInstances, overlap_uses_of_row,
 };
 
 /// A module call, by its caller and its name.
@@ -103,6 +103,14 @@ impl StackCoverage {
                 if count > 0 && reason == instances.gap.reason {
                     let gap = coverage.gap(reason);
                     (instances.gap.causes.iter()).for_each(|cause| gap.add_cause(cause));
+                }
+            }
+        }
+        for (address, import) in &stack.imports.by_address {
+            if stack.is_unconfirmed(import) {
+                let gap = coverage.gap(GapReason::UnconfirmedImport);
+                for path in &import.risks.unconfirmed {
+                    gap.add_cause(&format!("{}.{path}", address.resource_type));
                 }
             }
         }
@@ -236,7 +244,16 @@ impl Stack {
             Some(unread) => Some(unread),
             None => gap.or_else(|| *self.key_gaps.by_row.get(&id)?),
         };
+        let import = self.imports.by_address.get(&row.address);
+        if gap.is_none() && import.is_some_and(|it| self.is_unconfirmed(it)) {
+            return ResourceCoverage::NotCompared(GapReason::UnconfirmedImport);
+        }
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
+    }
+
+    /// Without a state, the import is probably applied, and the stack has a gap anyway.
+    fn is_unconfirmed(&self, import: &PendingImport) -> bool {
+        !import.risks.unconfirmed.is_empty() && self.knows_all_rows()
     }
 
     /// The coverage of the new instances of a block that have no row.

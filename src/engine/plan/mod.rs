@@ -42,7 +42,8 @@ pub(crate) use address_outputs::with_address_outputs;
 pub(crate) use lazy_stack::LazyStack;
 pub(crate) use model::ReplacementDoubt;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
-pub(crate) use model::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
+pub(crate) use model::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+pub(crate) use model::{BlockLabels, PastedBlock, PendingImport, UnreadUse};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
     LookupName, Move, NewAddress, NewAddresses, NewRead, OutputRead, OverlapUse, PlannedOutcome,

@@ -28,6 +28,8 @@ pub(crate) enum MoveSign {
     Name(u64),
     /// The address of a `resource` or `module` block, without keys.
     Block(u64),
+    /// The type of a resource. Only its values can show that it has a new label.
+    Type(u64),
 }
 
 /// The signs of one stack, each list sorted.
@@ -59,7 +61,7 @@ impl MoveSign {
         Self::Name(hash((&address.resource_type, id_segments(id).next_back())))
     }
 
-    fn for_import(address: &Address, id: &str) -> Self {
+    pub(crate) fn for_import(address: &Address, id: &str) -> Self {
         Self::ImportId(hash((unversioned_type(address), id)))
     }
 
@@ -71,6 +73,14 @@ impl MoveSign {
     pub(crate) fn for_block(address: &Address) -> Self {
         let calls = address.module.steps().iter().map(|(name, _)| &**name);
         Self::for_labels(calls.chain([&*address.resource_type, &*address.name]))
+    }
+
+    fn for_type(resource_type: &str) -> Self {
+        Self::Type(hash(resource_type))
+    }
+
+    pub(crate) fn is_type(&self) -> bool {
+        matches!(self, Self::Type(_))
     }
 
     pub(crate) fn is_block(&self) -> bool {
@@ -85,12 +95,17 @@ impl MoveSigns {
             leaving.extend(stack.leaving_signs(row));
             let address = stack.rows[row].planned_address();
             leaving.push(MoveSign::for_block(address));
+            leaving.push(MoveSign::for_type(&address.resource_type));
             let calls = address.module.steps().iter().map(|(name, _)| &**name);
             let depths = 1..=calls.len();
             leaving.extend(depths.map(|depth| MoveSign::for_labels(calls.clone().take(depth))));
         }
         let mut arriving = stack.new_block_signs();
         arriving.extend(stack.arriving_signs().into_iter().map(|(sign, _)| sign));
+        // Without a state each resource looks new, and most stacks have some of the common types.
+        if stack.knows_all_rows() {
+            arriving.extend(stack.new_type_signs());
+        }
         let [leaving, arriving] = [leaving, arriving].map(|mut signs| {
             signs.sort_unstable();
             signs.dedup();
@@ -101,14 +116,17 @@ impl MoveSigns {
 }
 
 impl Stack {
-    /// The rows whose object the next apply destroys or forgets for good.
+    /// The rows whose object the next apply destroys or forgets for good. A stack without a
+    /// configuration may be deleted, and then gives up all.
     pub(crate) fn leaving_rows(&self) -> impl Iterator<Item = RowId> {
-        let leaving = self.records_enumerated().filter(|(id, record)| {
+        let has_only_state = self.has_only_state();
+        let leaving = self.records_enumerated().filter(move |(id, record)| {
             let change = &self.rows[*id].change;
-            matches!(
+            let is_given_up = matches!(
                 change.action,
                 Action::Destroy | Action::Replace | Action::Forget
-            ) && change.identity_after != IdentityAfter::Unchanged
+            ) && change.identity_after != IdentityAfter::Unchanged;
+            (is_given_up || has_only_state)
                 && record.row.address.mode == Mode::Managed
                 && record.row.deposed.is_none()
         });
@@ -126,7 +144,12 @@ impl Stack {
                     .own_ids()
                     .map(|id| MoveSign::Id(hash((&address.resource_type, id)))),
             );
-            signs.extend(self.slot_signs(row, &[Action::Destroy, Action::Forget]));
+            let actions: &[_] = if self.has_only_state() {
+                &[Action::Keep, Action::Unknown]
+            } else {
+                &[Action::Destroy, Action::Forget]
+            };
+            signs.extend(self.slot_signs(row, actions));
             signs.extend(
                 record
                     .row
@@ -212,6 +235,13 @@ impl Stack {
             add(caller, &[call]);
         }
         signs
+    }
+
+    fn new_type_signs(&self) -> impl Iterator<Item = MoveSign> {
+        let with_rows = (self.arriving_rows()).map(|row| &*self.address(row).resource_type);
+        let blocks = self.unidentified_blocks();
+        let others = blocks.filter_map(|block| Some(self.resource(block).base().resource()?.1));
+        with_rows.chain(others).map(MoveSign::for_type)
     }
 
     pub(super) fn unidentified_blocks(&self) -> impl Iterator<Item = ResourceId> {

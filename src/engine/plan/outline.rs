@@ -26,8 +26,8 @@ pub(crate) struct StackOutline {
     pub(crate) recorded_claims: usize,
     /// Whether the next apply removes the object of a row.
     pub(crate) removes_objects: bool,
-    /// Whether the next apply imports an object, and replaces it.
-    pub(crate) replaces_imports: bool,
+    /// Whether the next apply imports an object, and replaces it or overwrites its secret.
+    pub(crate) has_harmful_imports: bool,
     pub(crate) has_unnamed_reads: bool,
     pub(crate) move_signs: MoveSigns,
     pub(crate) coverage: StackCoverage,
@@ -56,7 +56,7 @@ impl StackOutline {
                 .rows
                 .iter()
                 .any(|row| row.change.action.removes_object()),
-            replaces_imports: stack.imports.replaced().next().is_some(),
+            has_harmful_imports: stack.imports.harmful().next().is_some(),
             has_unnamed_reads: !stack.unnamed_reads.is_empty(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),

@@ -9,6 +9,7 @@ mod gaps;
 mod given_plan;
 mod id_arguments;
 mod ids;
+mod import_risks;
 mod imported_objects;
 mod imports;
 mod likeness;

@@ -133,6 +133,7 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
     PendingImport {
         id: id.map(Into::into),
         replacement,
+        ..PendingImport::default()
     }
 }
 

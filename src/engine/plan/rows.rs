@@ -10,8 +10,8 @@ use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, Evaluations, LiteralEdit};
 use super::model::{
-    FutureUse, IdArgument, MovedObject, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
-    ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext, UnknownId,
+    FutureUse, IdArgument, MovedObject, NewAddresses, PastedBlock, PlannedOutcome, ReadTarget,
+    ResourceConfig, ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext, UnknownId,
 };
 use super::overlaps::StackConfiguration;
 use super::planner::{find_ids_in, with_planner};
@@ -165,13 +165,14 @@ pub(crate) fn new_resources(
 pub(crate) fn moved_objects(
     old: &Stack,
     new: &Stack,
+    pasted: &[PastedBlock],
     registry: &IdentityRegistry,
 ) -> Vec<MovedObject> {
     let objects = with_planner(new, registry, |planner| {
         with_planner(old, registry, |it| {
-            planner.find_moved_objects(new, old, Some(&it))
+            planner.find_moved_objects(new, old, Some(&it), pasted)
         })
-        .unwrap_or_else(|| planner.find_moved_objects(new, old, None))
+        .unwrap_or_else(|| planner.find_moved_objects(new, old, None, pasted))
     });
     objects.unwrap_or_default()
 }

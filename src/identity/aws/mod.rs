@@ -22,6 +22,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     sources: &["hashicorp/aws"],
     types: || include_str!("types.json"),
     replaces: || include_str!("replaces.json"),
+    imports: || include_str!("imports.json"),
     rules: RULES,
     id_prefix: Some("arn:"),
     ids: Some(ids::ID_RULES),

@@ -15,6 +15,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     sources: &["hashicorp/azurerm"],
     types: || include_str!("types.json"),
     replaces: || include_str!("replaces.json"),
+    imports: || include_str!("imports.json"),
     rules: RULES,
     id_prefix: Some(PREFIX),
     ids: Some(ids::ID_RULES),

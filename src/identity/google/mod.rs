@@ -14,6 +14,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     sources: &["hashicorp/google", "hashicorp/google-beta"],
     types: || include_str!("types.json"),
     replaces: || include_str!("replaces.json"),
+    imports: || include_str!("imports.json"),
     rules: RULES,
     id_prefix: Some("projects/"),
     ids: Some(ids::ID_RULES),

@@ -156,7 +156,7 @@ fn a_type_without_a_safe_import_is_refused() {
     for resource_type in ["null_resource", "google_service_account_key"] {
         assert_eq!(refusal(resource_type), ImportRefusal::Unsupported);
     }
-    for resource_type in ["aws_key_pair", "aws_iam_access_key", "random_password"] {
+    for resource_type in ["aws_iam_access_key", "random_password"] {
         assert!(matches!(refusal(resource_type), ImportRefusal::Harmful(_)));
     }
     assert_eq!(refusal("aws_route"), ImportRefusal::NotRecorded);
@@ -171,34 +171,28 @@ fn another_provider_with_the_same_type_has_no_template() {
 }
 
 #[test]
-fn an_argument_that_would_replace_the_object_is_refused() {
-    for (resource_type, argument, value) in [
-        (
-            "terraform_data",
-            "triggers_replace",
-            json!({ "key": "hunter2" }),
-        ),
-        ("terraform_data", "triggers_replace", json!(["hunter2"])),
-        (
-            "aws_dynamodb_table",
-            "restore_source_name",
-            json!("hunter2"),
-        ),
-        (
-            "aws_db_instance",
-            "s3_import",
-            json!([{ "bucket_name": "b" }]),
-        ),
-        ("google_project", "tags", json!({ "1/stage": "hunter2" })),
-    ] {
-        let refusal = marked_id(resource_type, &json!({ argument: value }), argument);
-        assert_eq!(refusal, Err(ImportRefusal::ReplacedWith(argument)));
+fn an_argument_that_the_import_does_not_use_is_refused() {
+    let row = older_row("vault_policy", &json!({ "name": "read" }));
+    let id = |namespace: Option<&'static str>| {
+        row.import_id_for_block(&|name| known(namespace.filter(|_| name == "namespace")))
+    };
+    assert_eq!(id(None).unwrap(), "read");
+    assert_eq!(id(Some("a")), Err(ImportRefusal::RefusedWith("namespace")));
+}
+
+#[test]
+fn a_service_has_one_id_for_both_spellings_of_its_cluster() {
+    for cluster in ["main", "arn:aws:ecs:r:1:cluster/main"] {
+        let service = json!({ "arn": "arn:aws:ecs:r:1:service/main/shop", "cluster": cluster });
+        assert_eq!(id("aws_ecs_service", &service).unwrap(), "main/shop");
     }
-    let service = json!({ "arn": "arn:aws:ecs:r:1:service/main/shop", "cluster": "main" });
-    assert!(matches!(
-        id("aws_ecs_service", &service),
-        Err(ImportRefusal::Harmful(_))
-    ));
+}
+
+#[test]
+fn each_line_of_the_generated_tables_can_be_read() {
+    for name in ImportEffects::generated_types() {
+        assert!(ImportEffects::find(name).is_some(), "{name}");
+    }
 }
 
 #[test]
@@ -252,11 +246,6 @@ fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
     assert_eq!(route.import_id(), Err(ImportRefusal::NotStored));
 
     for (resource_type, attributes, for_plain_block) in [
-        (
-            "aws_dynamodb_table",
-            json!({ "arn": TABLE_ARN }),
-            Ok("Orders"),
-        ),
         (
             "aws_s3_bucket_versioning",
             json!({ "bucket": "b" }),

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::identity::provider::is_type_without_objects;
 use crate::identity::tables::TABLES;
-use crate::identity::{ImportRefusal, ProviderRules, ResourceType};
+use crate::identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 
@@ -27,8 +27,7 @@ This page lists the types for which gantrycd-ls knows more than a recorded [iden
 facts were read in the sources of the providers, or follow from a slot that survives.
 - **Import id**: the `id` of an `import` block, with the recorded attributes in braces, or why the type \
 is refused. `{from arn}` is a text that follows from the attribute, such as the name in an ARN. \
-After \"not with\" stand the arguments that an import cannot read, so that the next apply would \
-replace the object. An empty cell means that no template is known.
+After \"not with\" stand the arguments that the fix refuses. An empty cell means that no template is known.
 
 A ✓ after a rule means that two stacks were applied with the real provider and a real server, or \
 for AWS with the emulator moto. The other rules were only read: they follow from the schema and the known \
@@ -65,6 +64,7 @@ fn the_page_of_types_is_up_to_date() {
     for (name, row) in BTreeMap::from_iter(rows) {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
+    page += &describe_import_effects();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         fs::write(&path, &page).unwrap();
@@ -163,10 +163,53 @@ fn describe_import(row: &ResourceType) -> String {
     if rule.evidence == RuleEvidence::Run {
         text += " ✓";
     }
-    if !rule.replaced_with.is_empty() {
-        _ = write!(text, "; not with `{}`", rule.replaced_with.join("`, `"));
+    if !rule.refused_with.is_empty() {
+        _ = write!(text, "; not with `{}`", rule.refused_with.join("`, `"));
     }
     text
+}
+
+const IMPORT_EFFECTS: &str = "
+## Arguments that an import does not read
+
+After an import, these arguments replace the object or overwrite its secret, unless \
+[`ignore_changes` has them](moves.md#an-import-is-not-a-copy). A ? marks those that only may.
+
+A ✓ means that the type is confirmed: the real provider imported it from moto with its optional replacing \
+and write-only arguments. The last column has the arguments that this run could not confirm. The other \
+rows come from the sources and the offline plans of the providers.
+
+| type | replaces | overwrites | not confirmed |
+|---|---|---|---|
+";
+
+fn describe_import_effects() -> String {
+    let written = TABLES.rows().map(|(name, _)| name);
+    let mut table = IMPORT_EFFECTS.to_owned();
+    for name in BTreeSet::from_iter(ImportEffects::generated_types().chain(written)) {
+        let effects = ImportEffects::find(name);
+        let Some(effects) = effects.filter(|it| it.run || it.unread().next().is_some()) else {
+            continue;
+        };
+        let [replaces, overwrites] =
+            [ImportEffect::Replaces, ImportEffect::Overwrites].map(|effect| {
+                let arguments = effects.unread().filter(|it| it.rule.effect == effect);
+                let texts = arguments
+                    .map(|it| format!("`{}`{}", it.path, if it.rule.may { "?" } else { "" }));
+                Vec::from_iter(texts).join(", ")
+            });
+        let (mark, unconfirmed) = if effects.run {
+            let paths = effects.unconfirmed.iter().map(|path| format!("`{path}`"));
+            (" ✓", Vec::from_iter(paths).join(", "))
+        } else {
+            ("", String::new())
+        };
+        _ = writeln!(
+            table,
+            "| `{name}`{mark} | {replaces} | {overwrites} | {unconfirmed} |"
+        );
+    }
+    table
 }
 
 fn describe_rule(rule: &OverlapRule) -> String {

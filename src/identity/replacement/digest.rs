@@ -66,7 +66,7 @@ impl ValueDigest {
         Self::from_text(if value { "true" } else { "false" })
     }
 
-    pub(super) fn from_json(value: &Json) -> Self {
+    pub(in crate::identity) fn from_json(value: &Json) -> Self {
         match value {
             Json::String(text) => Self::from_text(text),
             Json::Bool(value) => Self::from_bool(*value),
@@ -90,7 +90,7 @@ impl ValueDigest {
         }
     }
 
-    pub(super) fn has_form_of(self, other: Self) -> bool {
+    pub(in crate::identity) fn has_form_of(self, other: Self) -> bool {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
     }
 

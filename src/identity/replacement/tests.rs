@@ -234,7 +234,7 @@ fn each_line_of_each_table_is_valid_and_has_no_secret() {
     for cloud in CLOUDS {
         let whole: Json = serde_json::from_str((cloud.replaces)()).unwrap();
         let table = ReplacementTable::for_type(cloud.name).unwrap();
-        assert_eq!(table.version, whole["version"]);
+        assert_eq!(table.0.version, whole["version"]);
         for (name, arguments) in whole["types"].as_object().unwrap() {
             let paths = ComparedArgument::list(Mode::Managed, name).iter();
             let paths = Vec::from_iter(paths.map(|argument| argument.path));

@@ -22,6 +22,8 @@ pub(super) struct ModuleFacts {
     pub(super) provider_sources: BTreeMap<Box<str>, Option<Box<str>>>,
     /// Whether `required_providers` has no syntax error, so that `provider_sources` is complete.
     pub(super) has_all_sources: bool,
+    /// The literal constraints in `required_providers`, by local name.
+    pub(super) provider_versions: BTreeMap<Box<str>, Box<str>>,
     /// The literal constraints in `required_version`.
     pub(super) required_versions: Vec<Box<str>>,
     /// The calls whose source or version is no literal, by name.
@@ -56,6 +58,11 @@ impl ModuleFacts {
                     let source = required_source(&provider.name.text, &provider.value);
                     self.provider_sources
                         .insert(provider.name.text.as_str().into(), source);
+                    let version = provider.value.get("version").unwrap_or(&provider.value);
+                    if let Some(version) = literal_text(version) {
+                        (self.provider_versions)
+                            .insert(provider.name.text.as_str().into(), version);
+                    }
                 }
             }
         }

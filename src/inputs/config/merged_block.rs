@@ -231,6 +231,18 @@ impl MergedBlock {
         })
     }
 
+    /// The top-level arguments that `ignore_changes` names. For `all`, these are the written ones.
+    pub(crate) fn ignored_arguments(&self) -> BTreeSet<Box<str>> {
+        let Some(ignored) = self.lifecycle("ignore_changes") else {
+            return BTreeSet::new();
+        };
+        let ExpressionKind::Tuple(entries) = &ignored.value.kind else {
+            return self.provider_arguments();
+        };
+        let name = |entry| Some(ignored_argument(&unquote(entry))?.0.into());
+        entries.iter().filter_map(name).collect()
+    }
+
     fn may_ignore(&self, matches: impl Fn(&Expression) -> bool) -> bool {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
             return false;

@@ -25,6 +25,7 @@ mod references;
 mod static_scope;
 mod variable;
 mod wanted_ids;
+mod written_arguments;
 
 pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};

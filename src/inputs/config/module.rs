@@ -442,6 +442,11 @@ impl Module {
         })
     }
 
+    /// The version constraint of the provider with this local name, if it is a literal.
+    pub(crate) fn provider_version(&self, local_name: &str) -> Option<&str> {
+        self.facts.provider_versions.get(local_name).map(|it| &**it)
+    }
+
     /// The source of a module call, if it is a literal.
     pub(crate) fn call_source(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]

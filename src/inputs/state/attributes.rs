@@ -220,14 +220,6 @@ impl CandidateAttributes {
         texts.into_iter()
     }
 
-    fn is_set(&self, name: &str) -> bool {
-        let key = find(&self.keys, name).and_then(Field::value);
-        let map = find(&self.tag_maps, name).and_then(Field::value);
-        key.is_some_and(KeyAttribute::is_set)
-            || map.is_some_and(|map| !map.properties.is_empty())
-            || self.text(name).is_some_and(|it| !it.is_empty())
-    }
-
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
         let texts = self.texts.iter();
@@ -254,11 +246,8 @@ impl CandidateAttributes {
             ..RowAttributes::default()
         };
         if address.mode == Mode::Managed {
-            let values = ResourceType::find(&address.resource_type).select_import_values(
-                &attributes,
-                |path| self.key_texts(path),
-                |name| self.is_set(name),
-            );
+            let values = ResourceType::find(&address.resource_type)
+                .select_import_values(&attributes, |path| self.key_texts(path));
             attributes.import_values = interner.intern_texts(&values);
         }
         self.add_ids(address, &mut attributes, interner);

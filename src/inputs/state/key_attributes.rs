@@ -22,8 +22,6 @@ pub(super) struct KeyAttribute {
     texts: SmallVec<[(&'static str, CompactString); 1]>,
     /// The ids in all of its texts, also in those that no key has.
     pub ids: Vec<FoundId>,
-    /// Whether it has a map or a nested block that is not empty.
-    has_members: bool,
 }
 
 impl KeyAttribute {
@@ -31,13 +29,7 @@ impl KeyAttribute {
         Self {
             ids: IdFinder::search_text(&text),
             texts: smallvec![("", text)],
-            has_members: false,
         }
-    }
-
-    /// Providers record an argument that is not set as null, as false or as an empty value.
-    pub(super) fn is_set(&self) -> bool {
-        self.has_members || self.texts("").any(|text| text != "false")
     }
 
     pub(super) fn texts(&self, nested_name: &str) -> impl Iterator<Item = &str> {
@@ -68,7 +60,6 @@ impl FromJson for KeyAttribute {
             let element = element.get().unwrap_or_default();
             all.texts.extend(element.texts);
             all.ids.extend(element.ids);
-            all.has_members |= element.has_members;
         }
         Ok(Some(all))
     }
@@ -94,7 +85,6 @@ impl FromJson for KeyAttribute {
             has_type |= key == DYNAMIC_TYPE;
             count += 1;
         }
-        all.has_members = count > 0;
         if has_type && count == 2 {
             all.texts.extend(dynamic);
         }

@@ -31,6 +31,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         GapReason::UnknownEndpoint => "its cluster, server or organization is unknown",
         GapReason::UnknownValue => "it depends on an unknown value",
         GapReason::MayReplace => "the next apply may replace it, and another stack needs it",
+        GapReason::UnconfirmedImport => "its import may not read all its arguments",
         GapReason::UnknownRead => "it may need an output that changes",
         GapReason::UnknownId | GapReason::HiddenParent => {
             "it may use an object that an apply removes"

@@ -190,6 +190,13 @@ fn describe_size(gap: &Gap) -> String {
             let resources = count_noun(gap.extent.resources, "resource");
             return format!("An apply may replace {resources} that other stacks need");
         }
+        GapReason::UnconfirmedImport => {
+            let stacks = join_briefly(gap.stacks.len(), &gap.stacks);
+            return format!(
+                "An import of {stacks} may not read {}, so the apply may replace its object",
+                causes("argument")
+            );
+        }
         GapReason::UnknownRead => {
             let readers = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(

@@ -15,7 +15,7 @@ impl Advisor<'_> {
         let remedy = match gap.reason {
             GapReason::NoState | GapReason::OldState => return self.advise_on_states(&gap.stacks),
             GapReason::UnknownUses | GapReason::UnknownReplacements => Remedy::RefreshChanged,
-            GapReason::MayReplace => Remedy::Plan,
+            GapReason::MayReplace | GapReason::UnconfirmedImport => Remedy::Plan,
             GapReason::UnknownRead => Remedy::CompareUses,
             GapReason::UnknownId => Remedy::SetArgument,
             GapReason::HiddenParent => Remedy::RevealName,

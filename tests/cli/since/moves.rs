@@ -77,13 +77,19 @@ fn the_gates_fail_until_the_command_has_written_the_blocks() {
 #[test]
 fn one_refused_move_keeps_all_files_as_they_are() {
     let repository = paste(TABLE);
-    repository.add_stack("keys", r#"resource "aws_key_pair" "ci" {}"#);
+    repository.add_stack("keys", r#"resource "aws_iam_access_key" "ci" {}"#);
     repository.import_state("keys", &[]);
-    store_states(&repository, &[("aws_key_pair.ci", json!({ "id": "ci" }))]);
+    store_states(
+        &repository,
+        &[("aws_iam_access_key.ci", json!({ "id": "ci" }))],
+    );
     repository.commit();
     let refused = repository.run("finish-move --write");
     assert_eq!(refused.code, Some(1));
-    assert!(refused.err.contains("aws_key_pair.ci: "), "{refused:?}");
+    assert!(
+        refused.err.contains("aws_iam_access_key.ci: "),
+        "{refused:?}"
+    );
     assert_eq!(repository.git("status --short"), "");
     assert_eq!(repository.run("finish-move orders --write").code, Some(0));
     assert!(repository.read("orders/pasted.tf").contains("import {"));

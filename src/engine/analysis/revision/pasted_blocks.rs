@@ -25,7 +25,8 @@ pub(super) fn find_added_signs(
     let mut added = AddedSigns::new();
     for stack in changed.iter().filter_map(|id| current.stacks.get_lazy(*id)) {
         let old = predecessors.get(&stack.id).map(|id| older.stacks.lazy(*id));
-        for sign in &stack.outline.move_signs.arriving {
+        let signs = stack.outline.move_signs.arriving.iter();
+        for sign in signs.filter(|sign| !sign.is_type()) {
             if old.is_none_or(|old| !has_sign(old, sign)) {
                 added.entry(*sign).or_default().insert(stack.id);
             }
@@ -58,7 +59,13 @@ impl OlderSnapshot {
         let pasted = BTreeSet::from_iter(signs.filter(|sign| {
             self.revision.added.contains_key(sign) && !has_sign(self.current.stacks.lazy(id), sign)
         }));
-        if pasted.is_empty() {
+        let from_here = self
+            .revision
+            .pasted
+            .iter()
+            .filter(|((from, _), _)| *from == id);
+        let equal = Vec::from_iter(from_here.flat_map(|(_, blocks)| blocks));
+        if pasted.is_empty() && equal.is_empty() {
             return Vec::new();
         }
         let blocks = rows::new_resources(old, &self.snapshot.registry)
@@ -67,9 +74,9 @@ impl OlderSnapshot {
             .arriving_signs()
             .into_iter()
             .map(|(sign, address)| (sign, address.clone()));
-        let resources = blocks
-            .chain(names)
-            .filter(|(sign, _)| pasted.contains(sign));
+        let resources = blocks.chain(names).filter(|(sign, address)| {
+            pasted.contains(sign) || equal.iter().any(|it| it.find_new_labels(address).is_some())
+        });
         resources.map(|(_, address)| address).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! Quick fixes: edits that resolve a finding.
 
 pub(super) mod forget_fix;
+pub(super) mod ignore_fix;
 pub(super) mod keep_fix;
 pub(super) mod key_uses;
 mod lister;

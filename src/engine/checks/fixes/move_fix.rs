@@ -101,9 +101,11 @@ impl<'a> DirectoryMove<'a> {
             self.add_parts_left_behind(found, &mut obstacles);
         }
         let ids = imports::find_ids(self, &mut obstacles);
+        let ignored = imports::find_ignored_arguments(self, &mut obstacles);
         let removals = removals::find_removals(self, &mut obstacles)?;
         obstacles.into_result()?;
         let mut edits = removals::write(self, removals)?;
+        edits.extend(ignored.into_edits());
         edits.extend(imports::write(self, &ids)?);
         Ok(edits)
     }
@@ -146,7 +148,9 @@ impl<'a> DirectoryMove<'a> {
                 let obstacle = match &object.arrival {
                     _ if object.is_destroyed => MoveObstacle::NotRemovable(found.from),
                     Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
-                    Arrival::Created(_) => MoveObstacle::NotImported(found.to),
+                    Arrival::Created(_) | Arrival::ImportedInPart => {
+                        MoveObstacle::NotImported(found.to)
+                    }
                     Arrival::Imported => continue,
                 };
                 obstacles.add(&object.new_address, obstacle);

@@ -63,6 +63,7 @@ impl Evaluation<'_> {
             };
             let mut written = reading.configured.digests.iter();
             ComparedValue {
+                path: argument.path,
                 change,
                 is_confirmed: change == ArgumentChange::Same
                     && written.any(|digest| recorded.iter().any(|it| it.matches(*digest))),
@@ -74,6 +75,7 @@ impl Evaluation<'_> {
 /// One result of [`Evaluation::compare_arguments`].
 #[derive(Clone, Copy)]
 pub(in crate::engine::plan) struct ComparedValue {
+    pub path: &'static str,
     pub change: ArgumentChange,
     /// Whether the block writes the value that the state has.
     pub is_confirmed: bool,

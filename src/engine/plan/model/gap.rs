@@ -54,6 +54,8 @@ pub(crate) enum GapReason {
     UnconfirmedDefault,
     /// The next apply may replace an object that another stack needs.
     MayReplace,
+    /// A block with a pending import sets an argument that the import may not read.
+    UnconfirmedImport,
     /// An apply removes or reshapes an output, and it is unknown whether a reader then fails.
     UnknownRead,
     /// An apply removes an object, and a new block of another stack may get its id from outside.
@@ -100,6 +102,7 @@ impl GapReason {
             | Self::UnknownEndpoint => "unknown-scope",
             Self::UnknownValue | Self::UnconfirmedDefault => "unknown-value",
             Self::MayReplace => "may-replace",
+            Self::UnconfirmedImport => "unconfirmed-import",
             Self::UnknownRead => "unknown-read",
             Self::UnknownId | Self::HiddenParent => "unknown-id",
             Self::InvalidTag => "invalid-tag",

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::identity::Address;
+use crate::identity::{Address, UnreadArgument};
 
 #[derive(Clone, Default, Debug)]
 pub(crate) struct PendingImports {
@@ -16,14 +16,32 @@ pub(crate) struct PendingImports {
 pub(crate) struct PendingImport {
     /// The text that names the object. `None` if it is unknown.
     pub id: Option<Arc<str>>,
-    /// Why the same apply replaces the imported object, as a clause after "because".
+    /// Why the block does not fit the imported object, so that the same apply replaces it. It is a
+    /// clause after "because".
     pub replacement: Option<String>,
+    pub risks: ImportRisks,
+}
+
+/// The arguments of one block that an import may not read, and that `ignore_changes` lacks.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct ImportRisks {
+    /// The worst comes first.
+    pub unread: Vec<UnreadUse>,
+    /// Nothing shows that they do harm, and no real import shows that they do not.
+    pub unconfirmed: Vec<&'static str>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UnreadUse {
+    pub argument: UnreadArgument,
+    /// Whether both the value and its harm are certain.
+    pub is_certain: bool,
 }
 
 impl PendingImports {
-    /// The imports whose object is destroyed at once, each with the cause.
-    pub(crate) fn replaced(&self) -> impl Iterator<Item = (&Address, &str)> {
+    /// The imports whose apply replaces the object or overwrites its secret.
+    pub(crate) fn harmful(&self) -> impl Iterator<Item = (&Address, &PendingImport)> {
         let imports = self.by_address.iter();
-        imports.filter_map(|(address, import)| Some((address, import.replacement.as_deref()?)))
+        imports.filter(|(_, it)| it.replacement.is_some() || !it.risks.unread.is_empty())
     }
 }

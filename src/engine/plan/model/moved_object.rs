@@ -1,9 +1,10 @@
 //! An object that one stack gives up, and that another stack starts to declare.
 
-use crate::identity::{Address, ImportRefusal, OnConflict, ResourceType};
+use crate::identity::{Address, ImportRefusal, OnConflict};
 use crate::inputs::project::RowId;
 
 use super::doubt::Doubt;
+use super::imports::ImportRisks;
 
 #[derive(Clone, Debug)]
 pub(crate) struct MovedObject {
@@ -19,6 +20,31 @@ pub(crate) struct MovedObject {
     pub import_id: Result<String, ImportRefusal>,
     /// The reason why the new block may lack the instance, or give it another name.
     pub doubt: Option<Doubt>,
+    pub mismatch: Option<Mismatch>,
+    /// The risks of its import, also if that is not written yet.
+    pub risks: ImportRisks,
+    /// `None` if a new object is as good as the old one.
+    pub loss: Option<Loss>,
+}
+
+/// The reason why a pasted block cannot import its object.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Mismatch {
+    /// The same text gives another name, region or replacing argument in the new stack.
+    OtherValues,
+    /// Several blocks have the same text, and all have new labels.
+    EqualBlocks,
+}
+
+/// The part of an object that a new one lacks.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Loss {
+    /// Its data, or the means to decrypt the data of other objects.
+    Data,
+    /// Has the words for it, such as "its messages".
+    Content(&'static str),
+    /// The value of an argument that Terraform does not compare, so that it may be set by hand.
+    OutsideValue(Box<str>),
 }
 
 /// The action of the new stack on a moved object.
@@ -27,6 +53,8 @@ pub(crate) enum Arrival {
     /// Has the result of the creation while the old object exists, if that is known.
     Created(Option<OnConflict>),
     Imported,
+    /// The apply imports the object, but the block has [unread arguments](ImportRisks::unread).
+    ImportedInPart,
     /// The apply imports the object and replaces it. Has the cause, as a clause after "because".
     Replaced(String),
 }
@@ -38,6 +66,8 @@ pub(crate) enum MoveEvidence {
     Company,
     /// It has the old address, and no recorded argument differs.
     Address,
+    /// Its block has the text of the old one, or a recorded value that few objects share.
+    Arguments,
     /// It has the recorded name.
     Name,
     /// It has the id of the object, or fills its slot. Only this is a proof.
@@ -60,6 +90,11 @@ impl MovedObject {
     }
 
     pub(crate) fn is_irreplaceable(&self) -> bool {
-        ResourceType::find(&self.new_address.resource_type).is_irreplaceable()
+        self.loss.is_some()
+    }
+
+    /// Whether the new stack has an `import` block that names the object.
+    pub(crate) fn has_import(&self) -> bool {
+        matches!(self.arrival, Arrival::Imported | Arrival::ImportedInPart)
     }
 }

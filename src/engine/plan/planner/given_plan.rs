@@ -27,6 +27,11 @@ impl Planner<'_> {
                     .push(self.reader.resource_config(id, &row.address, Some(at)));
             }
         }
+        for entry in saved.changes.iter().filter(|entry| entry.is_import) {
+            if let Some(import) = plan.imports.by_address.get_mut(&entry.address) {
+                self.add_planned_risks(entry, import);
+            }
+        }
         plan.successors = self.narrow_successors(plan.successors);
         plan
     }

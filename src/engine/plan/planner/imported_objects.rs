@@ -202,29 +202,20 @@ impl Planner<'_> {
             .without_defaults
             .argument(&resource, argument)
             .to_visible_text()?;
-        let differs = behavior.is_scope_id(&scope) && *scope != *behavior.recorded_scope(row)?;
+        let differs = behavior.is_scope_id(&scope) && *scope != *row.object_scope()?;
         (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
     }
 
     /// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
     pub(super) fn generates_new_values(&self, address: &Address) -> bool {
-        let arguments = &ResourceType::find(&address.resource_type).generated_with;
-        if arguments.is_empty() {
+        if !ResourceType::find(&address.resource_type).is_generated {
             return false;
         }
         if self.stack.imports_of(address).is_empty() {
             return true;
         }
-        let Some(resource) = self.evaluation.resource_at(address) else {
-            return false;
-        };
-        arguments.iter().any(|(name, imported)| {
-            let value = self.evaluation.argument(&resource, name);
-            value.is_known()
-                && !value.is_null()
-                && (imported.is_none() || value.to_visible_text().as_deref() != *imported)
-                && !resource.block.may_ignore_path(name)
-        })
+        let risks = self.find_import_risks(address, None);
+        risks.unread.iter().any(|used| used.is_certain)
     }
 
     /// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is

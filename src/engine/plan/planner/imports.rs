@@ -51,6 +51,7 @@ impl<'a> Planner<'a> {
                 };
                 // If the id is only a name, the arguments of the resource may still decide its identity.
                 let pending = plan.imports.by_address.entry(address.clone()).or_default();
+                pending.risks = self.find_import_risks(&address, None);
                 let Some(object) = self.read_imported_object(&import, &repetition, &address) else {
                     continue;
                 };

@@ -1,11 +1,14 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
+use ipnet::IpNet;
+
 use crate::engine::plan::planner::Planner;
 use crate::engine::plan::planner::ids::{NameProof, compare_id};
-use crate::identity::naming::{id_has_name, is_name_argument};
+use crate::identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
 use crate::identity::overlap::OverlapType;
 use crate::identity::replacement::ArgumentChange;
 use crate::identity::{Address, ResourceType, StateRow};
+use crate::language::eval::Value;
 
 /// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
 const MAX_PAIRS: usize = 20_000;
@@ -15,6 +18,8 @@ const MAX_PAIRS: usize = 20_000;
 pub(super) struct Likeness {
     /// Whether an argument has the recorded name of the object.
     pub(super) is_named: bool,
+    /// Whether it has the prefix of the recorded name, or the recorded range of addresses.
+    has_rare_value: bool,
     equal_arguments: usize,
     has_same_label: bool,
     has_same_key: bool,
@@ -38,9 +43,15 @@ impl Likeness {
         }
     }
 
+    /// Whether an unrelated object of the type would hardly fit as well.
+    pub(super) fn is_distinct(&self) -> bool {
+        self.is_named || self.has_rare_value
+    }
+
     /// Adds the signs that the arguments of a resource give.
     pub(super) fn add(&mut self, other: Self) {
         self.is_named |= other.is_named;
+        self.has_rare_value |= other.has_rare_value;
         self.equal_arguments += other.equal_arguments;
         self.has_unknown_name |= other.has_unknown_name;
     }
@@ -63,12 +74,15 @@ impl Planner<'_> {
         if id_change.is_some() || replacing.any(|it| it.change == ArgumentChange::Replaces) {
             return None;
         }
-        let confirmed = likely.compare_arguments(&block, row);
-        let mut likeness = Likeness {
-            equal_arguments: confirmed.filter(|it| it.is_confirmed).count(),
-            ..Likeness::default()
-        };
-        for (argument, recorded) in ResourceType::find(&new.resource_type).recorded_arguments(row) {
+        let mut likeness = Likeness::default();
+        for compared in likely.compare_arguments(&block, row) {
+            likeness.equal_arguments += usize::from(compared.is_confirmed);
+            likeness.has_rare_value |=
+                compared.is_confirmed && is_ip_range(&likely.argument_at(&block, compared.path));
+        }
+        let known = ResourceType::find(&new.resource_type);
+        let names = known.recorded_names(row);
+        for (argument, recorded) in known.recorded_arguments(row) {
             let is_name = is_name_argument(
                 &new.resource_type,
                 argument.rsplit('.').next().unwrap_or(argument),
@@ -76,7 +90,12 @@ impl Planner<'_> {
             let prefix = format!("{argument}_prefix");
             let has_prefix = is_name && likely.argument_at(&block, argument).is_null();
             let source = if has_prefix { &prefix } else { argument };
+            let in_id = names.iter().find(|name| name.argument == argument);
             let fits = |text: &str| match recorded {
+                // The id of a database has its name in lower case, so it can only confirm a name.
+                None if !has_prefix && in_id.is_some_and(|it| id_has_name(it.text, text)) => {
+                    Some(true)
+                }
                 Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
                 Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
                 None if has_prefix => None,
@@ -94,7 +113,12 @@ impl Planner<'_> {
                 .and_then(|text| fits(&text))
             {
                 Some(true) if is_name && !has_prefix => likeness.is_named = true,
-                Some(true) => likeness.equal_arguments += 1,
+                Some(true) => {
+                    likeness.equal_arguments += 1;
+                    likeness.has_rare_value |= is_ip_range(&value)
+                        || has_prefix
+                            && recorded.is_some_and(|name| is_generated_from(name, &value));
+                }
                 Some(false) if is_certain => return None,
                 Some(false) => likeness.has_unknown_name = true,
                 None => {
@@ -104,6 +128,21 @@ impl Planner<'_> {
         }
         Some(likeness)
     }
+}
+
+fn is_ip_range(value: &Value) -> bool {
+    let first = value.elements().first().unwrap_or(value);
+    let range = first.as_text().and_then(|text| text.parse::<IpNet>().ok());
+    // Each route and rule can have `0.0.0.0/0`.
+    range.is_some_and(|range| range.prefix_len() > 0)
+}
+
+/// Whether a provider has made a name from this prefix. `logs-` is also the start of written names.
+fn is_generated_from(name: &str, prefix: &Value) -> bool {
+    let suffix = prefix.as_text().and_then(|text| name.strip_prefix(text));
+    suffix.is_some_and(|it| {
+        it.len() >= GENERATED_DIGITS && it.bytes().all(|it| it.is_ascii_hexdigit())
+    })
 }
 
 /// The new item that an old one became.

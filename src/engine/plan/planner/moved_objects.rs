@@ -1,18 +1,21 @@
 //! Pairs the objects that one stack gives up with the new resources of another stack.
 
 mod comparison;
+mod loss;
+mod renamed_blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::model::{Action, Doubt, MovedObject, Stack};
+use crate::engine::plan::model::{
+    Action, Doubt, Mismatch, MoveEvidence, MovedObject, PastedBlock, Stack,
+};
 use crate::engine::plan::move_signs::{MoveSign, first_unread_call};
 use crate::identity::Address;
 use crate::inputs::project::{NodeId, RowId};
 
 use super::Planner;
-use super::likeness::{Pairing, pair};
 
 /// The search between two stacks. Each planner belongs to the stack beside it.
 struct MoveSearch<'a, 'old, 'new> {
@@ -35,6 +38,7 @@ impl Planner<'_> {
         new: &Stack,
         old: &Stack,
         old_planner: Option<&Planner>,
+        pasted: &[PastedBlock],
     ) -> Vec<MovedObject> {
         let free = self.list_new_resources(new);
         let created = free
@@ -58,11 +62,15 @@ impl Planner<'_> {
             found: BTreeMap::new(),
         };
         search.pair_by_signs();
-        let refuted = search.pair_by_address();
+        let mut refuted = search.pair_by_address();
+        search.pair_by_values();
+        refuted.extend(search.pair_pasted_blocks(pasted));
+        refuted.retain(|row| !search.found.contains_key(row));
         search.drop_contents_of(refuted);
         search.pair_in_renamed_calls();
         search.pair_renamed_settings();
-        search.found.into_values().collect()
+        let found = std::mem::take(&mut search.found).into_values();
+        found.map(|object| search.add_harm(object)).collect()
     }
 
     /// The resources that the next apply creates or imports, each with its row if it has one.
@@ -194,12 +202,18 @@ impl MoveSearch<'_, '_, '_> {
             let records = refuted.drain(..).filter_map(|row| self.old.record(row));
             let ids = FxHashSet::from_iter(records.flat_map(|record| record.row.own_ids()));
             self.found.retain(|row, object| {
-                let stays =
-                    object.is_certain() || !self.old.used_ids(*row).any(|id| ids.contains(&id));
-                if !stays {
-                    refuted.push(*row);
+                if object.is_certain() || !self.old.used_ids(*row).any(|id| ids.contains(&id)) {
+                    return true;
                 }
-                stays
+                // A new network does not make the loss of a pasted database intended.
+                if object.evidence >= MoveEvidence::Arguments
+                    && self.new_planner.find_loss(&object.new_address).is_some()
+                {
+                    object.mismatch = Some(Mismatch::OtherValues);
+                    return true;
+                }
+                refuted.push(*row);
+                false
             });
         }
     }
@@ -233,34 +247,6 @@ impl MoveSearch<'_, '_, '_> {
                     None,
                 );
                 break;
-            }
-        }
-    }
-
-    /// Pairs the remaining parts of the moved objects, which the user may have given new labels.
-    fn pair_renamed_settings(&mut self) {
-        let (old, mut by_type) = (self.old, BTreeMap::<&str, Vec<RowId>>::new());
-        for row in old.destroyed_parts(&self.found.keys().copied().collect()) {
-            by_type
-                .entry(&old.address(row).resource_type)
-                .or_default()
-                .push(row);
-        }
-        for (resource_type, rows) in by_type {
-            let free = self
-                .free
-                .keys()
-                .filter(|address| address.resource_type == resource_type);
-            let free = Vec::from_iter(free.cloned());
-            let pairings = pair(&rows, &free, |row, address| {
-                self.compare(*row, address, None)?;
-                self.new_planner
-                    .compare_arguments(&old.record(*row)?.row, address)
-            });
-            for (row, pairing) in rows.into_iter().zip(pairings) {
-                if let Pairing::One(address, _) = pairing {
-                    self.try_pair(row, address, None);
-                }
             }
         }
     }

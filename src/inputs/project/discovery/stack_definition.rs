@@ -79,9 +79,13 @@ impl StackDefinition {
     /// The cached state, if the directory of the stack is gone or has no configuration. `refresh`
     /// can never update it.
     pub(crate) fn orphaned_copy(&self) -> Option<&StackState> {
-        let is_gone = self.root_module.is_none() && self.origin.directory().is_some();
-        let state = self.local_state().filter(|_| is_gone)?;
+        let state = self.local_state().filter(|_| self.has_only_state())?;
         state.file.cached_at.is_some().then_some(state)
+    }
+
+    /// Whether the directory of the stack is gone, or has no configuration.
+    pub(crate) fn has_only_state(&self) -> bool {
+        self.root_module.is_none() && self.origin.directory().is_some()
     }
 
     /// Whether its directory has further stacks.

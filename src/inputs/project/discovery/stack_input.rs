@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::base::files::{FileBoundary, Overlay, ReadLog};
 use crate::base::text::Span;
 use crate::identity::Address;
+use crate::identity::ProviderRules;
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
 use crate::inputs::project::{
     AddressOutputs, Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates,
@@ -89,6 +90,21 @@ impl StackInput {
             .flat_map(|it| it.required_versions());
         required.any(|constraint| allows_only_older(constraint, &format!("{major}.{minor}.0")))
             || self.read_tool().is_some_and(|it| it.is_older_than(version))
+    }
+
+    /// Whether the lock file or `required_providers` rules out this version and all later ones.
+    pub(crate) fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
+        let toolchain = self.read_toolchain();
+        let locked = (toolchain.providers.iter()).filter(|it| rules.has_source(&it.provider));
+        let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
+        let required = nodes.filter_map(|node| node.module.provider_version(rules.name));
+        let mut constraints = locked.map(|it| &*it.version).chain(required);
+        constraints.any(|constraint| allows_only_older(constraint, version))
+    }
+
+    /// Whether a resource without a row certainly is not applied yet.
+    pub(crate) fn knows_all_rows(&self) -> bool {
+        self.plan.is_some() || self.local_state().is_some() || self.is_never_applied()
     }
 
     pub(crate) fn read_toolchain(&self) -> Toolchain {

@@ -1,10 +1,12 @@
-//! The `import` blocks of a move.
+//! The `import` blocks of a move, and the `ignore_changes` that they need.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::text::join_with;
 use crate::base::text::secrets::is_secret_name;
 use crate::engine::checks::Edit;
-use crate::engine::plan::{Arrival, Doubt, MovedObject, PlacementMatch, Stack};
+use crate::engine::checks::fixes::ignore_fix::IgnoredArguments;
+use crate::engine::plan::{Arrival, Doubt, Mismatch, MovedObject, PlacementMatch, Stack};
 use crate::identity::Address;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StackId};
 use crate::language::syntax::string_literal;
@@ -23,11 +25,7 @@ pub(super) type ImportIds<'a> = BTreeMap<&'a Address, BTreeMap<StackId, String>>
 pub(super) fn find_ids<'a>(all: &DirectoryMove<'a>, obstacles: &mut Obstacles) -> ImportIds<'a> {
     let mut ids = ImportIds::new();
     for found in &all.moves {
-        for object in found
-            .objects
-            .iter()
-            .filter(|it| it.arrival != Arrival::Imported)
-        {
+        for object in found.objects.iter().filter(|it| !it.has_import()) {
             match find_id(found.to, object) {
                 Ok(id) => {
                     _ = ids
@@ -49,6 +47,11 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
     if object.placement >= PlacementMatch::Unlikely {
         return Err(MoveObstacle::OtherPlacement(new));
     }
+    match object.mismatch {
+        Some(Mismatch::OtherValues) => return Err(MoveObstacle::OtherValues(new)),
+        Some(Mismatch::EqualBlocks) => return Err(MoveObstacle::EqualBlocks),
+        None => {}
+    }
     match &object.doubt {
         // At worst the apply replaces the object, as it would without the import.
         Some(Doubt::UnknownName(_)) if !object.is_irreplaceable() => {}
@@ -57,6 +60,41 @@ fn find_id(new: StackId, object: &MovedObject) -> Result<String, MoveObstacle> {
         None => {}
     }
     object.import_id.clone().map_err(MoveObstacle::NoImportId)
+}
+
+/// The arguments of the moved blocks that an import does not read.
+pub(super) fn find_ignored_arguments<'a>(
+    all: &DirectoryMove<'a>,
+    obstacles: &mut Obstacles,
+) -> IgnoredArguments<'a> {
+    let mut ignored = IgnoredArguments::default();
+    for found in &all.moves {
+        let stack = &all.snapshot.stacks[found.to];
+        for object in &found.objects {
+            let address = &object.new_address;
+            if let Err(refusal) = ignored.add(all.snapshot, stack, address, &object.risks.unread) {
+                obstacles.add(address, MoveObstacle::Unread(refusal));
+            }
+        }
+    }
+    ignored
+}
+
+/// The comment above each import whose block has arguments that no real import has confirmed.
+fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, String> {
+    let mut paths = BTreeMap::<_, BTreeSet<_>>::new();
+    for object in all.moves.iter().flat_map(|found| &found.objects) {
+        for path in &object.risks.unconfirmed {
+            let quoted = format!("`{path}`");
+            paths.entry(&object.new_address).or_default().insert(quoted);
+        }
+    }
+    let comments = paths.into_iter().map(|(address, paths)| {
+        let paths = join_with("and", paths);
+        let text = format!("# Check the plan: it is not confirmed that an import reads {paths}.\n");
+        (address, text)
+    });
+    comments.collect()
 }
 
 /// `None` if no block is missing.
@@ -80,13 +118,17 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
             "these `import` blocks; they need version 1.5, and 1.7 with `for_each`",
         ));
     }
-    let blocks = Vec::from_iter(ids.iter().map(|(address, by_stack)| match &selector {
-        Some(selector) => selector.import_block(address, by_stack),
-        None => format!(
-            "import {{\n  to = {address}\n  id = {}\n}}",
-            string_literal(&by_stack[&new.id])
-        ),
-    }));
+    let (mut comments, mut blocks) = (describe_unconfirmed(all), Vec::new());
+    for (address, by_stack) in ids {
+        let block = match &selector {
+            Some(selector) => selector.import_block(address, by_stack),
+            None => format!(
+                "import {{\n  to = {address}\n  id = {}\n}}",
+                string_literal(&by_stack[&new.id])
+            ),
+        };
+        blocks.push(comments.remove(address).unwrap_or_default() + &block);
+    }
     let pasted = snapshot.declaration_locations(new.id, first);
     let target = BlockTarget::find(snapshot, new, pasted.first().map(|it| &*it.path))?;
     Ok(Some(target.append("moved_in", &blocks.join("\n\n"))))

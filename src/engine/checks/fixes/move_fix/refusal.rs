@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::base::text::join_briefly;
+use crate::engine::checks::fixes::ignore_fix::IgnoreRefusal;
 use crate::engine::checks::fixes::trial::TrialFailure;
 use crate::engine::plan::Doubt;
 use crate::identity::{Address, ImportRefusal};
@@ -41,6 +42,16 @@ pub(crate) enum MoveRefusal {
 pub(super) enum MoveObstacle {
     #[error(transparent)]
     NoImportId(ImportRefusal),
+    #[error(transparent)]
+    Unread(IgnoreRefusal),
+    #[error(
+        "its block has the old text, but in {0} that gives another name or another replacing argument; write the recorded values into the block"
+    )]
+    OtherValues(StackId),
+    #[error(
+        "several blocks are equal and have new labels, so their objects may be mixed up; paste them under their old labels, or write the imports yourself"
+    )]
+    EqualBlocks,
     #[error("the apply would replace the imported object, because {0}")]
     Replaced(String),
     #[error("{0}{remedy}", remedy = .0.remedy(*.1).map_or(String::new(), |it| format!("; {it}")))]

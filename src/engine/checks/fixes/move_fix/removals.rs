@@ -60,6 +60,7 @@ fn unprotected_rows(all: &DirectoryMove) -> impl Iterator<Item = RowRef> {
     let rows = all
         .moves
         .iter()
+        .filter(|found| !found.is_merge)
         .flat_map(|found| found.objects.iter().map(|it| found.old_row(it)));
     rows.filter(|at| {
         let row = all.snapshot.row(*at);

@@ -42,7 +42,10 @@ pub(super) fn check(
         let is_worse = |party| worst.get(&party_key(after, &conflict, party)) < Some(&harm);
         let rows = conflict.parties().filter_map(RowOrStack::row);
         let mut edited = rows.filter(|row| diff.stacks.contains(&row.stack));
-        if conflict.parties().any(is_worse) && !edited.any(|row| is_revealed(before, after, row)) {
+        if conflict.parties().any(is_worse)
+            && !is_merge(after, &conflict)
+            && !edited.any(|row| is_revealed(before, after, row))
+        {
             return Err(describe_harm(after, harm, &conflict));
         }
     }
@@ -53,6 +56,15 @@ fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conf
     let users = snapshot.find_configured_users(keys);
     let conflicts = keys.iter().flat_map(|key| snapshot.conflicts(key, &users));
     conflicts.filter_map(|it| Some((it.harm?, it))).collect()
+}
+
+/// Whether a stack imports an object of a deleted stack, whose state no apply can change.
+fn is_merge(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    let mut merges = snapshot.stack_moves().iter().filter(|it| it.is_merge);
+    merges.any(|found| {
+        let stacks = BTreeSet::from_iter(conflict.parties().map(|party| party.stack));
+        stacks == BTreeSet::from([found.from, found.to])
+    })
 }
 
 fn party_key(snapshot: &Snapshot, conflict: &Conflict, party: RowOrStack) -> PartyKey {

@@ -5,7 +5,11 @@
 //! `destroy = false`, and the new stack an `import` block. The quick fix "Finish the move" and
 //! `gantrycd-ls finish-move` write both.
 //!
-//! One move has one finding in each stack. Without a loss of data or a failing apply, it is only
+//! An import does not read every argument. If the block sets one such as `snapshot_identifier` or
+//! `value_wo_version`, the apply replaces the object or overwrites its secret. The check reports that
+//! for each pending import, and the fix adds the argument to `ignore_changes`.
+//!
+//! One move has one finding in each stack. Without a loss or a failing apply, it is only
 //! information. To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
 //! [Move a resource](../guide/move-a-resource.md) has all steps.
 //!
@@ -52,8 +56,10 @@
 //! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices
 //! ```
 
+mod harmful_imports;
+mod import_harm;
+mod merged_stacks;
 mod problem;
-mod replaced_imports;
 #[cfg(test)]
 mod tests;
 
@@ -68,7 +74,7 @@ use crate::engine::plan::{Arrival, MovedObject};
 use crate::inputs::project::StackId;
 
 use super::harm_wording::describe_change;
-use problem::{MoveOutcome, MoveProblem};
+use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {
     code: UNFINISHED_MOVE,
@@ -78,19 +84,16 @@ pub(crate) const CHECK: Check = Check {
     fixes,
 };
 
-const FIX_HELP: &str = "keep the object with `removed` and `import` blocks: take the quick fix \
-                        \"Finish the move\", or run `gantrycd-ls finish-move`";
-
-const REPLACEMENT_HELP: &str = "give the block the values that the imported object has";
-
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut findings = replaced_imports::findings(snapshot);
+    let mut findings = harmful_imports::findings(snapshot);
+    findings.extend(merged_stacks::findings(snapshot));
     for found in snapshot.stack_moves() {
         let objects = found
             .objects
             .iter()
             .filter(|it| !has_other_finding(snapshot, found, it));
-        let mut problems = Vec::from_iter(objects.filter_map(|it| MoveProblem::new(found, it)));
+        let mut problems =
+            Vec::from_iter(objects.filter_map(|it| MoveProblem::new(snapshot, found, it)));
         problems.sort_by_key(|problem| Reverse(problem.rank()));
         let Some(worst) = problems.first() else {
             continue;
@@ -104,7 +107,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         };
         // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
-        findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
+        if !found.is_merge {
+            findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
+        }
         let in_new = problems
             .iter()
             .min_by_key(|it| Reverse(it.severity_in(found.to)));
@@ -114,10 +119,12 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let Some(&ConflictSubject::Move { from, to, .. }) =
-        finding.conflict.as_ref().map(|it| &it.subject)
-    else {
-        return Vec::new();
+    let (from, to) = match finding.conflict.as_ref().map(|it| &it.subject) {
+        Some(&ConflictSubject::Move { from, to, .. }) => (from, to),
+        Some(ConflictSubject::ReplacedImport) => {
+            return Vec::from_iter(harmful_imports::fix(snapshot, finding));
+        }
+        _ => return Vec::new(),
     };
     let moves = snapshot
         .stack_moves()
@@ -160,7 +167,12 @@ impl MoveReport<'_> {
             .into_iter()
             .next();
         let new = new.or_else(|| snapshot.target_location(*to))?;
-        let (old_label, new_label) = (describe_change(snapshot, row), main.describe_arrival());
+        let old_label = if self.found.is_merge {
+            format!("the state of {from} has {}", snapshot.address(row))
+        } else {
+            describe_change(snapshot, row)
+        };
+        let new_label = main.describe_arrival();
         let (finding, party) = if stack == *from {
             (
                 CHECK
@@ -191,6 +203,7 @@ impl MoveReport<'_> {
         });
         let finding = finding
             .with_severity(main.severity_in(stack))
+            .with_notes(main.describe_harm(snapshot))
             .with_notes(main.describe_doubts())
             .with_notes(others);
         let mut finding =
@@ -201,9 +214,11 @@ impl MoveReport<'_> {
     }
 
     fn advise(&self, finding: Finding, main: &MoveProblem) -> Finding {
+        if let Some(harm) = main.import_harm().filter(|_| !main.object.is_destroyed) {
+            return finding.with_help(harm.help());
+        }
         match &self.refusal {
-            _ if main.outcome == MoveOutcome::Replaced => finding.with_help(REPLACEMENT_HELP),
-            None => finding.with_help(FIX_HELP),
+            None => finding.with_help(self.describe_fix()),
             // An import that the user writes could do the harm that the fix refuses.
             Some(refusal) => finding
                 .with_note(format!("no fix can finish the move: {refusal}"))
@@ -211,6 +226,23 @@ impl MoveReport<'_> {
                     "mend that cause, or put the block back into {} before any apply",
                     self.found.from
                 )),
+        }
+    }
+
+    fn describe_fix(&self) -> String {
+        let blocks = if self.found.is_merge {
+            "`import` blocks"
+        } else {
+            "`removed` and `import` blocks"
+        };
+        match self.snapshot.revision_name() {
+            Some(revision) if self.found.needs_revision => format!(
+                "keep the object with {blocks}: run `gantrycd-ls finish-move --since {revision}`"
+            ),
+            _ => format!(
+                "keep the object with {blocks}: take the quick fix \"Finish the move\", or run \
+                 `gantrycd-ls finish-move`"
+            ),
         }
     }
 

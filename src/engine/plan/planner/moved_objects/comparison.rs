@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use crate::engine::plan::model::{
-    Action, Arrival, Doubt, MoveEvidence, MovedObject, OverlapUse, PendingImport, PlacementMatch,
-    Stack, overlap_uses_of_row,
+    Action, Arrival, Doubt, ImportRisks, MoveEvidence, MovedObject, OverlapUse, PendingImport,
+    PlacementMatch, Stack, overlap_uses_of_row,
 };
 use crate::engine::plan::move_signs::MoveSign;
 use crate::engine::plan::planner::Planner;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::stand_in::has_stand_in;
-use crate::identity::template::{KeyValues, at_path, split_path, unknown};
+use crate::identity::template::{at_path, split_path, unknown};
 use crate::identity::{
-    Address, IdOrigin, ImportRefusal, OnConflict, PlacementPart, ProviderRules, ResourceType,
-    StateRow,
+    Address, IdOrigin, ImportEffects, ImportRefusal, OnConflict, PlacementPart, ProviderRules,
+    ResourceType, StateRow,
 };
 use crate::inputs::project::RowId;
 
@@ -29,7 +29,7 @@ impl MoveSearch<'_, '_, '_> {
     ) -> Option<MovedObject> {
         let (planner, recorded) = (self.new_planner, &self.old.record(row)?.row);
         let new_row = self.free.get(address).copied().flatten();
-        let placement @ [scope, region] = [PlacementPart::Account, PlacementPart::Region]
+        let placement @ [scope, _] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
         let has_id = matches!(sign, Some(MoveSign::Id(_)));
         let is_name_open =
@@ -47,7 +47,7 @@ impl MoveSearch<'_, '_, '_> {
             Some(MoveSign::ImportId(_)) => MoveEvidence::Name,
             _ if is_name_open => MoveEvidence::Address,
             _ if self.has_other_keys(row, new_row) => return None,
-            Some(MoveSign::Name(_) | MoveSign::Block(_)) | None => {
+            Some(MoveSign::Name(_) | MoveSign::Block(_) | MoveSign::Type(_)) | None => {
                 let likeness = planner.compare_arguments(recorded, address)?;
                 if likeness.has_unknown_name {
                     doubt = Some(Doubt::UnknownName(address.to_string().into()));
@@ -65,19 +65,54 @@ impl MoveSearch<'_, '_, '_> {
             evidence = MoveEvidence::Company;
         }
         Some(MovedObject {
-            old_row: row,
-            is_destroyed: self.old.rows[row].change.action != Action::Forget,
-            new_address: address.clone(),
-            arrival: self.find_arrival(recorded, address, new_row),
-            evidence,
-            placement: if region == PlacementMatch::Different {
-                region
-            } else {
-                scope
-            },
-            import_id: planner.find_import_id(recorded, address),
             doubt,
+            ..self.describe_pair(row, recorded, address, evidence)
         })
+    }
+
+    /// A row and a new resource as one object. [`Self::add_harm`] completes it.
+    pub(super) fn describe_pair(
+        &self,
+        row: RowId,
+        recorded: &StateRow,
+        address: &Address,
+        evidence: MoveEvidence,
+    ) -> MovedObject {
+        let placement = match self.compare_placement(recorded, address, PlacementPart::Region) {
+            PlacementMatch::Different => PlacementMatch::Different,
+            _ => self.compare_placement(recorded, address, PlacementPart::Account),
+        };
+        MovedObject {
+            old_row: row,
+            is_destroyed: self.old.rows[row].change.action != Action::Forget
+                && !self.old.has_only_state(),
+            new_address: address.clone(),
+            arrival: self.find_arrival(recorded, address),
+            evidence,
+            placement,
+            import_id: self.new_planner.find_import_id(recorded, address),
+            doubt: None,
+            mismatch: None,
+            risks: ImportRisks::default(),
+            loss: None,
+        }
+    }
+
+    /// Adds the results that do not decide whether a row and a resource are a pair.
+    pub(super) fn add_harm(&self, mut object: MovedObject) -> MovedObject {
+        let (planner, address) = (self.new_planner, &object.new_address);
+        object.loss = planner.find_loss(address);
+        object.risks = match self.new.imports.by_address.get(address) {
+            Some(import) if self.new.plan.is_some() => import.risks.clone(),
+            _ => {
+                let record = self.old.record(object.old_row);
+                planner.find_import_risks(address, record.map(|it| &it.row))
+            }
+        };
+        if object.arrival == Arrival::Imported && !object.risks.unread.is_empty() {
+            object.arrival = Arrival::ImportedInPart;
+        }
+        object
     }
 
     /// Whether the new block can stand for the object, whatever name it gives: it ignores its name, or
@@ -157,7 +192,7 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    fn compare_placement(
+    pub(super) fn compare_placement(
         &self,
         row: &StateRow,
         address: &Address,
@@ -165,7 +200,7 @@ impl MoveSearch<'_, '_, '_> {
     ) -> PlacementMatch {
         let behavior = ProviderRules::for_type(&address.resource_type).behavior;
         let recorded = match part {
-            PlacementPart::Account => behavior.recorded_scope(row),
+            PlacementPart::Account => row.object_scope(),
             _ => behavior.recorded_placement(row, part),
         };
         // A project is its own scope, whichever one its provider has.
@@ -174,6 +209,12 @@ impl MoveSearch<'_, '_, '_> {
         }
         let (old, mismatch) = match recorded.filter(|text| !has_stand_in(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
+            // The old block is gone, and has probably set the same value.
+            None if self.new_planner.own_placement(address, part).is_some()
+                && part == PlacementPart::Account =>
+            {
+                return PlacementMatch::Unknown;
+            }
             None => {
                 let usual = self
                     .old_planner
@@ -189,12 +230,7 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    fn find_arrival(
-        &self,
-        recorded: &StateRow,
-        address: &Address,
-        new_row: Option<RowId>,
-    ) -> Arrival {
+    fn find_arrival(&self, recorded: &StateRow, address: &Address) -> Arrival {
         let imports = &self.new.imports;
         match imports.by_address.get(address) {
             Some(PendingImport {
@@ -213,6 +249,7 @@ impl MoveSearch<'_, '_, '_> {
                 Arrival::Imported
             }
             None => {
+                let new_row = self.free.get(address).copied().flatten();
                 let of_row = new_row.and_then(|row| find_conflict(self.new, row));
                 Arrival::Created(of_row.or_else(|| self.new_planner.on_conflict(address)))
             }
@@ -269,20 +306,19 @@ impl Planner<'_> {
             self.without_defaults,
             self.without_defaults.resource_at(address),
         );
-        let known = ResourceType::find(&address.resource_type);
         let id = row.import_id_for_block(&|path| {
-            let is_ignored = block
-                .as_ref()
-                .is_some_and(|it| it.block.may_ignore_path(path));
-            if is_ignored && known.is_import_replaced_with(path) {
-                return KeyValues::new();
-            }
             let (name, rest) = split_path(path);
             let value = block
                 .as_ref()
                 .map(|it| evaluation.argument_or_blocks(it, name));
             value.map_or_else(unknown, |value| at_path(&value, rest))
         })?;
+        let rules = ProviderRules::for_type(&address.resource_type);
+        if let Some(version) = ImportEffects::find(&address.resource_type).and_then(|it| it.since)
+            && self.stack.needs_provider_older_than(rules, version)
+        {
+            return Err(ImportRefusal::OldProvider(version));
+        }
         Ok(match self.find_import_region(address) {
             Some(region) => format!("{id}@{region}"),
             None => id,

@@ -1,17 +1,19 @@
 //! The result of the next applies for one moved object, with its severity and its words.
 
-use crate::engine::analysis::StackMove;
+use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::checks::Severity;
-use crate::engine::claims::Harm;
+use crate::engine::claims::{Harm, RowRef};
 use crate::engine::plan::{
-    Arrival, MoveEvidence, MovedObject, OnConflict, PlacementMatch, object_noun,
+    Arrival, Loss, Mismatch, MoveEvidence, MovedObject, OnConflict, PlacementMatch, object_noun,
 };
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
 
+use super::import_harm::ImportHarm;
+
 /// The mildest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum MoveOutcome {
+enum MoveOutcome {
     /// The old stack forgets the object, and the creation adopts it.
     Adopted,
     /// The old stack forgets the object, and the creation fails or gives a second one.
@@ -22,33 +24,55 @@ pub(super) enum MoveOutcome {
     Recreated,
     /// The old stack destroys the object that the new stack imports.
     Destroyed,
-    /// The new stack imports the object, and replaces it.
+    /// The new stack imports the object, and replaces it or overwrites its secret.
     Replaced,
 }
 
 pub(super) struct MoveProblem<'a> {
     found: &'a StackMove,
     pub object: &'a MovedObject,
-    pub outcome: MoveOutcome,
+    outcome: MoveOutcome,
+    /// A resource of another stack that makes the cloud refuse to delete the object.
+    holder: Option<RowRef>,
+    /// Whether other stacks use the object, so that a second one cannot stand in for it.
+    is_needed: bool,
 }
 
 impl<'a> MoveProblem<'a> {
     /// `None` if the move of the object is finished.
-    pub(super) fn new(found: &'a StackMove, object: &'a MovedObject) -> Option<Self> {
+    pub(super) fn new(
+        snapshot: &Snapshot,
+        found: &'a StackMove,
+        object: &'a MovedObject,
+    ) -> Option<Self> {
         let outcome = match (&object.arrival, object.is_destroyed) {
             (Arrival::Imported, false) => return None,
-            (Arrival::Imported | Arrival::Replaced(_), true) => MoveOutcome::Destroyed,
-            (Arrival::Replaced(_), false) => MoveOutcome::Replaced,
+            (Arrival::Imported | Arrival::ImportedInPart | Arrival::Replaced(_), true) => {
+                MoveOutcome::Destroyed
+            }
+            (Arrival::ImportedInPart | Arrival::Replaced(_), false) => MoveOutcome::Replaced,
             (Arrival::Created(_), true) => MoveOutcome::Recreated,
             (Arrival::Created(None), false) => MoveOutcome::Abandoned,
             (Arrival::Created(Some(OnConflict::Fails)), false) => MoveOutcome::Blocked,
             (Arrival::Created(Some(_)), false) => MoveOutcome::Adopted,
         };
+        let row = found.old_row(object);
         Some(Self {
             found,
             object,
             outcome,
+            holder: snapshot.claims.find_holder(row),
+            is_needed: snapshot.is_needed_by_others(row),
         })
+    }
+
+    /// `None` unless the new stack has an import, and its apply harms the object.
+    pub(super) fn import_harm(&self) -> Option<ImportHarm<'a>> {
+        match &self.object.arrival {
+            Arrival::Replaced(cause) => Some(ImportHarm::OtherValues(cause)),
+            Arrival::ImportedInPart => Some(ImportHarm::Unread(&self.object.risks.unread)),
+            Arrival::Created(_) | Arrival::Imported => None,
+        }
     }
 
     /// The problem with the highest rank stands for its move.
@@ -68,20 +92,33 @@ impl<'a> MoveProblem<'a> {
             MoveOutcome::Adopted => false,
             // If the unknown state has the object already, the `removed` block ends a duplicate.
             MoveOutcome::Abandoned | MoveOutcome::Blocked => {
-                self.found.seems_new() && (object.is_certain() || object.is_irreplaceable())
+                self.found.seems_new()
+                    && (object.is_certain() || object.is_irreplaceable() || self.is_needed)
             }
-            MoveOutcome::Recreated => object.is_irreplaceable(),
+            MoveOutcome::Recreated => object.is_irreplaceable() || self.holder.is_some(),
             MoveOutcome::Destroyed | MoveOutcome::Replaced => true,
         };
-        // In any account, an import by the old name is replaced by a block with another name.
-        let is_proven = object.is_certain()
-            || self.outcome == MoveOutcome::Replaced && object.evidence == MoveEvidence::Name;
         if !is_harm || !self.found.is_credible(object) {
             Severity::Information
-        } else if is_proven && is_new {
+        } else if self.is_proven() && is_new {
             Severity::Error
         } else {
             Severity::Warning
+        }
+    }
+
+    fn is_proven(&self) -> bool {
+        let object = self.object;
+        match (self.outcome, self.import_harm()) {
+            // The harm follows from the block and its import, whichever object that is.
+            (MoveOutcome::Replaced, Some(harm @ ImportHarm::Unread(_))) => {
+                harm.severity() == Severity::Error
+            }
+            // In any account, an import by the old name is replaced by a block with another name.
+            (MoveOutcome::Replaced, _) => object.evidence >= MoveEvidence::Name,
+            // The object may have no credentials or messages, and no value may be set by hand.
+            (MoveOutcome::Recreated, _) => object.is_certain() && object.loss == Some(Loss::Data),
+            _ => object.is_certain(),
         }
     }
 
@@ -123,6 +160,9 @@ impl<'a> MoveProblem<'a> {
         let noun = object_noun(&self.object.new_address.resource_type);
         let known = ResourceType::find(&self.object.new_address.resource_type);
         match self.outcome {
+            MoveOutcome::Abandoned if self.found.is_merge => {
+                format!("{to} creates this {noun} again, although the deleted stack {from} has it")
+            }
             MoveOutcome::Adopted => {
                 format!("{to} takes over this {noun} from {from} without an import")
             }
@@ -142,17 +182,39 @@ impl<'a> MoveProblem<'a> {
                 format!("{from} destroys this {noun}, although {to} imports it")
             }
             MoveOutcome::Replaced => {
-                format!("{to} imports this {noun} from {from}, and then destroys it")
+                let harm = self.import_harm();
+                let result = harm.map_or("then destroys it", ImportHarm::describe_result);
+                format!("{to} imports this {noun} from {from}, and {result}")
             }
         }
     }
 
     pub(super) fn describe_arrival(&self) -> String {
         let (stack, address) = (self.found.to, &self.object.new_address);
-        match &self.object.arrival {
-            Arrival::Created(_) => format!("{stack} declares {address} without an `import` block"),
-            Arrival::Imported => format!("{stack} imports {address}"),
-            Arrival::Replaced(cause) => format!("{stack} replaces {address}, because {cause}"),
+        match self.import_harm() {
+            Some(harm) => harm.describe_cause(stack, address),
+            None if self.object.has_import() => format!("{stack} imports {address}"),
+            None => format!("{stack} declares {address} without an `import` block"),
+        }
+    }
+
+    /// The reason why a new object is worse than the old one, unless the title shows it.
+    pub(super) fn describe_harm(&self, snapshot: &Snapshot) -> Option<String> {
+        if self.outcome != MoveOutcome::Recreated {
+            return None;
+        }
+        let noun = object_noun(&self.object.new_address.resource_type);
+        match (&self.object.loss, self.holder) {
+            (Some(Loss::Content(content)), _) => Some(format!("the {noun} loses {content}")),
+            (Some(Loss::OutsideValue(argument)), _) => Some(format!(
+                "Terraform does not compare `{argument}`, so a value that was set by hand is lost"
+            )),
+            (Some(Loss::Data), _) | (None, None) => None,
+            (None, Some(holder)) => Some(format!(
+                "the apply of {} fails, because the cloud refuses to delete the {noun} while {} uses it",
+                self.found.from,
+                snapshot.describe_party(holder)
+            )),
         }
     }
 
@@ -160,6 +222,8 @@ impl<'a> MoveProblem<'a> {
         let (stack, mut notes) = (self.found.to, Vec::new());
         let evidence = match self.object.evidence {
             MoveEvidence::Id => None,
+            _ if self.object.mismatch == Some(Mismatch::OtherValues) => None,
+            MoveEvidence::Arguments => Some("has the arguments of the old one"),
             MoveEvidence::Name => Some("has the name of the object"),
             MoveEvidence::Address => Some("has the old address"),
             MoveEvidence::Company => Some("fits a part of a moved object"),

@@ -2,6 +2,8 @@
 
 mod findings;
 mod fix;
+mod imports;
+mod losses;
 
 use crate::engine::checks::{self, Finding};
 use crate::fixture::Fixture;

@@ -6,7 +6,7 @@ use super::*;
 
 /// Takes the fix that all findings offer, and returns the text of the edited files.
 #[track_caller]
-fn finish(text: &str) -> String {
+pub(super) fn finish(text: &str) -> String {
     let mut written = String::new();
     for fixture in [Fixture::windows(text), Fixture::new(text)] {
         let snapshot = fixture.snapshot();
@@ -44,7 +44,7 @@ fn finish(text: &str) -> String {
 }
 
 #[track_caller]
-fn assert_refused(text: &str, cause: &str) {
+pub(super) fn assert_refused(text: &str, cause: &str) {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
     let result = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]).finish();
@@ -221,10 +221,10 @@ fn a_refusal_names_its_cause() {
         ),
         (
             pasted(
-                &[TABLE, r#"resource "aws_key_pair" "x" {}"#],
-                &[TABLE_ROW, "aws_key_pair.x"],
+                &[TABLE, r#"resource "aws_iam_access_key" "x" {}"#],
+                &[TABLE_ROW, "aws_iam_access_key.x"],
             ),
-            "aws_key_pair.x: ",
+            "aws_iam_access_key.x: ",
         ),
         (
             pasted(&[TABLE], &[&encrypted, KEY_ROW]),
@@ -260,25 +260,6 @@ fn one_instance_of_a_call_leaves_through_a_moved_block() {
         stack("b", &[TABLE], &[])
     ));
     assert!(written.contains(&forget("aws_dynamodb_table.moved_all_p_orders")));
-}
-
-#[test]
-fn an_ignored_argument_replaces_no_import() {
-    let row = format!("{TABLE_ROW} .restore_source_name=backup");
-    let table = |more: &str| {
-        let arguments = format!("\nrestore_source_name = \"backup\"\n{more}\n}}");
-        TABLE.replace('{', "{\n").replace('}', &arguments)
-    };
-    let text = pasted(&[&table("")], &[&row]);
-    assert_refused(&text, "unless `ignore_changes` has that argument");
-    let messages = assert_findings(&text, &["error in a", "warning in b"]);
-    assert!(messages.contains("put the block back into a"), "{messages}");
-    finish(&pasted(
-        &[&table(
-            "lifecycle { ignore_changes = [restore_source_name] }",
-        )],
-        &[&row],
-    ));
 }
 
 #[test]

@@ -1,0 +1,50 @@
+//! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
+
+use crate::engine::plan::rows;
+use crate::identity::{Address, ResourceType};
+use crate::inputs::project::StackId;
+
+use super::Snapshot;
+
+/// A deleted stack without a known state, and a stack that gets some of its blocks.
+pub(crate) struct MergedStack {
+    /// Only the older revision has it.
+    pub from: StackId,
+    pub to: StackId,
+    /// The resources that `to` creates, because they have no `import` block. Those with data come first.
+    pub created: Vec<Address>,
+}
+
+impl Snapshot {
+    /// With a state, a deleted stack is the source of a [move](Self::stack_moves) instead.
+    pub(crate) fn merged_stacks(&self) -> Vec<MergedStack> {
+        let mut merged = Vec::new();
+        let Some(revision) = &self.revision else {
+            return merged;
+        };
+        for (&(from, to), blocks) in &revision.pasted {
+            let has_state = self
+                .stacks
+                .get_lazy(from)
+                .is_some_and(|it| it.knows_all_rows());
+            // A whole stack that moves needs its state, and no imports.
+            let is_inherited = revision.heirs(from).contains(&to) && !self.knows_all_rows(to);
+            if revision.successor(from).is_some() || has_state || is_inherited {
+                continue;
+            }
+            let stack = &self.stacks[to];
+            if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
+                continue;
+            }
+            let mut created = Vec::from_iter(rows::new_resources(stack, &self.registry));
+            created.retain(|address| {
+                blocks.iter().any(|block| block.declares(address))
+                    && stack.imports_of(address).is_empty()
+                    && !self.allows_new_object(to, address)
+            });
+            created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
+            merged.push(MergedStack { from, to, created });
+        }
+        merged
+    }
+}

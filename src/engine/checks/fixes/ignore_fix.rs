@@ -1,0 +1,202 @@
+//! Adds the arguments that an import cannot read to `ignore_changes`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::{Source, Span, join_with};
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::{Stack, UnreadUse};
+use crate::identity::{Address, ImportEffect};
+use crate::inputs::config::{ConfigFile, MergedBlock};
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+use crate::language::syntax::{ExpressionKind, NestedBlock};
+
+use super::forget_fix::{takes_blocks, write_lines};
+use super::tag_fix::append_to_body;
+use super::{Edit, indent_before};
+
+/// The reason why a block gets no `ignore_changes`.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
+pub(in crate::engine::checks) enum IgnoreRefusal {
+    #[error(
+        "an import cannot read {0}, and the fix cannot edit this block, which is downloaded, generated, overridden or in JSON; add `ignore_changes` at its source, or move the resource with `state mv`"
+    )]
+    NotEditable(String),
+    #[error(
+        "an import cannot read {0}, and `ignore_changes` would also freeze the secret of {1}, which has the same module; add it yourself, or move the resource with `state mv`"
+    )]
+    SharedSecret(String, StackId),
+}
+
+/// The arguments to ignore, by the header of their block. The instances of a block share it.
+#[derive(Default)]
+pub(in crate::engine::checks) struct IgnoredArguments<'a> {
+    blocks: BTreeMap<Location, (&'a MergedBlock, Vec<UnreadUse>)>,
+}
+
+impl<'a> IgnoredArguments<'a> {
+    /// # Errors
+    /// The block of the address cannot take them.
+    pub fn add(
+        &mut self,
+        snapshot: &Snapshot,
+        stack: &'a Stack,
+        address: &Address,
+        unread: &[UnreadUse],
+    ) -> Result<(), IgnoreRefusal> {
+        if unread.is_empty() {
+            return Ok(());
+        }
+        let names = || describe_paths(unread.iter());
+        let block = find_block(stack, address).filter(|block| {
+            let file = &block.base().file;
+            !block.has_overrides()
+                && takes_blocks(snapshot, file)
+                && !snapshot.is_generated_in_memory(&file.path)
+                && write_entries(block, unread).is_some()
+        });
+        let block = block.ok_or_else(|| IgnoreRefusal::NotEditable(names()))?;
+        // Other callers lose nothing by an argument that only a new object reads. But they could
+        // no longer change their secret.
+        let mut users = snapshot.stacks_of(&block.base().file).into_iter();
+        let is_other = |user: &StackId| snapshot.stacks.lazy(*user).directory != stack.directory;
+        if has_effect(unread, ImportEffect::Overwrites)
+            .next()
+            .is_some()
+            && let Some(other) = users.find(is_other)
+        {
+            return Err(IgnoreRefusal::SharedSecret(names(), other));
+        }
+        let entry = self.blocks.entry(block.base().header_location());
+        entry.or_insert((block, Vec::new())).1.extend(unread);
+        Ok(())
+    }
+
+    pub fn into_edits(self) -> Vec<Edit> {
+        let blocks = self.blocks.into_values();
+        let edits = blocks.filter_map(|(block, unread)| write_entries(block, &unread));
+        edits.flatten().collect()
+    }
+}
+
+/// `` `a` and `b` ``
+pub(in crate::engine::checks) fn describe_paths<'a>(
+    unread: impl Iterator<Item = &'a UnreadUse>,
+) -> String {
+    let paths = BTreeSet::from_iter(unread.map(|used| used.argument.path));
+    join_with("and", paths.iter().map(|path| format!("`{path}`")))
+}
+
+/// `a, b[0].c`
+pub(in crate::engine::checks) fn list_entries(unread: &[UnreadUse]) -> String {
+    Vec::from_iter(find_entries(unread)).join(", ")
+}
+
+fn find_entries(unread: &[UnreadUse]) -> BTreeSet<&'static str> {
+    unread
+        .iter()
+        .flat_map(|used| used.argument.ignore_entries())
+        .collect()
+}
+
+fn has_effect(unread: &[UnreadUse], effect: ImportEffect) -> impl Iterator<Item = &UnreadUse> {
+    (unread.iter()).filter(move |used| used.argument.rule.effect == effect)
+}
+
+fn find_block<'a>(stack: &'a Stack, address: &Address) -> Option<&'a MergedBlock> {
+    let module = stack.node_module(stack.tree.as_ref()?.find(&address.module)?);
+    module.resource(address.mode, &address.resource_type, &address.name)
+}
+
+/// The lines that say why the entries must stay.
+fn write_comment(unread: &[UnreadUse]) -> String {
+    let mut comment = String::new();
+    for (effect, harm) in [
+        (ImportEffect::Replaces, "replace the object"),
+        (ImportEffect::Overwrites, "overwrite the current secret"),
+    ] {
+        let uses = Vec::from_iter(has_effect(unread, effect));
+        if uses.is_empty() {
+            continue;
+        }
+        let (reads, does) = if uses.iter().all(|used| used.argument.rule.may) {
+            ("may not", "could")
+        } else {
+            ("cannot", "would")
+        };
+        let paths = describe_paths(uses.into_iter());
+        comment += &format!("# An import {reads} read {paths}, so the apply {does} {harm}.\n");
+    }
+    comment + "# Edits of an ignored argument have no effect."
+}
+
+/// The comment stands above `lifecycle`, where it cannot change how `fmt` aligns the arguments.
+fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>> {
+    let (file, body) = (&block.base().file, block.base().body());
+    let mut entries = find_entries(unread);
+    entries.retain(|entry| !block.may_ignore_path(entry));
+    let (comment, entries) = (write_comment(unread), Vec::from_iter(entries).join(", "));
+    let Some(lifecycle) = body.blocks("lifecycle").next() else {
+        let lines = format!("{comment}\nlifecycle {{\n  ignore_changes = [{entries}]\n}}");
+        return Some(vec![append_to_body(block.base(), &lines)?]);
+    };
+    let start = Span::empty_at(lifecycle.header.start as usize);
+    let indent = indent_before(file.source(), start.start)?;
+    let comment = (comment + "\n").replace('\n', &format!("\n{indent}"));
+    let mut edits = vec![write_lines(file, start, &comment)];
+    let Some(list) = lifecycle.body.attribute("ignore_changes") else {
+        edits.extend(add_argument(file, lifecycle, indent, &entries)?);
+        return Some(edits);
+    };
+    let ExpressionKind::Tuple(elements) = &list.kind else {
+        return None;
+    };
+    let inside = Span::empty_at(list.span.start as usize + 1);
+    let text = match elements.first() {
+        None => entries,
+        Some(first) => match indent_before(file.source(), first.span.start) {
+            Some(indent) => format!("\n{indent}{entries},"),
+            None => format!("{entries}, "),
+        },
+    };
+    edits.push(write_lines(file, inside, &text));
+    Some(edits)
+}
+
+/// Starts a `lifecycle` block with `ignore_changes`. The blank line keeps the alignment of the others.
+fn add_argument(
+    file: &ConfigFile,
+    lifecycle: &NestedBlock,
+    indent: &str,
+    entries: &str,
+) -> Option<Vec<Edit>> {
+    let source = file.source();
+    let inside = find_after(source, lifecycle.header.end, '{')? + 1;
+    let line = format!("\n{indent}  ignore_changes = [{entries}]\n");
+    let rest = &source.text()[inside..];
+    let rest_of_line = rest.lines().next().unwrap_or_default();
+    let first = lifecycle.body.attributes.first();
+    if let Some(only) = first.filter(|it| indent_before(source, it.name.span.start).is_none()) {
+        // A block on one line takes only one argument.
+        let before = Span::new(inside, only.name.span.start as usize);
+        let close = find_after(source, only.value.span.end, '}')?;
+        let after = Span::new(only.value.span.end as usize, close);
+        return Some(vec![
+            write_lines(file, before, &format!("{line}\n{indent}  ")),
+            write_lines(file, after, &format!("\n{indent}")),
+        ]);
+    }
+    if rest_of_line.trim_start().starts_with('}') {
+        let blank = Span::new(inside, find_after(source, inside as u32, '}')?);
+        return Some(vec![write_lines(file, blank, &format!("{line}{indent}"))]);
+    }
+    let line_end = Span::empty_at(inside + rest_of_line.len());
+    Some(vec![write_lines(file, line_end, &line)])
+}
+
+/// The offset of a character, if only white space stands before it.
+fn find_after(source: &Source, offset: u32, wanted: char) -> Option<usize> {
+    let text = source.text();
+    let rest = text[offset as usize..].trim_start();
+    rest.starts_with(wanted).then(|| text.len() - rest.len())
+}

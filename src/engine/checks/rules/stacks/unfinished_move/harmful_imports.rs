@@ -1,0 +1,108 @@
+//! An import whose apply replaces the object or overwrites its secret, and which belongs to no known
+//! move. For example, the old stack has forgotten the object already, or is in another repository.
+
+use std::collections::BTreeSet;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::ignore_fix::{IgnoredArguments, list_entries};
+use crate::engine::checks::{Finding, Fix, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use crate::engine::plan::{PendingImport, object_noun};
+use crate::identity::Address;
+use crate::inputs::project::StackId;
+
+use super::CHECK;
+use super::import_harm::ImportHarm;
+
+pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut in_moves = BTreeSet::new();
+    for found in snapshot.stack_moves() {
+        let objects = found
+            .objects
+            .iter()
+            .filter(|it| !it.is_destroyed && found.is_credible(it))
+            .chain(&found.accepted);
+        in_moves.extend(objects.map(|object| (found.to, &object.new_address)));
+    }
+    let mut findings = Vec::new();
+    for stack in snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.outline.has_harmful_imports)
+    {
+        for (address, import) in stack.force().imports.harmful() {
+            if !in_moves.contains(&(stack.id, address)) {
+                findings.extend(finding(snapshot, stack.id, address, import));
+            }
+        }
+    }
+    findings
+}
+
+/// The fix for an import with arguments that it cannot read.
+pub(super) fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let stack = &snapshot.stacks[finding.stack()?];
+    let address = Address::parse(finding.address.as_deref()?)?;
+    let unread = &stack.imports.by_address.get(&address)?.risks.unread;
+    let mut ignored = IgnoredArguments::default();
+    ignored.add(snapshot, stack, &address, unread).ok()?;
+    let edits = ignored.into_edits();
+    let title = format!(
+        "Keep the object: ignore changes of {}",
+        list_entries(unread)
+    );
+    (!edits.is_empty()).then(|| Fix::new(title, edits))
+}
+
+fn finding(
+    snapshot: &Snapshot,
+    stack: StackId,
+    address: &Address,
+    import: &PendingImport,
+) -> Option<Finding> {
+    let location = snapshot
+        .declaration_locations(stack, address)
+        .into_iter()
+        .next();
+    let harm = match &import.replacement {
+        Some(cause) => ImportHarm::OtherValues(cause),
+        None => ImportHarm::Unread(&import.risks.unread),
+    };
+    let noun = object_noun(&address.resource_type);
+    let title = format!(
+        "{stack} imports this {noun}, and {}",
+        harm.describe_result()
+    );
+    let mut finding = CHECK
+        .finding(location.or_else(|| snapshot.target_location(stack))?, title)
+        .with_severity(harm.severity())
+        .with_label(harm.describe_cause(stack, address))
+        .with_help(harm.help());
+    // An `import` block has no effect once its address is in the state, and is often left in place.
+    let is_pending = snapshot.knows_all_rows(stack);
+    let is_added = snapshot.is_import_added(stack, address, import);
+    if !is_pending {
+        let limit = if is_added {
+            Severity::Warning
+        } else {
+            Severity::Information
+        };
+        finding = finding.with_severity(limit).with_note(format!(
+            "no state of {stack} is known, so the import may be applied already"
+        ));
+    }
+    let victim = Victim {
+        part: Some(address.to_string().into()),
+        ..Victim::new(stack, true)
+    };
+    let conflict = Conflict {
+        subject: ConflictSubject::ReplacedImport,
+        causes: [stack.into()].into(),
+        harm: (is_pending || is_added).then_some(Harm::Destroys),
+        victims: vec![victim].into(),
+        timing: Timing::AfterApply,
+    };
+    let mut finding = finding.with_conflict(snapshot, &conflict, vec![stack.into()]);
+    finding.address = Some(address.to_string());
+    Some(finding)
+}

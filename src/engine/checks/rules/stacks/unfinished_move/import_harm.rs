@@ -1,0 +1,61 @@
+//! The words for an import whose apply harms the object, within a move or alone.
+
+use crate::engine::checks::Severity;
+use crate::engine::checks::fixes::ignore_fix::{describe_paths, list_entries};
+use crate::engine::plan::UnreadUse;
+use crate::identity::{Address, ImportEffect};
+use crate::inputs::project::StackId;
+
+#[derive(Clone, Copy)]
+pub(super) enum ImportHarm<'a> {
+    /// The block does not fit the object. Has the cause, as a clause after "because".
+    OtherValues(&'a str),
+    /// The block fits, but the import does not read these arguments. Never empty, the worst first.
+    Unread(&'a [UnreadUse]),
+}
+
+impl ImportHarm<'_> {
+    pub(super) fn severity(self) -> Severity {
+        match self {
+            Self::Unread(unread) if !unread[0].is_certain => Severity::Warning,
+            Self::OtherValues(_) | Self::Unread(_) => Severity::Error,
+        }
+    }
+
+    /// The end of a title, after "imports this table, and".
+    pub(super) fn describe_result(self) -> &'static str {
+        let Self::Unread([worst, ..]) = self else {
+            return "then destroys it";
+        };
+        match (worst.argument.rule.effect, worst.is_certain) {
+            (ImportEffect::Replaces, true) => "then destroys it",
+            (ImportEffect::Replaces, false) => "may then destroy it",
+            (ImportEffect::Overwrites, true) => "then overwrites its secret",
+            (ImportEffect::Overwrites, false) => "may then overwrite its secret",
+        }
+    }
+
+    pub(super) fn describe_cause(self, stack: StackId, address: &Address) -> String {
+        match self {
+            Self::OtherValues(cause) => format!("{stack} replaces {address}, because {cause}"),
+            Self::Unread(unread) => format!(
+                "an import does not read {} of {address}, so the apply sees a change",
+                describe_paths(unread.iter())
+            ),
+        }
+    }
+
+    pub(super) fn help(self) -> String {
+        match self {
+            Self::OtherValues(_) => {
+                "give the block the values that the imported object has. If it \
+                                     has them already, add the argument to `ignore_changes`"
+                    .to_owned()
+            }
+            Self::Unread(unread) => format!(
+                "add `ignore_changes = [{}]` to the `lifecycle` block of the resource",
+                list_entries(unread)
+            ),
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! The blocks of a deleted stack whose state is not known, in the stack that now has them.
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{MergedStack, Snapshot};
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use crate::engine::plan::object_noun;
+
+use super::CHECK;
+
+pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
+    let merged = snapshot.merged_stacks().into_iter();
+    merged.filter_map(|it| finding(snapshot, &it)).collect()
+}
+
+fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
+    let MergedStack { from, to, created } = merged;
+    let (first, others) = created.split_first()?;
+    let revision = snapshot.revision_name()?;
+    let location = snapshot
+        .declaration_locations(*to, first)
+        .into_iter()
+        .next();
+    let noun = object_noun(&first.resource_type);
+    let title = format!("{to} creates this {noun} again, although the deleted stack {from} has it");
+    let others = (!others.is_empty())
+        .then(|| format!("the move also has {}", join_briefly(others.len(), others)));
+    let finding = CHECK
+        .finding(location.or_else(|| snapshot.target_location(*to))?, title)
+        .with_severity(Severity::Warning)
+        .with_label(format!("{to} declares {first} without an `import` block"))
+        .with_note("the apply fails, or creates an empty object beside the old one")
+        .with_notes(others)
+        .with_note(format!(
+            "this holds if {revision} was applied: no state of {from} is known"
+        ))
+        .with_help(format!(
+            "the import ids need the state of {from}. Restore its directory with only the \
+             `terraform` and `provider` blocks, fetch its state, and run `gantrycd-ls finish-move \
+             --since {revision}`. Delete the directory after both applies"
+        ));
+    let victims = created.iter().map(|address| Victim {
+        part: Some(address.to_string().into()),
+        ..Victim::new(*to, true)
+    });
+    let conflict = Conflict {
+        subject: ConflictSubject::MissingImport,
+        causes: [(*to).into()].into(),
+        harm: Some(Harm::Fails),
+        victims: victims.collect(),
+        timing: Timing::AfterApply,
+    };
+    let mut finding = finding.with_conflict(snapshot, &conflict, vec![(*to).into()]);
+    finding.address = Some(first.to_string());
+    Some(finding)
+}

@@ -1,0 +1,40 @@
+//! Decides whether a new object lacks something that the old one has.
+
+use crate::engine::plan::model::Loss;
+use crate::engine::plan::planner::Planner;
+use crate::identity::{Address, ImportEffects, ResourceType, TagScheme};
+
+/// The ending of the arguments whose value is in no state.
+const WRITE_ONLY_ENDING: &str = "_wo";
+
+impl Planner<'_> {
+    /// `None` if the block at an address describes its whole object.
+    pub(super) fn find_loss(&self, address: &Address) -> Option<Loss> {
+        let known = ResourceType::find(&address.resource_type);
+        if known.is_irreplaceable() {
+            return Some(Loss::Data);
+        }
+        if let Some(content) = known.loses {
+            return Some(Loss::Content(content));
+        }
+        if ImportEffects::find(&address.resource_type).is_some_and(|it| it.generates_secret) {
+            return Some(Loss::Content("its credentials"));
+        }
+        self.find_outside_value(address).map(Loss::OutsideValue)
+    }
+
+    /// An argument whose value a person or another program may set, because Terraform does not
+    /// compare it.
+    fn find_outside_value(&self, address: &Address) -> Option<Box<str>> {
+        let resource = self.evaluation.resource_at(address)?;
+        let tags = TagScheme::for_type(&address.resource_type);
+        let is_tags = |name: &str| name == tags.own || Some(name) == tags.all;
+        let ignored = resource.block.ignored_arguments().into_iter();
+        let mut written = resource.block.attribute_names().into_iter();
+        let write_only = written.find(|name| {
+            name.ends_with(WRITE_ONLY_ENDING)
+                && !self.evaluation.argument(&resource, name).is_null()
+        });
+        ignored.chain(write_only).find(|name| !is_tags(name))
+    }
+}

@@ -1,0 +1,72 @@
+//! A generated table with one line of JSON for each type.
+
+use std::sync::OnceLock;
+
+use rustc_hash::FxHashMap;
+use serde::Deserialize;
+
+use super::{CLOUDS, ProviderRules};
+
+/// A workspace uses few of the types, so each line is parsed at its first use.
+pub(super) struct LineTable<Line> {
+    /// The version of the provider that was asked.
+    pub version: &'static str,
+    types: FxHashMap<&'static str, (&'static str, OnceLock<Line>)>,
+}
+
+/// The tables of one kind, one for each cloud.
+pub(super) struct CloudTables<Line> {
+    text: fn(&ProviderRules) -> &'static str,
+    tables: [OnceLock<LineTable<Line>>; CLOUDS.len()],
+}
+
+impl<Line> CloudTables<Line> {
+    pub const fn new(text: fn(&ProviderRules) -> &'static str) -> Self {
+        Self {
+            text,
+            tables: [const { OnceLock::new() }; CLOUDS.len()],
+        }
+    }
+
+    /// `None` for a type of no cloud.
+    pub fn for_type(&self, resource_type: &str) -> Option<&LineTable<Line>> {
+        let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
+        let split = || LineTable::split((self.text)(&CLOUDS[position]));
+        Some(self.tables[position].get_or_init(split))
+    }
+}
+
+impl<Line> LineTable<Line> {
+    fn split(text: &'static str) -> Self {
+        let mut table = Self {
+            version: "",
+            types: FxHashMap::default(),
+        };
+        let members = text
+            .lines()
+            .filter_map(|line| line.strip_prefix('"')?.split_once("\":"));
+        for (key, value) in members {
+            let value = value.trim().trim_end_matches(',');
+            if key == "version" {
+                table.version = value.trim_matches('"');
+            } else if value.ends_with('}') {
+                table.types.insert(key, (value, OnceLock::new()));
+            }
+        }
+        table
+    }
+
+    pub fn find(&self, resource_type: &str) -> Option<&Line>
+    where
+        Line: Deserialize<'static>,
+    {
+        let (text, line) = self.types.get(resource_type)?;
+        let parse = || serde_json::from_str(text).expect("the table ships with the build");
+        Some(line.get_or_init(parse))
+    }
+
+    #[cfg(test)]
+    pub fn types(&self) -> impl Iterator<Item = &'static str> {
+        self.types.keys().copied()
+    }
+}

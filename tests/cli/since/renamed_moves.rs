@@ -1,0 +1,184 @@
+//! Moves that only the older text shows: new labels, new prefixes, and deleted stacks.
+
+use super::*;
+
+const KEY: &str = r#"resource "aws_kms_key" "main" {
+  description         = "orders"
+  enable_key_rotation = true
+}
+"#;
+const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" {
+  name = "${local.prefix}-orders"
+}
+"#;
+const KEY_ID: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
+const WARNINGS: [&str; 2] = [
+    "warning unfinished-move orders",
+    "warning unfinished-move shop",
+];
+
+fn key_row(address: &'static str, id: &str) -> (&'static str, Value) {
+    let arn = format!("arn:aws:kms:eu-west-1:111122223333:key/{id}");
+    (address, json!({ "arn": arn, "id": id }))
+}
+
+fn table_row() -> (&'static str, Value) {
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/shop-orders";
+    let attributes = json!({ "arn": arn, "id": "shop-orders", "name": "shop-orders" });
+    ("aws_dynamodb_table.orders", attributes)
+}
+
+/// The change deletes `old` from `shop`, and adds `new` to `orders`.
+fn paste(old: &str, new: &str) -> Repository {
+    let repository = Repository::new(&[("shop", old), ("orders", TOPIC)]);
+    for stack in ["shop", "orders"] {
+        let locals = format!("locals {{\n  prefix = \"{stack}\"\n}}\n");
+        repository.write(&format!("{stack}/locals.tf"), locals);
+    }
+    repository.commit();
+    repository.write("shop/main.tf", "");
+    repository.write("orders/pasted.tf", new);
+    repository
+}
+
+fn store_states(repository: &Repository, rows: &[(&str, Value)]) {
+    repository.import_state("shop", rows);
+    let topic = ("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }));
+    repository.import_state("orders", &[topic]);
+}
+
+#[test]
+fn an_equal_block_with_a_new_label_moves() {
+    let repository = paste(KEY, &KEY.replace("main", "orders"));
+    assert_eq!(repository.new_findings(), WARNINGS);
+    store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(text.contains("finish-move --since HEAD"), "{text}");
+    assert_eq!(
+        repository.run("affected --since=HEAD --order").code,
+        Some(1)
+    );
+    assert!(
+        repository
+            .run("finish-move")
+            .err
+            .contains("add `--since HEAD`")
+    );
+
+    assert_eq!(
+        repository.run("finish-move --since=HEAD --write").code,
+        Some(0)
+    );
+    assert!(repository.read("orders/pasted.tf").contains(KEY_ID));
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
+    let other = KEY.replace("main", "logs").replace("orders", "logs");
+    let empty = "resource \"aws_kms_key\" \"main\" {}\n";
+    for (old, new) in [(KEY, &*other), (empty, &*empty.replace("main", "logs"))] {
+        let repository = paste(old, new);
+        assert_eq!(repository.new_findings(), NOTHING);
+        store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        assert_eq!(repository.new_findings(), NOTHING);
+        let messages = repository.run("check --since=HEAD").err;
+        assert!(
+            messages.contains("shop destroys aws_kms_key.main"),
+            "{messages}"
+        );
+    }
+}
+
+#[test]
+fn another_environment_without_a_state_is_no_destination() {
+    let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
+    repository.import_state("shop", &[key_row("aws_kms_key.main", KEY_ID)]);
+    repository.write("shop/main.tf", "");
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn a_block_beside_another_prefix_loses_its_data() {
+    let repository = paste(TABLE, TABLE);
+    assert_eq!(repository.new_findings(), WARNINGS);
+    store_states(&repository, &[table_row()]);
+    assert_eq!(repository.new_findings(), WARNINGS);
+    let refused = repository.run("finish-move --since=HEAD --write");
+    assert!(
+        refused.err.contains("write the recorded values"),
+        "{refused:?}"
+    );
+    assert_eq!(repository.read("orders/pasted.tf"), TABLE);
+
+    repository.edit("orders/pasted.tf", "${local.prefix}", "shop");
+    assert_eq!(repository.run("finish-move --write").code, Some(0));
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn equal_blocks_with_new_labels_are_not_mixed_up() {
+    let keys = |labels: [&str; 2]| labels.map(|it| KEY.replace("main", it)).concat();
+    let repository = paste(&keys(["a", "b"]), &keys(["c", "d"]));
+    let other_id = KEY_ID.replace("1234abcd", "ffffffff");
+    store_states(
+        &repository,
+        &[
+            key_row("aws_kms_key.a", KEY_ID),
+            key_row("aws_kms_key.b", &other_id),
+        ],
+    );
+    assert_eq!(repository.new_findings(), WARNINGS);
+    let refused = repository.run("finish-move --since=HEAD");
+    assert!(refused.err.contains("may be mixed up"), "{refused:?}");
+}
+
+#[test]
+fn a_merge_without_a_state_names_the_missing_imports() {
+    let repository = paste(KEY, KEY);
+    repository.delete_directory("shop");
+    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    let import = format!("import {{\n  to = aws_kms_key.main\n  id = \"{KEY_ID}\"\n}}\n");
+    repository.write("orders/imports.tf", import);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_merge_with_a_stored_state_gets_its_imports() {
+    let blocks = KEY.to_owned() + &TABLE.replace("${local.prefix}", "shop");
+    let repository = paste(&blocks, &blocks);
+    store_states(
+        &repository,
+        &[key_row("aws_kms_key.main", KEY_ID), table_row()],
+    );
+    repository.delete_directory("shop");
+    assert_eq!(repository.run("check --since=HEAD").code, Some(1));
+    let finished = repository.run("finish-move --write");
+    assert_eq!(finished.out.matches("+import {").count(), 2, "{finished:?}");
+    assert!(!finished.out.contains("removed"));
+
+    let text = repository.run("check --since=HEAD").out;
+    assert!(
+        text.contains("refresh --force shop") && !text.contains("`removed`"),
+        "{text}"
+    );
+    assert_eq!(repository.run("refresh --force shop").code, Some(0));
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn a_new_import_is_checked_without_a_state() {
+    let database = r#"resource "aws_rds_cluster" "main" {
+  cluster_identifier  = "shop"
+  snapshot_identifier = "last"
+}
+import {
+  to = aws_rds_cluster.main
+  id = "shop"
+}
+"#;
+    let repository = paste("", database);
+    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    repository.commit();
+    assert_eq!(repository.run("check").code, Some(0));
+}
