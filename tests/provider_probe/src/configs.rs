@@ -91,13 +91,31 @@ impl<'a> Configs<'a> {
                 kind,
                 is_required: attribute.is_required,
                 is_computed: attribute.is_computed,
-                is_enumeration: matches!(self.demands.get(&path), Some(Demand::Enumeration(_))),
+                is_enumeration: self.is_enumeration(&path),
                 values: self.values(&path, kind),
                 path,
             })
         });
         // The SDK declares `id` as optional in each type.
         arguments.filter(|it| it.path != "id").collect()
+    }
+
+    pub fn is_enumeration(&self, path: &str) -> bool {
+        matches!(self.demands.get(path), Some(Demand::Enumeration(_)))
+    }
+
+    /// The values to try for any attribute, including secrets and maps. Empty for an object.
+    pub fn samples(&self, path: &str) -> Vec<Json> {
+        let Some(attribute) = self.schema.attribute(path) else {
+            return Vec::new();
+        };
+        match attribute.kind() {
+            Some(kind) => self.values(path, kind),
+            None if attribute.value_type == r#"["map","string"]"# => {
+                vec![json!({ "key": TEXTS[0] })]
+            }
+            None => Vec::new(),
+        }
     }
 
     fn values(&self, path: &str, kind: Kind) -> Vec<Json> {
@@ -185,11 +203,7 @@ impl<'a> Configs<'a> {
         let mut object = schema.empty_value();
         for attribute in schema.attributes.iter().filter(|it| it.is_required) {
             let path = value::join(block, &attribute.name);
-            object[&attribute.name] = match attribute.kind() {
-                Some(kind) => self.values(&path, kind).swap_remove(0),
-                None if attribute.value_type == r#"["map","string"]"# => json!({ "key": TEXTS[0] }),
-                None => Json::Null,
-            };
+            object[&attribute.name] = self.samples(&path).into_iter().next().into();
         }
         for nested in schema.sequences().filter(|it| it.min_items > 0) {
             let path = value::join(block, &nested.name);

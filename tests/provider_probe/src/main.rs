@@ -1,11 +1,12 @@
 //! Generates `replaces.json`: the arguments whose change replaces an object. Also checks the rules of
-//! the provider files that say the same about their keys.
+//! the provider files that say the same about their keys, and generates `imports.json`.
 //!
 //! `docs/contributing/providers.md` describes the method.
 
 mod configs;
 mod generate;
 mod hints;
+mod imports;
 mod keys;
 mod planner;
 mod probe;
@@ -29,31 +30,48 @@ use anyhow::{Result, bail, ensure};
 const PROVIDERS: [&str; 3] = ["aws", "google", "azurerm"];
 const USAGE: &str = "usage: provider-probe PROGRAMS ANSWERS [aws|google|azurerm]...
        provider-probe --keys PROGRAMS
+       provider-probe --imports PROGRAMS SOURCES [aws|google|azurerm]...
 
 PROGRAMS is the directory of .ci/install-programs. ANSWERS receives the raw answer for each type.
 A later run reuses an answer until the hints of its type change.
---keys compares the rules in src/identity/providers with the pinned providers.";
+--keys compares the rules in src/identity/providers with the pinned providers.
+--imports writes imports.json. SOURCES has a checkout terraform-provider-NAME of each provider.";
 
 fn main() -> Result<()> {
     let arguments = Vec::from_iter(env::args().skip(1));
     let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
-    let (programs, answers, providers) = match &arguments[..] {
-        ["--keys", programs] => return keys::check_all(Path::new(programs)),
-        [programs, answers] => (programs, answers, &PROVIDERS[..]),
-        [programs, answers, providers @ ..] => (programs, answers, providers),
+    match &arguments[..] {
+        ["--keys", programs] => keys::check_all(Path::new(programs))?,
+        ["--imports", programs, sources, providers @ ..] => {
+            for provider in select(providers)? {
+                eprintln!("Finding the arguments that an import of {provider} does not read");
+                let text = imports::generate(provider, Path::new(programs), Path::new(sources))?;
+                write_table(&imports::path(provider), &text)?;
+            }
+        }
+        [programs, answers, providers @ ..] if !programs.starts_with("--") => {
+            for provider in select(providers)? {
+                eprintln!("Asking {provider} which arguments replace an object");
+                let text = generate::generate(provider, Path::new(programs), Path::new(answers))?;
+                write_table(&table::path(provider), &text)?;
+            }
+        }
         _ => bail!(USAGE),
-    };
-    ensure!(providers.iter().all(|it| PROVIDERS.contains(it)), USAGE);
-    for provider in providers {
-        eprintln!("Asking {provider} which arguments replace an object");
-        let text = generate::generate(provider, Path::new(programs), Path::new(answers))?;
-        // An interrupted run must not leave a part of a table.
-        let path = table::path(provider);
-        let draft = path.with_extension("draft");
-        fs::write(&draft, text)?;
-        fs::rename(draft, path)?;
     }
     Ok(())
+}
+
+/// All providers, unless the command names some.
+fn select<'a>(names: &'a [&'a str]) -> Result<&'a [&'a str]> {
+    ensure!(names.iter().all(|it| PROVIDERS.contains(it)), USAGE);
+    Ok(if names.is_empty() { &PROVIDERS } else { names })
+}
+
+/// An interrupted run must not leave a part of a table.
+fn write_table(path: &Path, text: &str) -> Result<()> {
+    let draft = path.with_extension("draft");
+    fs::write(&draft, text)?;
+    Ok(fs::rename(draft, path)?)
 }
 
 fn in_repository(path: &str) -> PathBuf {

@@ -68,6 +68,10 @@ impl<'a> Planner<'a> {
         Ok(plan)
     }
 
+    pub fn has_crashed(&self) -> bool {
+        self.crashes > 0
+    }
+
     /// The state after a creation. Some retired types refuse a creation, but still plan updates.
     pub fn create(&mut self, config: &Json) -> Result<Json> {
         let plan = self.plan(&Json::Null, config)?;

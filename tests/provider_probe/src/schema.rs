@@ -36,6 +36,10 @@ impl Attribute {
 }
 
 impl NestedBlock {
+    pub fn is_list(&self) -> bool {
+        self.nesting == 2
+    }
+
     /// Whether the value is a list or a set. Nearly all other blocks are `timeouts`.
     pub fn is_sequence(&self) -> bool {
         matches!(self.nesting, 2 | 3)

@@ -1,0 +1,106 @@
+//! Reads a provider's acceptance tests. They import real objects, and compare the result with the
+//! state of the creation.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::go::{self, Function, GoPackage};
+use crate::value;
+
+/// The paths of one type in the import steps.
+#[derive(Default)]
+pub struct ImportTests {
+    /// A step leaves them out of the comparison.
+    pub skipped: BTreeSet<String>,
+    /// A step compares them, and its configuration sets them.
+    pub verified: BTreeSet<String>,
+}
+
+pub fn read(package: &GoPackage) -> BTreeMap<String, ImportTests> {
+    let mut types = BTreeMap::new();
+    for test in package
+        .functions()
+        .filter(|it| it.file.ends_with("_test.go"))
+    {
+        read_test(package, test, &mut types);
+    }
+    types
+}
+
+fn read_test<'a>(
+    package: &GoPackage<'a>,
+    test: &Function<'a>,
+    types: &mut BTreeMap<String, ImportTests>,
+) {
+    // An import step checks the objects of the configuration before it.
+    for step in test.text.split("\tConfig:").skip(1) {
+        let imports = find_imports(test.text, step);
+        if imports.is_empty() {
+            continue;
+        }
+        let call = step.lines().next().unwrap_or_default();
+        let configs = package.reach(call, test.file, |it| it.file.ends_with("_test.go"));
+        for (address, skipped) in imports {
+            let Some((type_name, name)) = address.split_once('.') else {
+                continue;
+            };
+            let header = format!("resource \"{type_name}\" \"{name}\" {{\n");
+            let bodies = configs.iter().flat_map(|it| it.split(&header).skip(1));
+            let mut verified = Vec::from_iter(bodies.flat_map(written_paths));
+            verified.retain(|path| !skipped.iter().any(|it| value::is_within(path, it)));
+            let tests = types.entry(type_name.to_owned()).or_default();
+            tests.verified.extend(verified);
+            tests.skipped.extend(skipped);
+        }
+    }
+}
+
+/// The address of each import in `step`, with the paths that it skips.
+fn find_imports(test: &str, step: &str) -> Vec<(String, Vec<String>)> {
+    let paths = |list: &str| {
+        let code = list.lines().flat_map(|line| line.split("//").next());
+        Vec::from_iter(code.flat_map(go::literals).map(go::without_indexes))
+    };
+    let mut imports = Vec::new();
+    if let Some((_, rest)) = test.split_once("BuildTestData(") {
+        let address = Vec::from_iter(go::literals(rest).take(2)).join(".");
+        for call in step.split("\tdata.ImportStep(").skip(1) {
+            let list = call.split(')').next().unwrap_or_default();
+            imports.push((address.clone(), paths(list)));
+        }
+    }
+    for fields in step.split("\tResourceName:").skip(1) {
+        if !fields.contains("ImportStateVerify:") {
+            continue;
+        }
+        let name = fields.split(',').next().unwrap_or_default().trim();
+        let definition = test.split_once(&format!("\t{name} := "));
+        let address = go::literals(definition.map_or(name, |(_, rest)| rest)).next();
+        let list = match fields.split_once("ImportStateVerifyIgnore:") {
+            Some((_, rest)) if rest.trim_start().starts_with("[]string{") => rest.split('}').next(),
+            // A list in a variable can skip any path.
+            Some(_) => None,
+            None => Some(""),
+        };
+        imports.extend(address.map(str::to_owned).zip(list.map(paths)));
+    }
+    imports
+}
+
+/// The arguments and blocks in the body of a resource, up to its closing brace.
+fn written_paths(body: &str) -> Vec<String> {
+    let (mut paths, mut open) = (Vec::new(), Vec::new());
+    for line in body.lines().map(str::trim) {
+        let name = line.split([' ', '=', '\t']).next().unwrap_or_default();
+        if line.starts_with('}') && open.pop().is_none() {
+            break;
+        }
+        let is_unset = ["= null", "= \"\"", "= []", "= false"].map(|it| line.ends_with(it));
+        if name.starts_with(|it: char| it.is_ascii_lowercase()) && !is_unset.contains(&true) {
+            paths.push(value::join(&open.join("."), name));
+        }
+        if line.ends_with('{') {
+            open.push(name);
+        }
+    }
+    paths
+}

@@ -1,0 +1,185 @@
+//! Weighs the sources of knowledge about one argument: hints, real imports, source code and tests.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::acceptance::ImportTests;
+use super::hints::{self, ImportHints};
+use super::reading::{ImportCode, Reading};
+use crate::protocol::Block;
+use crate::value;
+
+/// The real imports of one type in `import_effects.json`, by path.
+pub type Runs = BTreeMap<String, RunList>;
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+pub enum RunList {
+    Several(Vec<Run>),
+    One(Run),
+}
+
+#[derive(Deserialize)]
+pub struct Run {
+    pub result: RunResult,
+    /// Null if the argument was left out.
+    #[serde(default)]
+    pub written: Json,
+    #[serde(default)]
+    pub imported: Json,
+}
+
+#[derive(Clone, Copy, PartialEq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RunResult {
+    Read,
+    Replaces,
+    Overwrites,
+    /// The plan differs without an import too, so the run says nothing.
+    Emulator,
+}
+
+pub struct Evidence<'a> {
+    pub type_name: &'a str,
+    pub schema: &'a Block,
+    pub hints: &'a ImportHints,
+    pub runs: Option<&'a Runs>,
+    pub code: Option<&'a ImportCode>,
+    pub tests: Option<&'a ImportTests>,
+    /// Whether the checkout has the version of the provider.
+    pub is_current: bool,
+}
+
+/// The reasons to think that an import does not read an argument.
+pub struct Suspicion {
+    pub recorded: Json,
+    pub is_certain: bool,
+    /// Whether a hint or a real import says so.
+    pub is_stated: bool,
+    /// For a block: whether an import lacks all of it.
+    pub covers_block: bool,
+    /// For the log.
+    pub origin: String,
+}
+
+impl Evidence<'_> {
+    pub fn runs(&self, path: &str) -> &[Run] {
+        match self.runs.and_then(|runs| runs.get(path)) {
+            Some(RunList::Several(runs)) => runs,
+            Some(RunList::One(run)) => std::slice::from_ref(run),
+            None => &[],
+        }
+    }
+
+    pub fn harmful_runs(&self, path: &str) -> impl Iterator<Item = &Run> {
+        let harms = [RunResult::Replaces, RunResult::Overwrites];
+        let runs = self.runs(path).iter();
+        // Such a text is the value of another argument, as `user_data` has that of `user_data_base64`.
+        let is_side_effect = |run: &Run| run.written.is_null() && run.imported.is_string();
+        runs.filter(move |run| harms.contains(&run.result) && !is_side_effect(run))
+    }
+
+    /// Whether a real import has read the argument, or the id has it.
+    pub fn is_confirmed(&self, path: &str) -> bool {
+        self.is_read_in_run(path)
+            || self.is_verified(path) && !self.is_skipped(path)
+            || self.code.is_some_and(|it| it.id_parts.contains(path))
+            || hints::has_match(&self.hints.id_parts, self.type_name, path)
+            || hints::has_match(&self.hints.harmless, self.type_name, path)
+    }
+
+    /// Whether a change of this argument makes the provider send a write-only one.
+    pub fn is_write_only_version(&self, path: &str) -> bool {
+        let secret = path
+            .strip_suffix("_version")
+            .and_then(|it| self.schema.attribute(it));
+        secret.is_some_and(|it| it.is_write_only)
+    }
+
+    fn is_read_in_run(&self, path: &str) -> bool {
+        let mut runs = self.runs(path).iter();
+        runs.any(|run| run.result == RunResult::Read && !value::is_empty(&run.written))
+    }
+
+    fn is_verified(&self, path: &str) -> bool {
+        self.tests.is_some_and(|it| it.verified.contains(path))
+    }
+
+    fn is_skipped(&self, path: &str) -> bool {
+        self.tests.is_some_and(|it| it.skipped.contains(path))
+    }
+
+    fn reading(&self, path: &str) -> Reading {
+        let (Some(code), Some(block)) = (self.code, self.schema.block(value::split(path).0)) else {
+            return Reading::Unclear;
+        };
+        let siblings = Vec::from_iter(block.attributes.iter().map(|it| it.name.as_str()));
+        code.reading(path, &siblings)
+    }
+
+    /// Whether the source or the tests suggest that an import does not read the argument.
+    fn looks_unread(&self, path: &str, reading: &Reading) -> bool {
+        let (is_skipped, is_verified) = (self.is_skipped(path), self.is_verified(path));
+        let is_secret = self
+            .schema
+            .attribute(path)
+            .is_some_and(|it| it.is_sensitive);
+        match reading {
+            Reading::Copied => true,
+            Reading::Never | Reading::Constant(_) => is_skipped || !is_verified,
+            Reading::Mixed | Reading::Unclear => is_skipped || is_secret && !is_verified,
+            // Google's generated tests skip each reference to another object.
+            Reading::Read if self.type_name.starts_with("google_") => is_skipped && is_secret,
+            Reading::Read => is_skipped && (is_secret || !is_verified),
+        }
+    }
+
+    pub fn suspicion(&self, path: &str) -> Option<Suspicion> {
+        let reading = self.reading(path);
+        let run = self.harmful_runs(path).next();
+        let (is_skipped, is_verified) = (self.is_skipped(path), self.is_verified(path));
+        let hint = self.hints.find_unread(self.type_name, path);
+        let is_unset = !matches!(reading, Reading::Read | Reading::Mixed | Reading::Unclear);
+        let is_version = self.is_write_only_version(path);
+        let is_certain = if let Some(hint) = hint {
+            !hint.may
+        } else if is_version {
+            // Only the configuration has this number.
+            true
+        } else if run.is_some() {
+            // An emulator can omit a value that the cloud returns.
+            is_unset || is_skipped && reading != Reading::Read
+        } else if self.looks_unread(path, &reading) && !self.is_read_in_run(path) {
+            let is_clear = is_unset && is_skipped || reading == Reading::Copied;
+            is_clear && self.is_current && !is_verified
+        } else {
+            return None;
+        };
+        if hint.is_none() && hints::has_match(&self.hints.harmless, self.type_name, path) {
+            return None;
+        }
+        let recorded = match (hint, run, &reading) {
+            (Some(hint), ..) if !hint.recorded.is_null() => hint.recorded.clone(),
+            (_, Some(run), _) if run.imported.is_boolean() => run.imported.clone(),
+            (None, None, Reading::Constant(constant)) => constant.clone(),
+            _ => Json::Null,
+        };
+        let origins = [
+            (" hint", hint.is_some()),
+            (" run", run.is_some()),
+            (" skipped", is_skipped),
+            (" verified", is_verified),
+        ];
+        let origins = String::from_iter(origins.iter().filter(|it| it.1).map(|it| it.0));
+        let is_stated = hint.is_some() || run.is_some() || is_version;
+        Some(Suspicion {
+            recorded,
+            is_certain,
+            is_stated,
+            covers_block: is_stated || is_unset,
+            origin: format!("{reading:?}{origins}"),
+        })
+    }
+}

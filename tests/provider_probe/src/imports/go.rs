@@ -1,0 +1,130 @@
+//! Splits the Go packages of a provider into functions. `gofmt` makes that possible without a parser.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
+pub struct Function<'a> {
+    pub file: &'a str,
+    pub name: &'a str,
+    pub is_method: bool,
+    /// Up to the next function, so it includes the declarations in between.
+    pub text: &'a str,
+}
+
+/// The texts of one directory, by file name.
+pub type Files = BTreeMap<String, String>;
+
+pub struct GoPackage<'a> {
+    pub files: &'a Files,
+    functions: BTreeMap<&'a str, Vec<Function<'a>>>,
+}
+
+impl<'a> GoPackage<'a> {
+    pub fn new(files: &'a Files) -> Self {
+        let mut functions = BTreeMap::<_, Vec<_>>::new();
+        for (file, text) in files {
+            for text in text.split("\nfunc ").skip(1) {
+                let receiver = text.strip_prefix('(').and_then(|it| it.split_once(") "));
+                let signature = receiver.map_or(text, |(_, rest)| rest);
+                let name = words(signature).next().unwrap_or_default();
+                functions.entry(name).or_default().push(Function {
+                    file,
+                    name,
+                    is_method: receiver.is_some(),
+                    text,
+                });
+            }
+        }
+        Self { files, functions }
+    }
+
+    pub fn functions(&self) -> impl Iterator<Item = &Function<'a>> {
+        self.functions.values().flatten()
+    }
+
+    /// The function that a name means in `file`. Many types of a package have the same methods, so a
+    /// method of another file counts only if its name is unique.
+    pub fn find(&self, name: &str, file: &str) -> Option<&Function<'a>> {
+        let functions = self.functions.get(name)?;
+        let local = functions.iter().find(|it| it.file == file);
+        local.or(functions.first().filter(|_| functions.len() == 1))
+    }
+
+    /// The functions that `code` names, and those that they name in turn.
+    pub fn reach(
+        &self,
+        code: &'a str,
+        file: &'a str,
+        is_wanted: impl Fn(&Function) -> bool,
+    ) -> Vec<&'a str> {
+        let (mut texts, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut pending = vec![(code, file)];
+        while let Some((code, file)) = pending.pop() {
+            for function in words(code).filter_map(|word| self.find(word, file)) {
+                if is_wanted(function) && seen.insert((function.file, function.name)) {
+                    texts.push(function.text);
+                    pending.push((function.text, function.file));
+                }
+            }
+        }
+        texts
+    }
+}
+
+pub fn words(code: &str) -> impl Iterator<Item = &str> {
+    let words = code.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
+    words.filter(|word| !word.is_empty())
+}
+
+/// The contents of the string literals.
+pub fn literals(code: &str) -> impl Iterator<Item = &str> {
+    code.split('"').skip(1).step_by(2)
+}
+
+/// Each line that starts with `start`, together with the rest of its expression.
+pub fn sections<'a>(code: &'a str, start: &str) -> Vec<&'a str> {
+    let indentation = |line: &str| line.len() - line.trim_start_matches('\t').len();
+    let mut sections = Vec::new();
+    for (position, _) in code.match_indices(start) {
+        let rest = &code[code[..position].trim_end_matches('\t').len()..];
+        if code[..code.len() - rest.len()].ends_with('\n') {
+            let mut lines = rest.split_inclusive('\n');
+            let first = lines.next().unwrap_or_default();
+            let inner = lines.take_while(|line| {
+                let is_continued = line.trim_start().starts_with("}, ");
+                *line == "\n" || is_continued || indentation(line) > indentation(first)
+            });
+            sections.push(&rest[..first.len() + inner.map(str::len).sum::<usize>()]);
+        }
+    }
+    sections
+}
+
+/// Turns `disk.0.size` into `disk.size`. `#` and `%` stand for the length of a list or a map.
+pub fn without_indexes(path: &str) -> String {
+    let names = path.split('.');
+    let names = names.filter(|name| name.starts_with(|it: char| it.is_ascii_alphabetic()));
+    Vec::from_iter(names).join(".")
+}
+
+/// Writes `"kms_key_id"` for `names.AttrKMSKeyID`, given the text that declares these constants.
+pub fn inline_names(code: &str, constants: &BTreeMap<String, String>) -> String {
+    let mut parts = code.split("names.Attr");
+    let mut code = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let name = words(part).next().unwrap_or_default();
+        code += constants.get(name).map_or(name, String::as_str);
+        code += part.strip_prefix(name).unwrap_or(part);
+    }
+    code
+}
+
+/// Reads lines such as `AttrKMSKeyID = "kms_key_id"`.
+pub fn name_constants(code: &str) -> BTreeMap<String, String> {
+    static CONSTANT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"\bAttr(\w+) += ("\w+")"#).unwrap());
+    let constants = CONSTANT.captures_iter(code);
+    BTreeMap::from_iter(constants.map(|it| (it[1].to_owned(), it[2].to_owned())))
+}

@@ -1,0 +1,233 @@
+//! Builds the line of one type in `imports.json`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use serde::Serialize;
+use serde_json::Value as Json;
+
+use super::evidence::{Evidence, RunResult, Suspicion};
+use super::{hints, trial};
+use crate::planner::Planner;
+use crate::protocol::{Attribute, Block};
+use crate::value;
+
+/// The schemas of some firewalls and dashboards nest much deeper, with millions of paths.
+const MAX_DEPTH: usize = 5;
+
+#[derive(Default, PartialEq, Serialize)]
+pub struct Line {
+    #[serde(skip_serializing_if = "is_default")]
+    pub unread: BTreeMap<String, Unread>,
+    #[serde(skip_serializing_if = "is_default")]
+    unconfirmed: BTreeSet<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    run: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub since: Option<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    generates_secret: bool,
+}
+
+#[derive(PartialEq, Serialize)]
+pub struct Unread {
+    effect: &'static str,
+    #[serde(skip_serializing_if = "is_default")]
+    imported: Vec<Json>,
+    #[serde(skip_serializing_if = "is_default")]
+    omitted: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    with: Option<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    ignore: Option<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    may: bool,
+}
+
+pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+pub struct LineBuilder<'a, 'planner> {
+    evidence: &'a Evidence<'a>,
+    planner: Planner<'planner>,
+    /// The line of the type in `replaces.json`.
+    replacing: &'a Json,
+    has_seed: bool,
+    line: Line,
+}
+
+impl<'a, 'planner> LineBuilder<'a, 'planner> {
+    pub fn build(
+        evidence: &'a Evidence<'a>,
+        planner: Planner<'planner>,
+        replacing: &'a Json,
+    ) -> Result<Line> {
+        let mut builder = Self {
+            evidence,
+            planner,
+            replacing,
+            has_seed: false,
+            line: Line::default(),
+        };
+        builder.line.run = evidence.runs.is_some();
+        builder.visit_block(evidence.schema, "", None)?;
+        Ok(builder.line)
+    }
+
+    /// `outer` is the suspicion against a block around this one, whose mere presence is harmless.
+    fn visit_block(&mut self, block: &Block, path: &str, outer: Option<&Suspicion>) -> Result<()> {
+        for attribute in &block.attributes {
+            self.visit_attribute(attribute, &value::join(path, &attribute.name), outer)?;
+        }
+        if path.split('.').count() == MAX_DEPTH {
+            return Ok(());
+        }
+        for nested in block.sequences() {
+            let path = value::join(path, &nested.name);
+            let own = self.evidence.suspicion(&path);
+            // Tests often skip a whole block because of one secret in it.
+            let own = own.filter(|it| it.covers_block);
+            let suspicion = outer.or(own.as_ref());
+            if let Some(suspicion) = suspicion
+                && self.add_unread(&path, suspicion, outer.is_some())?
+            {
+                continue;
+            }
+            self.visit_block(&nested.block, &path, suspicion)?;
+        }
+        Ok(())
+    }
+
+    fn visit_attribute(
+        &mut self,
+        attribute: &Attribute,
+        path: &str,
+        outer: Option<&Suspicion>,
+    ) -> Result<()> {
+        let (evidence, type_name) = (self.evidence, self.evidence.type_name);
+        if !attribute.is_required && !attribute.is_optional {
+            self.line.generates_secret |= attribute.is_sensitive;
+            return Ok(());
+        }
+        if attribute.is_write_only {
+            if evidence
+                .schema
+                .attribute(&format!("{path}_version"))
+                .is_none()
+            {
+                self.line.unconfirmed.insert(top_level(path));
+            }
+            return Ok(());
+        }
+        // `replaces.json` has neither maps nor secrets, and only two levels of blocks.
+        let is_listed = self.replacing.get(path).is_some();
+        let is_unlisted = attribute.is_sensitive
+            || attribute.kind().is_none()
+            || self.planner.configs.hints.secrets.contains(type_name, path);
+        let is_deep = path.split('.').count() > 3;
+
+        let own = evidence.suspicion(path);
+        if let Some(suspicion) = own.as_ref().or(outer)
+            && (is_listed || is_unlisted || is_deep || suspicion.is_stated)
+            && self.add_unread(path, suspicion, outer.is_some())?
+        {
+            return Ok(());
+        }
+        // A required argument of an optional block is optional too.
+        let top = evidence.schema.nested(&top_level(path));
+        let is_optional = attribute.is_optional || top.is_some_and(|it| it.min_items == 0);
+        if is_optional
+            && (is_listed || is_unlisted && !is_deep)
+            && !evidence.is_confirmed(path)
+            && (is_listed || self.run_trial(path, &Json::Null, None)?.replaces == Some(true))
+        {
+            self.line.unconfirmed.insert(top_level(path));
+        }
+        Ok(())
+    }
+
+    fn run_trial(
+        &mut self,
+        path: &str,
+        recorded: &Json,
+        with: Option<&str>,
+    ) -> Result<trial::Trial> {
+        if !self.has_seed {
+            self.has_seed = true;
+            self.planner.read_demands("")?;
+            self.planner.complete_seed()?;
+        }
+        if self.planner.has_crashed() {
+            return Ok(trial::Trial::default());
+        }
+        trial::run(&mut self.planner, path, recorded, with)
+    }
+
+    /// Returns whether it does harm that an import does not read the argument.
+    fn add_unread(&mut self, path: &str, suspicion: &Suspicion, lacks_block: bool) -> Result<bool> {
+        let (evidence, type_name) = (self.evidence, self.evidence.type_name);
+        let hint = evidence.hints.find_unread(type_name, path);
+        let with = hint.and_then(|it| it.with.clone());
+        let trial = self.run_trial(path, &suspicion.recorded, with.as_deref())?;
+        let has_run = |result| evidence.runs(path).iter().any(|it| it.result == result);
+        let is_version = evidence.is_write_only_version(path);
+        // Terraform cannot ignore a part of a block that the state lacks.
+        let mut ignore = ignore_entry(evidence.schema, path).filter(|_| !lacks_block);
+        // A doubt about a password does not justify ignoring the other arguments of its block.
+        let is_password = hints::has_match(&evidence.hints.passwords, type_name, path)
+            && evidence
+                .schema
+                .attribute(path)
+                .is_some_and(|it| it.value_type != r#""bool""#)
+            && (ignore.is_some() || lacks_block || !path.contains('.'));
+        if let Some(other) = hint.and_then(|it| it.imported_as.as_ref()) {
+            ignore = Some(format!("{path}, {other}"));
+        }
+        let is_refused = trial.replaces.is_none();
+        let (effect, is_proven) = if trial.replaces == Some(true) || has_run(RunResult::Replaces) {
+            ("replaces", true)
+        } else if is_version || hint.is_some_and(|it| it.overwrites) {
+            ("overwrites", !is_password)
+        } else if is_password || has_run(RunResult::Overwrites) {
+            ("overwrites", false)
+        } else if is_refused && (hint.is_some() || self.replacing.get(path).is_some()) {
+            ("replaces", false)
+        } else {
+            return Ok(false);
+        };
+        let is_replacing = effect == "replaces";
+        let is_omitted_in_run = evidence.harmful_runs(path).any(|it| it.written.is_null());
+        let mut imported = trial.harmless;
+        imported.extend(hint.into_iter().flat_map(|it| it.imported.clone()));
+        imported.retain(|it| {
+            is_replacing && !evidence.harmful_runs(path).any(|run| run.written == *it)
+        });
+        let unread = Unread {
+            effect,
+            imported,
+            omitted: is_replacing && (trial.replaces_if_omitted || is_omitted_in_run),
+            with,
+            ignore,
+            may: !(suspicion.is_certain && is_proven),
+        };
+        let refusal = if is_refused { " refused" } else { "" };
+        let text = serde_json::to_string(&unread)?;
+        println!("{type_name}.{path} {text} {}{refusal}", suspicion.origin);
+        self.line.unread.insert(path.to_owned(), unread);
+        Ok(true)
+    }
+}
+
+fn top_level(path: &str) -> String {
+    path.split('.').next().unwrap_or(path).to_owned()
+}
+
+/// `disk[0].size` for `disk.size`, if each block on the way is a list with at most one element.
+fn ignore_entry(schema: &Block, path: &str) -> Option<String> {
+    let mut blocks = path
+        .match_indices('.')
+        .map(|(end, _)| schema.nested(&path[..end]));
+    let are_single = blocks.all(|it| it.is_some_and(|it| it.is_list() && it.max_items == 1));
+    (are_single && path.contains('.')).then(|| path.replace('.', "[0]."))
+}

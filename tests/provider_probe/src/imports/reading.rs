@@ -1,0 +1,230 @@
+//! Finds out from a provider's source which arguments the import of a type sets.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use serde_json::Value as Json;
+
+use super::go::{self, Function, GoPackage};
+use crate::value;
+
+/// The way in which the importer and the Read function fill one argument.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Reading {
+    /// From the cloud's answer or from the import id.
+    Read,
+    /// They set it, but also look at its value in the old state.
+    Mixed,
+    /// Always to this value.
+    Constant(Json),
+    /// From the old state, which an import lacks.
+    Copied,
+    Never,
+    /// The source lacks the argument, or fills it in code that this reader does not follow.
+    Unclear,
+}
+
+/// The statements of the code that runs in an import.
+#[derive(Default)]
+pub struct ImportCode {
+    /// The expressions that are assigned to each top-level argument.
+    top_level: BTreeMap<String, Vec<String>>,
+    /// The same for the keys of blocks, by their last name.
+    nested: BTreeMap<String, Vec<String>>,
+    /// Whether a loop sets the keys of a map as top-level arguments.
+    has_dynamic_set: bool,
+    /// The paths that are looked up in the old state, and those that a flattener returns from there.
+    looked_up: BTreeSet<String>,
+    copied: BTreeSet<String>,
+    /// The named groups in the patterns of the import id.
+    pub id_parts: BTreeSet<String>,
+    /// The string literals in the file of the type, and in the functions that its schema names.
+    declared: BTreeSet<String>,
+}
+
+/// The types of a package, each with the file that defines it.
+pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
+    static DEFINITION: LazyLock<Regex> = LazyLock::new(|| {
+        let starts = r"// @(?:SDK|Framework)Resource\(|[\w. ]+Name = |Name: +|return ";
+        Regex::new(&format!(r#"^(?:{starts})"((?:aws|google|azurerm)_\w+)""#)).unwrap()
+    });
+    static REGISTRATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#""(azurerm_\w+)"(?::|\] =) +(\w+)\(\)"#).unwrap());
+    let mut types = BTreeMap::new();
+    let is_resource = |file: &str| {
+        let others = [
+            "_test.go",
+            "data_source",
+            "ephemeral",
+            "_resource_list.go",
+            "sweep",
+        ];
+        !others.iter().any(|it| file.contains(it)) && !file.starts_with("list_google")
+    };
+    for (file, text) in package.files.iter().filter(|it| is_resource(it.0)) {
+        let prefixes = ["\"aws_", "\"google_", "\"azurerm_"];
+        for line in text.lines() {
+            if !prefixes.iter().any(|prefix| line.contains(prefix)) {
+                continue;
+            }
+            if let Some(found) = DEFINITION.captures(line.trim_start()) {
+                types.entry(found[1].to_owned()).or_insert(file.as_str());
+            } else if let Some(found) = REGISTRATION.captures(line)
+                && let Some(constructor) = package.find(&found[2], file)
+                && is_resource(constructor.file)
+            {
+                types.insert(found[1].to_owned(), constructor.file);
+            }
+        }
+    }
+    types
+}
+
+impl ImportCode {
+    /// `None` if the type has no import, or if its code is not where it usually is.
+    pub fn find<'a>(package: &GoPackage<'a>, file: &'a str) -> Option<Self> {
+        let text = package.files[file].as_str();
+        let fields = ["Importer:", "Read:", "ReadContext:", "ReadWithoutTimeout:"];
+        let mut code = Vec::from_iter(fields.iter().flat_map(|it| go::sections(text, it)));
+        let is_typed = text.contains(") IDValidationFunc() ");
+        if is_typed {
+            let methods = ["Read", "CustomImporter"].map(|name| package.find(name, file));
+            code.extend(methods.into_iter().flatten().map(|it| it.text));
+        } else if !text.contains("\tImporter:") {
+            return None;
+        }
+        let is_schema = |function: &Function| {
+            let signature = function.text.lines().next().unwrap_or_default();
+            signature.ends_with(".Resource {") || signature.ends_with(".Schema {")
+        };
+        let is_wanted = |it: &Function| {
+            let is_operation = it.is_method && ["Create", "Update", "Delete"].contains(&it.name);
+            !is_schema(it) && !is_operation && !it.file.ends_with("_test.go")
+        };
+        for root in code.clone() {
+            code.extend(package.reach(root, file, is_wanted));
+        }
+
+        let mut found = Self::default();
+        let models = struct_fields(package);
+        for line in code.iter().flat_map(|text| text.lines()) {
+            found.read_line(line.trim(), &models);
+        }
+        let declarations = package.reach(text, file, is_schema).into_iter();
+        let lines = declarations.chain([text]).flat_map(str::lines);
+        found.declared = lines.flat_map(go::literals).map(str::to_owned).collect();
+        Some(found)
+    }
+
+    fn read_line(&mut self, line: &str, models: &BTreeMap<&str, Vec<&str>>) {
+        if line.starts_with("//") {
+            return;
+        }
+        for lookup in [".Get(\"", ".GetOk(\"", ".GetOkExists(\""] {
+            for rest in line.split(lookup).skip(1) {
+                let path = go::without_indexes(rest.split('"').next().unwrap_or_default());
+                if line.starts_with("return d.Get(") && !line.contains(['=', '&', '|']) {
+                    self.copied.insert(path.clone());
+                }
+                self.looked_up.insert(path);
+            }
+        }
+        let groups = line
+            .split("(?P<")
+            .skip(1)
+            .flat_map(|it| go::words(it).next());
+        self.id_parts.extend(groups.map(str::to_owned));
+
+        self.has_dynamic_set |= line.contains("d.Set(k, ");
+
+        let add = |map: &mut BTreeMap<String, Vec<String>>, name: &str, expression: &str| {
+            let expressions = map.entry(name.to_owned()).or_default();
+            expressions.push(expression.trim().to_owned());
+        };
+        let key = |start: &str, end: &str| line.split_once(start)?.1.split_once(end);
+        if let Some((name, expression)) = key(".Set(\"", "\",") {
+            // The identity of a resource repeats arguments, but is no part of its attributes.
+            if !line.contains("identity.Set(") {
+                add(&mut self.top_level, name, expression);
+            }
+        } else if let Some((name, expression)) = key("[\"", "\"] =").or(key("\"", "\":")) {
+            add(&mut self.nested, name, expression);
+        } else if let Some((target, expression)) = line.split_once(" = ").or(line.split_once(": "))
+        {
+            for field in go::words(target) {
+                for name in models.get(field).into_iter().flatten() {
+                    // By convention, these variables have the decoded old state.
+                    let copies = ["state", "config"].map(|it| format!("{it}.{field}"));
+                    let lookup = format!(".Get(\"{name}\")");
+                    let is_copy = copies
+                        .iter()
+                        .any(|it| it == expression.trim_end_matches(','));
+                    let expression = if is_copy { &lookup } else { expression };
+                    add(&mut self.top_level, name, expression);
+                    add(&mut self.nested, name, expression);
+                }
+            }
+        }
+    }
+
+    /// `siblings` are the other names in the block of the argument.
+    pub fn reading(&self, path: &str, siblings: &[&str]) -> Reading {
+        let (block, name) = value::split(path);
+        let assignments = match block {
+            "" => &self.top_level,
+            _ => &self.nested,
+        };
+        if self.id_parts.contains(path) {
+            return Reading::Read;
+        }
+        if self.copied.contains(path) {
+            return Reading::Copied;
+        }
+        let in_loop = self.nested.get(name).filter(|_| self.has_dynamic_set);
+        let Some(expressions) = assignments.get(name).or(in_loop) else {
+            // Another package can fill a whole block.
+            let is_followed = siblings.iter().any(|it| assignments.contains_key(*it));
+            return match is_followed && self.declared.contains(name) {
+                true => Reading::Never,
+                false => Reading::Unclear,
+            };
+        };
+        let is_copy = |it: &&String| it.contains(".Get(") && it.contains(&format!("{name}\")"));
+        // A flattener with further inputs only takes some parts from the old state.
+        let is_copy = |it: &&String| is_copy(it) && !it.to_lowercase().contains("flatten");
+        let others = expressions.iter().filter(|it| !is_copy(it));
+        let constants = Option::<Vec<_>>::from_iter(others.map(|it| constant(it)));
+        match constants.as_deref() {
+            Some([]) => Reading::Copied,
+            // Code that sets `true` in one branch and `false` in another reads the argument.
+            Some([only]) if block.is_empty() => Reading::Constant(only.clone()),
+            _ if self.looked_up.contains(path) => Reading::Mixed,
+            _ => Reading::Read,
+        }
+    }
+}
+
+/// The value of an expression such as `true); err != nil {`, if it is a literal.
+fn constant(expression: &str) -> Option<Json> {
+    let literal = expression.split([')', ',']).next()?;
+    literal.parse().ok()
+}
+
+/// Azure's typed resources fill structs. Returns the arguments for each name of a field.
+fn struct_fields<'a>(package: &GoPackage<'a>) -> BTreeMap<&'a str, Vec<&'a str>> {
+    let mut fields = BTreeMap::<_, Vec<_>>::new();
+    for text in package.files.values() {
+        for (position, tag) in text.match_indices("`tfschema:\"") {
+            let line = text[..position].rsplit('\n').next().unwrap_or_default();
+            let names = go::words(line).zip(go::words(&text[position + tag.len()..]));
+            for (field, argument) in names.take(1) {
+                let arguments = fields.entry(field).or_default();
+                if !arguments.contains(&argument) {
+                    arguments.push(argument);
+                }
+            }
+        }
+    }
+    fields
+}

@@ -1,0 +1,214 @@
+//! Tests the source readers with small packages in the styles of the three providers.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+
+use super::go::{self, Files, GoPackage};
+use super::reading::{self, ImportCode, Reading};
+use super::{acceptance, checkout, is_recent};
+
+const SDK_RESOURCE: &str = r#"package shop
+// @SDKResource("aws_shop")
+func resourceShop() *schema.Resource {
+	return &schema.Resource{
+		ReadWithoutTimeout: readShop,
+		Importer: validate(func(id string) error {
+			return nil
+		}, importShop),
+		Schema: schemas("name", "size", "origin", "token", "purge", "plan", "till", "pin", "code"),
+	}
+}
+
+func createShop(d *schema.ResourceData) {
+	d.Set("origin", answer.Origin)
+}
+
+func importShop(d *schema.ResourceData) {
+	parse("shops/(?P<name>[^/]+)")
+	d.Set("purge", true)
+}
+
+func readShop(d *schema.ResourceData) {
+	d.Set("size", answer.Size)
+	// d.Set("origin", answer.Origin)
+	d.Set("token", d.Get("token").(string))
+	if plan, ok := d.GetOk("plan"); ok {
+		d.Set("plan", plan)
+	}
+	d.Set("till", flattenTill(answer.Till, d))
+}
+
+func flattenTill(till Till, d *schema.ResourceData) any {
+	return map[string]any{
+		"count": till.Count,
+		"pin":   flattenPin(d),
+	}
+}
+
+func flattenPin(d *schema.ResourceData) any {
+	return d.Get("till.0.pin")
+}
+"#;
+
+const TYPED_RESOURCE: &str = r#"package shop
+type Model struct {
+	Size    int    `tfschema:"size"`
+	Origin  string `tfschema:"origin"`
+	Partner string `tfschema:"partner"`
+}
+
+func (r Shop) ResourceType() string {
+	return "azurerm_shop"
+}
+
+func (r Shop) IDValidationFunc() Validator {
+	return nil
+}
+
+func (r Shop) Create() sdk.ResourceFunc {
+	model.Origin = answer.Origin
+}
+
+func (r Shop) Read() sdk.ResourceFunc {
+	model := Model{
+		Partner: state.Partner,
+	}
+	model.Size = answer.Size
+}
+"#;
+
+const ACCEPTANCE_TESTS: &str = r#"package shop
+func TestShop(t *testing.T) {
+	resourceName := "aws_shop.test"
+	steps := []Step{
+		{
+			Config: withTill(),
+		},
+		{
+			ResourceName:            resourceName,
+			ImportStateVerify:       true,
+			ImportStateVerifyIgnore: []string{"till.0.pin"},
+		},
+		{
+			Config: withOrigin(),
+		},
+	}
+}
+
+func TestStall(t *testing.T) {
+	data := acceptance.BuildTestData(t, "azurerm_stall", "test")
+	steps := []Step{
+		{
+			Config: withOrigin(),
+		},
+		data.ImportStep(
+			"password", // not "size"
+		),
+	}
+}
+
+func withTill() string {
+	return `
+resource "aws_shop" "test" {
+  purge = false
+  till {
+    pin   = "1"
+    count = 2
+  }
+  size = 3
+}
+
+resource "aws_shop" "other" {
+  plan = "large"
+}`
+}
+
+func withOrigin() string {
+	return `
+resource "aws_shop" "test" {
+  origin = "backup"
+}
+
+resource "azurerm_stall" "test" {
+  password = "secret"
+  size     = 1
+}`
+}
+"#;
+
+fn files(name: &str, text: &str) -> Files {
+    Files::from([(name.to_owned(), text.to_owned())])
+}
+
+fn import_code(type_name: &str, text: &str) -> Option<ImportCode> {
+    let files = files("shop.go", text);
+    let package = GoPackage::new(&files);
+    ImportCode::find(&package, reading::find_types(&package)[type_name])
+}
+
+#[test]
+fn the_importer_and_read_decide_how_an_argument_is_filled() {
+    let code = import_code("aws_shop", SDK_RESOURCE).unwrap();
+    for (path, expected) in [
+        ("name", Reading::Read),
+        ("size", Reading::Read),
+        ("origin", Reading::Never),
+        ("token", Reading::Copied),
+        ("purge", Reading::Constant(json!(true))),
+        ("plan", Reading::Mixed),
+        ("newer_argument", Reading::Unclear),
+        ("till.count", Reading::Read),
+        ("till.pin", Reading::Copied),
+        ("till.code", Reading::Never),
+    ] {
+        assert_eq!(code.reading(path, &["size", "count"]), expected, "{path}");
+    }
+    assert_eq!(code.reading("foreign.code", &["code"]), Reading::Unclear);
+}
+
+#[test]
+fn a_type_without_an_importer_has_no_import_code() {
+    let text = SDK_RESOURCE.replace("Importer:", "Exists:");
+    assert!(import_code("aws_shop", &text).is_none());
+}
+
+#[test]
+fn the_fields_of_a_model_stand_for_arguments() {
+    let code = import_code("azurerm_shop", TYPED_RESOURCE).unwrap();
+    let readings = ["size", "origin", "partner"].map(|path| code.reading(path, &["size"]));
+    assert_eq!(readings, [Reading::Read, Reading::Never, Reading::Copied]);
+}
+
+#[test]
+fn an_import_step_verifies_the_configuration_before_it() {
+    let files = files("shop_test.go", ACCEPTANCE_TESTS);
+    let types = acceptance::read(&GoPackage::new(&files));
+    let paths = |list: &str| BTreeSet::from_iter(list.split(' ').map(str::to_owned));
+    assert_eq!(types["aws_shop"].skipped, paths("till.pin"));
+    assert_eq!(types["aws_shop"].verified, paths("size till till.count"));
+    assert_eq!(types["azurerm_stall"].skipped, paths("password"));
+    assert_eq!(types["azurerm_stall"].verified, paths("size"));
+}
+
+#[test]
+fn constants_for_names_become_literals() {
+    let constants = go::name_constants("\tAttrKMSKeyID    = \"kms_key_id\"\n");
+    let code = go::inline_names("d.Set(names.AttrKMSKeyID, key)", &constants);
+    assert_eq!(code, "d.Set(\"kms_key_id\", key)");
+}
+
+#[test]
+fn the_changelog_dates_an_import() {
+    let changelog = "## 5.10.0 (May 1, 2023)\n\
+        * resource/aws_shop: Add import support ([#2](link))\n\
+        * resource/aws_stall: Support import of `name_prefix` ([#3](link))\n\
+        ## 4.0.0 (May 1, 2022)\n\
+        * resource/aws_till: Support import ([#1](link))\n";
+    let versions = checkout::first_imports(changelog);
+    assert_eq!(
+        json!(versions),
+        json!({ "aws_shop": "5.10.0", "aws_till": "4.0.0" })
+    );
+    assert!(is_recent("aws", "5.10.0") && !is_recent("aws", "4.0.0"));
+}

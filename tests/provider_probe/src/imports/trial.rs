@@ -1,0 +1,110 @@
+//! Plans the first apply after an import: the configuration has an argument, and the state lacks it.
+
+use anyhow::Result;
+use serde_json::{Value as Json, json};
+
+use crate::planner::{Outcome, Planner};
+use crate::schema::Scalar;
+use crate::value;
+
+#[derive(Default)]
+pub struct Trial {
+    /// Whether any written value replaces the object. `None` if the provider refuses each plan.
+    pub replaces: Outcome,
+    /// The written values that keep the object.
+    pub harmless: Vec<Json>,
+    pub replaces_if_omitted: bool,
+}
+
+/// `recorded` is the value after the import, and `with` is a switch that both sides have on.
+pub fn run(
+    planner: &mut Planner,
+    path: &str,
+    recorded: &Json,
+    with: Option<&str>,
+) -> Result<Trial> {
+    let schema = planner.configs.schema;
+    let is_block = schema.nested(path).is_some();
+    let block = if is_block { path } else { value::split(path).0 };
+    planner.read_demands(block)?;
+    let on = json!(true);
+    let switch = Vec::from_iter(with.map(|name| (name, &on)));
+    let mut trial = Trial::default();
+    if is_block {
+        // The SDK sees no change in a block without values.
+        let arguments = planner.configs.arguments(path);
+        let first = arguments.first().map(|it| (&*it.path, it.last_value()));
+        let settings = [switch, Vec::from_iter(first)].concat();
+        let config = planner.configs.build(path, &settings);
+        let config = fill_empty_block(planner, path, config);
+        trial.replaces = plan(planner, path, &json!([]), &config)?;
+        return Ok(trial);
+    }
+
+    let Some(attribute) = schema.attribute(path) else {
+        return Ok(trial);
+    };
+    let kind = attribute.kind();
+    let zero = kind.filter(|it| !it.is_list).map(|it| match it.scalar {
+        Scalar::Text => json!(""),
+        Scalar::Number => json!(0),
+        Scalar::Switch => json!(false),
+    });
+    // The SDK records a zero for each missing key of a block.
+    let recorded = match &zero {
+        Some(zero) if recorded.is_null() && !block.is_empty() => zero,
+        _ => recorded,
+    };
+    let replaces = |planner: &mut Planner, written: &Json| {
+        let settings = [&switch[..], &[(path, written)]].concat();
+        let config = planner.configs.build(block, &settings);
+        plan(planner, path, recorded, &config)
+    };
+    let is_listable = planner.configs.is_enumeration(path) || zero == Some(json!(false));
+    let samples = planner.configs.samples(path);
+    let mut values = samples[..samples.len().min(if is_listable { 20 } else { 2 })].to_vec();
+    for special in [zero.as_ref(), Some(recorded)].into_iter().flatten() {
+        if !special.is_null() && special != "" && !values.contains(special) {
+            values.push(special.clone());
+        }
+    }
+    for written in values {
+        let outcome = replaces(planner, &written)?;
+        trial.replaces = trial.replaces.max(outcome);
+        let is_real = is_listable || written == 0 || written == *recorded;
+        if outcome == Some(false) && is_real && !written.is_array() {
+            trial.harmless.push(written);
+        }
+    }
+    if !attribute.is_required {
+        trial.replaces_if_omitted = replaces(planner, &Json::Null)? == Some(true);
+    }
+    Ok(trial)
+}
+
+/// Gives a value to a block that has only maps, secrets or further blocks.
+fn fill_empty_block(planner: &Planner, path: &str, mut config: Json) -> Json {
+    let written = value::first(&config, path)[0].as_object();
+    let is_empty = written.is_some_and(|it| it.values().all(value::is_empty));
+    let Some(block) = planner.configs.schema.block(path).filter(|_| is_empty) else {
+        return config;
+    };
+    let mut attributes = block.attributes.iter().filter(|it| it.is_optional);
+    if let Some(attribute) = attributes.find(|it| !it.is_write_only) {
+        let path = value::join(path, &attribute.name);
+        let content = planner.configs.samples(&path).pop().unwrap_or_default();
+        planner.configs.set(&mut config, &path, &content);
+    } else if let Some(inner) = block.sequences().next() {
+        let path = value::join(path, &inner.name);
+        return fill_empty_block(planner, &path, planner.configs.build(&path, &[]));
+    }
+    config
+}
+
+fn plan(planner: &mut Planner, path: &str, recorded: &Json, config: &Json) -> Result<Outcome> {
+    let mut prior = planner.create(config)?;
+    planner.configs.set(&mut prior, path, recorded);
+    let plan = planner.plan(&prior, config)?.ok();
+    let is_cause = |cause: &String| value::is_within(path, cause) || value::is_within(cause, path);
+    Ok(plan.map(|plan| plan.replacing_paths.iter().any(is_cause)))
+}
