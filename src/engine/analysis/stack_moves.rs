@@ -193,12 +193,11 @@ impl Snapshot {
 
     fn compare_stacks(&self, from: StackId, to: StackId, signs: &[MoveSign]) -> Option<StackMove> {
         let (old, new) = (self.stacks.lazy(from), self.stacks.lazy(to));
-        if !new.completeness.is_root_module() || self.may_be_one_stack(from, to) {
-            return None;
-        }
         let is_merge = self.is_merged_into(old, new);
         // A whole stack that moves needs its state, and no imports.
-        if !is_merge && (old.has_only_state() || self.abandoned_copy(old).is_some()) {
+        if self.may_be_one_stack(from, to)
+            || !is_merge && (old.has_only_state() || self.abandoned_copy(old).is_some())
+        {
             return None;
         }
         let revision = self.revision.as_deref();
@@ -211,6 +210,10 @@ impl Snapshot {
         let is_unapplied = !new.completeness.is_deployed();
         let is_added = !pasted.is_empty()
             || revision.is_some_and(|revision| signs.iter().any(|sign| revision.adds(to, sign)));
+        // A directory without a provider may be a module. The old stack loses a pasted block anyway.
+        if !new.completeness.is_root_module() && !is_added {
+            return None;
+        }
         let is_new = self.knows_all_rows(to) || is_added || is_unapplied && is_split_off;
         let has_id = signs
             .iter()

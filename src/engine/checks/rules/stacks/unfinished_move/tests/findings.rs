@@ -276,7 +276,11 @@ locals { name = "or${random_id.s.hex}" }"#;
     let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
     assert_findings(
         &imported.replace("{}", "{ keepers = { a = 1 } }"),
-        &["information in a", "error in b"],
+        &[
+            "information in a",
+            "error in b: b imports this table",
+            "error in b: b imports this random value",
+        ],
     );
     for harmless in [
         imported,

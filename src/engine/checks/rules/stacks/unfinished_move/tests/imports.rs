@@ -34,7 +34,7 @@ fn adopted(block: &str, address: &str, id: &str) -> String {
 fn plan(actions: &[&str], replacing: &[&str]) -> serde_json::Value {
     let paths = Vec::from_iter(replacing.iter().map(|name| [name]));
     let values = json!({"cluster_identifier": "shop", "arn": "arn:aws:rds:eu-west-1:111122223333:cluster:shop"});
-    json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "resource_changes": [{
+    json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "prior_state": {"values": {}}, "resource_changes": [{
         "address": DATABASE, "mode": "managed", "type": "aws_rds_cluster", "name": "main",
         "provider_name": "hashicorp/aws",
         "change": {"actions": actions, "importing": {"id": "shop"},
@@ -226,25 +226,22 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
 fn an_unconfirmed_argument_is_named_and_is_a_gap_until_a_plan_is_given() {
     let disk = r#"provider "google" { project = "acme-live" }
 resource "google_compute_disk" "d" {
-  name                      = "files"
-  zone                      = "us-east1-b"
-  physical_block_size_bytes = 4096
+  name = "files"
+  zone = "us-east1-b"
+  type = "pd-ssd"
 }"#;
     let id = "projects/acme-live/zones/us-east1-b/disks/files";
     let written = finish(&pasted(
         &[disk],
         &[&format!("google_compute_disk.d .id={id} .name=files")],
     ));
-    assert!(
-        written.contains("an import reads `physical_block_size_bytes`"),
-        "{written}"
-    );
+    assert!(written.contains("an import reads `type`"), "{written}");
     let has_gap = |block: &str| {
         let snapshot = Fixture::new(&adopted(block, "google_compute_disk.d", id)).snapshot();
         let coverage = snapshot.coverage(&Default::default(), SystemTime::now());
         (coverage.gaps.iter()).any(|gap| gap.reason == GapReason::UnconfirmedImport)
     };
-    assert!(has_gap(disk) && !has_gap(&disk.replace("physical", "# physical")));
+    assert!(has_gap(disk) && !has_gap(&disk.replace("type", "# type")));
 }
 
 #[test]

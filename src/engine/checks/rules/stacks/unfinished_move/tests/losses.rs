@@ -11,7 +11,7 @@ const NOTE: [&str; 2] = ["information in a: a destroys", "information in b"];
 /// `b` has neither a state nor an account.
 fn in_new_directory(block: &str, row: &str) -> String {
     stack("a", &[], &[row])
-        + "#- b/.terraform.lock.hcl\n#- b/main.tf\nprovider \"aws\" {}\n"
+        + "#- b/.terraform.lock.hcl\n#- b/main.tf\nprovider \"aws\" { region = \"eu-west-1\" }\n"
         + block
 }
 
