@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::base::files::{self, create_replacement};
 use crate::base::text::{FileEncoding, Source};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixLister};
+use crate::engine::checks::{Edit, Finding, Fix, FixLister, align_edits};
 use crate::inputs::project::is_editable;
 
 use super::LoadedWorkspace;
@@ -193,11 +193,11 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     let not_fixed = |path: &Path, error: &dyn std::fmt::Display| {
         format!("{}: not fixed: {error}", snapshot.relative(path))
     };
-    let mut new = Vec::new();
+    let (mut new, aligned) = (Vec::new(), align_edits(snapshot, batch.edits()));
     for (real, path) in &batch.files {
         let bytes = files::read(real).map_err(|error| not_fixed(path, &error))?;
-        let edits = batch
-            .edits()
+        let edits = aligned
+            .iter()
             .filter(|edit| edit.location.path == *path)
             .collect();
         let source = snapshot

@@ -10,9 +10,10 @@ use similar::{ChangeTag, TextDiff};
 
 use crate::base::text::{Span, join_briefly, with_unix_line_ends};
 use crate::engine::analysis::{Snapshot, StackMove};
-use crate::engine::checks::{DirectoryMove, Edit};
+use crate::engine::checks::{DirectoryMove, Edit, UnsoundState, describe_old_state};
 use crate::engine::plan::Action;
 use crate::identity::ResourceType;
+use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 use crate::views::setup::{Advisor, CoverageReport};
 
@@ -48,6 +49,10 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         return Ok(ExitCode::FAILURE);
     };
     warn_of_remaining_losses(&after);
+    if warn_of_unsound_states(before, &path) && files.is_empty() {
+        print_error("cannot tell whether a move is unfinished, because such a state can hide it");
+        return Ok(ExitCode::FAILURE);
+    }
     if files.is_empty() {
         print_message("No unfinished move was found.");
         super::print_coverage(&CoverageReport::new(&Advisor::new(before)));
@@ -99,6 +104,7 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
         match moves.finish() {
             Ok((fix, snapshot)) => {
                 print_message(&fix.title);
+                warn_of_old_states(&after, &moves);
                 files.extend(fix.edits.into_iter().map(|edit| edit.location.path));
                 after = snapshot;
             }
@@ -131,6 +137,32 @@ fn warn_of_remaining_losses(snapshot: &Snapshot) {
                     stack.id, row.address
                 ));
             }
+        }
+    }
+}
+
+/// Returns whether a stack at `path` has such a state.
+fn warn_of_unsound_states(snapshot: &Snapshot, path: &Path) -> bool {
+    let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
+    let mut is_at_path = false;
+    for stack in snapshot.stacks.iter_lazy() {
+        if let Some(state) = UnsoundState::find(snapshot, stack.id) {
+            print_message(format!("warning: a move may be missed, because {state}"));
+            is_at_path |= stack.directory.starts_with(directory);
+        }
+    }
+    is_at_path
+}
+
+fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
+    let settings = Settings::merged(snapshot, &Settings::default()).states;
+    for stack in moves.stacks() {
+        if let Some(cause) = describe_old_state(snapshot, stack, &settings) {
+            print_message(format!(
+                "warning: {cause}, so the blocks may miss a resource; run `gantrycd-ls refresh {}`, \
+                 and then `finish-move` again",
+                stack.id
+            ));
         }
     }
 }

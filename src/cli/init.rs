@@ -10,6 +10,7 @@ use crate::base::text::{Source, count_noun, escape_control_characters, join_name
 use crate::engine::analysis::{Snapshot, analyze};
 use crate::engine::checks::has_settings_errors;
 use crate::inputs::project::WORKSPACE_FILE;
+use crate::language::syntax::realign;
 use crate::views::setup::{Advisor, Proposal, SettingsEdit};
 
 /// Arguments of `init`.
@@ -91,6 +92,11 @@ fn propose(
         edit.text = scopes.text;
         edit.blocks.extend(scopes.blocks);
         after = analyze_edit(before, &edit)?;
+    }
+    let old = before.workspace_file().map_or("", |it| it.source().text());
+    edit.text = realign(old, &edit.text);
+    for block in &mut edit.blocks {
+        *block = realign(old, block);
     }
     Ok((edit, after))
 }

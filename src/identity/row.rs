@@ -22,6 +22,9 @@ pub struct StateRow {
     /// The full provider source (`registry.terraform.io/hashicorp/aws`), or what an old state has
     /// in its place (`provider.aws`).
     pub provider: ArcStr,
+    /// The address of its `provider` block, if that has an alias or is in a called module. Plans and
+    /// older inventories lack it.
+    pub provider_block: Option<ArcStr>,
     /// The key of a deposed object, which the next apply destroys.
     pub deposed: Option<ArcStr>,
     /// Whether the next apply replaces the object, because its last change failed or the user
@@ -40,6 +43,7 @@ impl StateRow {
         Self {
             address,
             provider,
+            provider_block: None,
             deposed: None,
             is_tainted: false,
             skip_destroy: false,

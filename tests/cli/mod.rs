@@ -7,6 +7,7 @@ mod cause_sites;
 mod conflicts;
 mod coverage;
 mod explain;
+mod finish_move;
 mod fix;
 mod flags;
 mod formats;

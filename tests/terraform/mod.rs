@@ -21,6 +21,7 @@ mod shared_state;
 mod unit_readers;
 #[cfg(unix)]
 mod units;
+mod written_blocks;
 
 use std::fs;
 use std::path::Path;

@@ -75,6 +75,19 @@ impl GitDirectory {
         (value == "true").then_some(patterns)
     }
 
+    /// The ignore patterns of this clone.
+    pub(super) fn excluded_patterns(&self) -> Option<String> {
+        self.read_shared("info/exclude")
+    }
+
+    /// Whether the index has a path. An entry ends with two bytes whose last twelve bits are the
+    /// length of its path, the path, and a zero. The rare version 4 shortens paths, so it has none.
+    pub(super) fn is_tracked(&self, path: &str) -> bool {
+        let entry = [&(path.len() as u16).to_be_bytes(), path.as_bytes(), b"\0"].concat();
+        let index = super::read(&self.path.join("index")).unwrap_or_default();
+        memchr::memmem::find(&index, &entry).is_some()
+    }
+
     fn read(&self, name: &str) -> Option<String> {
         read_text(&self.path.join(name)).ok()
     }

@@ -5,6 +5,7 @@
 
 mod boundary;
 mod git_directory;
+mod git_ignore;
 mod json_document;
 mod links;
 mod overlay;
@@ -23,6 +24,7 @@ use crate::base::text::{FileEncoding, to_utf8};
 
 pub(crate) use boundary::FileBoundary;
 pub(crate) use git_directory::{GitDirectory, list_submodules};
+pub(crate) use git_ignore::is_ignored_by_git;
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
 pub(crate) use links::{links_to, resolve_directories};
 pub(crate) use overlay::{FileVersion, Overlay};

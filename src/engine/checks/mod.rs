@@ -42,6 +42,7 @@ pub(crate) use fixes::trial::Trial;
 #[cfg(test)]
 pub(crate) use fixes::trial::try_edits;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
+pub(crate) use fixes::{UnsoundState, align_edits, describe_old_state};
 pub(crate) use joined::{OutputBlockKey, group_by_key, join_at_causes, join_findings};
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, UNFINISHED_MOVE};
 use crate::engine::claims::Harm;
 use crate::engine::plan::LazyStack;
 use crate::inputs::project::StackId;
 
-use super::Finding;
+use super::{Finding, UnsoundState};
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
@@ -16,6 +16,15 @@ const MAX_PARTIES: usize = 16;
 
 pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
     let sources = BTreeSet::from_iter(finding.source_stacks().take(MAX_PARTIES));
+    // This explains why the fixes are missing. The finding of a move has it in its help.
+    if finding.conflict.is_some() && finding.code != UNFINISHED_MOVE {
+        for state in sources
+            .iter()
+            .filter_map(|id| UnsoundState::find(snapshot, *id))
+        {
+            finding.add_note(state.to_string());
+        }
+    }
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let name = &stack.name;

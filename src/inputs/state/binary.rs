@@ -61,6 +61,7 @@ struct BinaryRow<'a> {
     /// This and the provider are `None` if the previous row of the chunk has the same.
     module: Option<ModulePath>,
     provider: Option<&'a str>,
+    provider_block: Option<&'a str>,
     mode: Mode,
     resource_type: &'a str,
     name: &'a str,
@@ -159,6 +160,7 @@ fn encode_row<'a>(
     BinaryRow {
         module: has_new_module.then(|| address.module.clone()),
         provider: has_new_provider.then_some(&row.provider),
+        provider_block: row.provider_block.as_deref(),
         mode: address.mode,
         resource_type: &address.resource_type,
         name: &address.name,
@@ -334,6 +336,7 @@ fn decode_row(
             Some(provider) => interner.intern_text(provider),
             None => previous?.provider.clone(),
         },
+        provider_block: row.provider_block.map(|it| interner.intern_text(it)),
         deposed: row.deposed.map(ArcStr::from),
         is_tainted: row.is_tainted,
         skip_destroy: row.skip_destroy,

@@ -100,6 +100,7 @@ json_object! {
         mode: Field<Mode> = "mode",
         resource_type: Field<ArcStr> = "type",
         provider: Field<ArcStr> = "provider",
+        provider_block: Field<ArcStr> = "provider_block",
         id: Field<ArcStr> = "cloud_identity_id",
         realm: Field<ArcStr> = "cloud_identity_realm",
         no_identity: Field<InventoryReason> = "no_identity",
@@ -293,6 +294,7 @@ impl InventoryRow {
         let row = StateRow {
             address,
             provider: interner.intern_text(&self.provider.or_default()?),
+            provider_block: (self.provider_block.optional()?).map(|it| interner.intern_text(&it)),
             deposed: deposed_key(self.deposed)?,
             is_tainted: self.is_tainted.or_default()?,
             skip_destroy: self.skip_destroy.or_default()?,

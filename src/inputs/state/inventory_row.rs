@@ -49,6 +49,9 @@ impl StoredRow<'_> {
         write_text(to, r#","mode":"#, row.address.mode.as_str())?;
         write_text(to, r#","type":"#, &row.address.resource_type)?;
         write_text(to, r#","provider":"#, &row.provider)?;
+        if let Some(block) = &row.provider_block {
+            write_text(to, r#","provider_block":"#, block)?;
+        }
         write_verdict(to, self.verdict)?;
         write_value(to, r#","deposed":"#, &row.deposed)?;
         write_items(

@@ -136,6 +136,7 @@ impl ShowResource {
             is_tainted: self.is_tainted.get().unwrap_or_default(),
             // The command does not print it.
             skip_destroy: false,
+            provider_block: None,
             attributes,
         })
     }

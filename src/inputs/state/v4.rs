@@ -116,12 +116,15 @@ impl V4Instance {
                 .others
                 .insert(PROVIDER_ATTRIBUTE, &configuration_key(configuration));
         }
+        let is_default = configuration.starts_with("provider[") && !configuration.contains("].");
+        let has_block = !is_default && configuration.contains("provider[");
         Some(StateRow {
             address: Address {
                 key: self.key.optional()?,
                 ..block.clone()
             },
             provider: interner.intern_text(provider),
+            provider_block: has_block.then(|| interner.intern_text(configuration)),
             deposed: deposed_key(self.deposed)?,
             is_tainted: self.status.get().as_deref() == Some("tainted"),
             skip_destroy: self.skip_destroy.get().unwrap_or_default(),

@@ -4,6 +4,7 @@
 //! Splitting never fails: every byte is in exactly one [`Chunk`], and a syntax error affects only
 //! its own chunk. `config` interprets the blocks.
 
+mod alignment;
 mod chunk_index;
 mod comments;
 mod cursor_context;
@@ -30,6 +31,7 @@ use crate::base::text::{Source, Span};
 
 use chunk_index::ChunkIndex;
 
+pub(crate) use alignment::{find_misaligned_gaps, realign};
 pub(crate) use comments::Comment;
 pub use comments::CommentPosition;
 pub(crate) use cursor_context::{CursorContext, CursorWord, WordKind};

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::base::files::is_ignored_by_git;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Edit;
@@ -10,8 +11,10 @@ use crate::engine::claims::RowRef;
 use crate::engine::plan::{Action, IdentityAfter, Stack};
 use crate::identity::{Address, ModulePath, ModuleStep};
 use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, MoveEndpoint, is_override};
-use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
+use crate::inputs::project::{NodeId, ResourceId, RowId, StackTool, is_editable};
 use crate::language::eval::constant;
+
+use super::forget_obstacle::ForgetObstacle;
 
 /// The edits that make one stack forget some resources.
 #[derive(Default)]
@@ -31,18 +34,20 @@ pub(super) struct RemovalEdits {
 }
 
 impl RemovalEdits {
-    /// Forgets the resource of a row, or its whole module call if that is gone. `None` where
-    /// Terraform refuses a `removed` block.
-    pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Option<()> {
+    /// Forgets the resource of a row, or its whole module call if that is gone.
+    pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Result<(), ForgetObstacle> {
         let (stack, row) = (snapshot.stack(at), snapshot.row(at));
         let address = row.planned_address();
         if self.has_call_of(address) && row.extras.refactoring_block.is_none() {
-            return Some(());
+            return Ok(());
         }
         // A plan also lists a deletion if the provider only forgets the object.
         let is_deleted = matches!(row.change.action, Action::Destroy | Action::Forget);
-        if !is_deleted || row.change.identity_after != IdentityAfter::Gone || !can_forget(stack) {
-            return None;
+        if !is_deleted || row.change.identity_after != IdentityAfter::Gone {
+            return Err(ForgetObstacle::for_declared(stack.id, address));
+        }
+        if !can_forget(stack) {
+            return Err(ForgetObstacle::OldTool(stack.id));
         }
         if row.extras.refactoring_block.is_none()
             && let Some(call) = GoneCall::find(stack, address)
@@ -52,17 +57,33 @@ impl RemovalEdits {
         let resource = format!("{}.{}", address.resource_type, address.name);
         let whole = whole_resource(address);
         if self.known_addresses.contains(&whole) {
-            return Some(());
+            return Ok(());
         }
         let edit = match (row.resource_id, &row.extras.refactoring_block) {
-            (Some(id), _) => Some(replace_unused_block(snapshot, at, id, &resource)?),
-            (None, Some(removed)) => Some(turn_off_destroy(removed)?),
+            (Some(id), _) => {
+                let edit = replace_unused_block(snapshot, at, id, &resource);
+                Some(edit.ok_or(ForgetObstacle::BlockInUse(stack.id))?)
+            }
+            (None, Some(removed)) => {
+                Some(turn_off_destroy(snapshot, removed).ok_or_else(|| {
+                    let path = snapshot.relative(&removed.file.path);
+                    ForgetObstacle::ForeignFile(
+                        path,
+                        "set `destroy = false` in its `removed` block",
+                    )
+                })?)
+            }
             (None, None) => None,
         };
         self.push(snapshot, stack, whole, edit)
     }
 
-    fn add_call(&mut self, snapshot: &Snapshot, stack: &Stack, call: GoneCall) -> Option<()> {
+    fn add_call(
+        &mut self,
+        snapshot: &Snapshot,
+        stack: &Stack,
+        call: GoneCall,
+    ) -> Result<(), ForgetObstacle> {
         // The call may only have a new name, and then `init` has not installed its module yet.
         if call.block.is_none()
             && stack.plan.is_none()
@@ -70,18 +91,22 @@ impl RemovalEdits {
                 .has_new_unread_call
                 .get_or_insert_with(|| !stack.new_unread_calls().is_empty())
         {
-            return None;
+            return Err(ForgetObstacle::UnreadCall(stack.id));
         }
         let edit = match call.block {
             Some((module, block)) => {
-                let from = format!("module.{}", block.base().block().label()?);
-                Some(replace_with_removed_block(snapshot, module, block, &from)?)
+                let from = format!(
+                    "module.{}",
+                    block.base().block().label().unwrap_or_default()
+                );
+                let edit = replace_with_removed_block(snapshot, module, block, &from);
+                Some(edit.ok_or(ForgetObstacle::BlockInUse(stack.id))?)
             }
             None => None,
         };
         self.push(snapshot, stack, call.path.to_string(), edit)?;
         self.calls.insert(call.path);
-        Some(())
+        Ok(())
     }
 
     /// Without an edit, the address needs a new block.
@@ -91,13 +116,17 @@ impl RemovalEdits {
         stack: &Stack,
         address: String,
         edit: Option<Edit>,
-    ) -> Option<()> {
+    ) -> Result<(), ForgetObstacle> {
         // Terraform refuses an import into a resource that is not declared.
         let imports = self.imports.get_or_insert_with(|| index_imports(stack));
         let imports = imports.get(&address).into_iter().flatten();
-        let deletions: Vec<Edit> = imports
-            .map(|it| delete_block(snapshot, it))
-            .collect::<Option<_>>()?;
+        let deletions = imports.map(|import| {
+            delete_block(snapshot, import).ok_or_else(|| {
+                let path = snapshot.relative(&import.file.path);
+                ForgetObstacle::ForeignFile(path, "delete its old `import` block")
+            })
+        });
+        let deletions: Vec<Edit> = deletions.collect::<Result<_, _>>()?;
         if edit.is_none() {
             self.new_blocks.push(removed_block(&address));
         }
@@ -109,7 +138,7 @@ impl RemovalEdits {
         for deletion in deletions {
             self.add_edit(deletion);
         }
-        Some(())
+        Ok(())
     }
 
     /// Returns whether the edit is new.
@@ -129,6 +158,21 @@ impl RemovalEdits {
     pub(super) fn has_call_of(&self, address: &Address) -> bool {
         enclosing_calls(address).any(|call| self.calls.contains(&call))
     }
+}
+
+/// Whether the block of a row stays, and only `count` or `for_each` leaves out its key.
+pub(super) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
+    let row = &stack.rows[row];
+    row.resource_id.is_some()
+        && row.change.identity_after == IdentityAfter::Gone
+        && row.extras.moved_to.is_none()
+        && has_keys(&row.address)
+}
+
+/// Whether `count` or `for_each` repeats a resource, or a module call above it.
+pub(super) fn has_keys(address: &Address) -> bool {
+    let mut calls = address.module.steps().iter();
+    address.key.is_some() || calls.any(|(_, key)| key.is_some())
 }
 
 fn enclosing_calls(address: &Address) -> impl Iterator<Item = ModulePath> {
@@ -218,7 +262,8 @@ pub(crate) fn removed_block(from: &str) -> String {
     format!("removed {{\n  from = {from}\n  lifecycle {{\n    destroy = false\n  }}\n}}")
 }
 
-/// Whether a fix may write blocks into a file. A linked file also belongs to other modules.
+/// Whether a fix may write blocks into a file. A linked file also belongs to other modules. An
+/// apply in another checkout would lack the blocks of a file that git ignores.
 pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     let name = file.path.file_name().unwrap_or_default().to_string_lossy();
     file.syntax().is_some()
@@ -226,6 +271,7 @@ pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
         && !is_override(&name)
         && snapshot.generator(&file.path).is_none()
         && !snapshot.has_other_names(&file.path)
+        && !is_ignored_by_git(&snapshot.root, &file.path)
 }
 
 /// Replaces a span with lines, which get the line ends of the file.
@@ -279,13 +325,49 @@ fn replace_with_removed_block(
         .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }
 
-fn turn_off_destroy(removed: &BlockRef) -> Option<Edit> {
+/// `None` if the file takes no such edit.
+fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
+    const LIFECYCLE: &str = "lifecycle {\n  destroy = false\n}";
     let (file, body) = (&removed.file, removed.body());
-    let edit = match body.blocks("lifecycle").next() {
-        Some(lifecycle) => Edit::in_file(file, lifecycle.body.attribute("destroy")?.span, "false"),
-        None => append_to_body(removed, "lifecycle {\n  destroy = false\n}")?,
+    let is_lasting = is_editable(&file.path)
+        && snapshot.generator(&file.path).is_none()
+        && !is_ignored_by_git(&snapshot.root, &file.path);
+    if !is_lasting {
+        return None;
+    }
+    let Some(lifecycle) = body.blocks("lifecycle").next() else {
+        return append_to_body(removed, LIFECYCLE).or_else(|| unfold_body(removed, LIFECYCLE));
     };
-    is_editable(&file.path).then_some(edit)
+    if let Some(destroy) = lifecycle.body.attribute("destroy") {
+        return Some(Edit::in_file(file, destroy.span, "false"));
+    }
+    file.syntax()?;
+    let (text, header_end) = (file.source().text(), lifecycle.header.range().end);
+    let start = header_end + text[header_end..].find('{')? + 1;
+    let rest = text[start..].trim_start_matches([' ', '\t']);
+    let end = if rest.starts_with(['\r', '\n']) {
+        ""
+    } else {
+        "\n  "
+    };
+    let blank = Span::new(start, text.len() - rest.len());
+    Some(write_lines(
+        file,
+        blank,
+        &format!("\n    destroy = false{end}"),
+    ))
+}
+
+/// Adds lines to a block such as `removed { from = X }`. HCL allows only one argument on that line.
+fn unfold_body(block: &BlockRef, text: &str) -> Option<Edit> {
+    let file = &block.file;
+    let body = file.syntax()?.block(block.id()).body?;
+    let (argument, added) = (file.source().slice(body).trim(), text.replace('\n', "\n  "));
+    Some(write_lines(
+        file,
+        body,
+        &format!("\n  {argument}\n\n  {added}\n"),
+    ))
 }
 
 /// Adds a block to the root module: where the user deleted the block of the row, or else at the end of

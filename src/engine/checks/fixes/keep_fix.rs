@@ -11,9 +11,10 @@ use crate::engine::plan::rows::new_addresses;
 use crate::engine::plan::{Action, Move, NewAddress, NewAddresses};
 use crate::inputs::project::RowId;
 
-use super::Fix;
-use super::forget_fix::{RemovalEdits, add_to_stack};
+use super::forget_fix::{RemovalEdits, add_to_stack, can_forget, has_keys, is_excluded_instance};
+use super::forget_obstacle::state_rm_command;
 use super::outdated_blocks::prepare_move;
+use super::{Fix, UnsoundState};
 
 /// Each finding of a group repeats the fix, so larger groups get no fix.
 const MAX_RELATED_ROWS: usize = 1000;
@@ -26,8 +27,36 @@ pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
 }
 
+/// The help for a finding about the loss of a row's object. Without `destroy = false`, Terraform's
+/// `removed` block destroys the object too.
+pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
+    const FORGET: &str = "a `removed` block with `destroy = false`";
+    let Some(stack) = snapshot.stacks.get(at.stack) else {
+        return format!("undo the change, or first apply {FORGET} for the resource");
+    };
+    if let Some(help) = describe_keep_fix(snapshot, at) {
+        return help.to_owned();
+    }
+    let (id, address) = (stack.id, stack.address(at.row));
+    let command = state_rm_command(stack, &address.to_string());
+    let remedy = if !can_forget(stack) {
+        format!(
+            "first run `{command}` in {id}, whose version cannot forget it with a `removed` block"
+        )
+    } else if is_excluded_instance(stack, at.row) {
+        format!(
+            "write a `moved` block from {address} to an unused address, and {FORGET} for that address"
+        )
+    } else if has_keys(address) && stack.rows[at.row].resource_id.is_some() {
+        format!("first run `{command}` in {id}, because a `removed` block cannot name one instance")
+    } else {
+        format!("first apply {FORGET} for the resource")
+    };
+    format!("undo the change, or {remedy}")
+}
+
 /// The help for a finding that [`keep_fix`] resolves.
-pub(crate) fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
+fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
     let kept = KeptObjects::find(snapshot, row)?;
     let help = match (kept.is_moved, &snapshot.row(row).extras.refactoring_block) {
         (true, _) => "keep it with a `moved` block",
@@ -54,7 +83,7 @@ impl<'a> KeptObjects<'a> {
     fn find(snapshot: &'a Snapshot, at: RowRef) -> Option<Self> {
         let stack = snapshot.stack(at);
         let is_destroyed = |row: &RowId| stack.rows[*row].change.action == Action::Destroy;
-        if !is_destroyed(&at.row) {
+        if !is_destroyed(&at.row) || UnsoundState::find(snapshot, at.stack).is_some() {
             return None;
         }
         let new = new_addresses(stack, &snapshot.registry);
@@ -83,7 +112,7 @@ impl<'a> KeptObjects<'a> {
                 Some(NewAddress::Evident(moved)) => kept.add_move(moved),
                 Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(moved),
                 Some(NewAddress::Unknown) if is_moved => return None,
-                _ => kept.removals.add(snapshot, RowRef { row, ..at })?,
+                _ => kept.removals.add(snapshot, RowRef { row, ..at }).ok()?,
             }
             if kept.block_count() > MAX_BLOCKS {
                 return None;

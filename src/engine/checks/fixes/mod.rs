@@ -1,6 +1,8 @@
 //! Quick fixes: edits that resolve a finding.
 
+mod aligned_edits;
 pub(super) mod forget_fix;
+mod forget_obstacle;
 pub(super) mod keep_fix;
 pub(super) mod key_uses;
 mod lister;
@@ -13,6 +15,7 @@ pub(super) mod read_fix;
 pub(super) mod realm_fix;
 pub(super) mod restore_fix;
 pub(crate) mod scope_fix;
+mod state_doubts;
 pub(super) mod tag_fix;
 pub(super) mod trial;
 
@@ -21,6 +24,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::files::is_ignored_by_git;
 use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
@@ -34,7 +38,9 @@ use crate::language::syntax::CommentPosition;
 use super::Finding;
 use super::allow::allow_fix;
 
+pub(crate) use aligned_edits::align_edits;
 pub(crate) use lister::{FixLister, list_fixes};
+pub(crate) use state_doubts::{UnsoundState, describe_old_state};
 
 /// A change that a user can apply.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -67,13 +73,15 @@ impl Fix {
         Self { is_safe, ..self }
     }
 
-    /// Whether the fix edits only files that no tool overwrites.
+    /// Whether the fix edits only files that no tool overwrites, and a commit gets its blocks.
     pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
-        let mut paths = self.edits.iter().map(|edit| &edit.location.path);
-        paths.all(|path| {
+        self.edits.iter().all(|edit| {
+            let path = &edit.location.path;
             is_editable(path)
                 && snapshot.generator(path).is_none()
                 && !snapshot.is_generated_in_memory(path)
+                // A cached finding can have a fix from before an edit of `.gitignore`.
+                && !(edit.adds_refactoring() && is_ignored_by_git(&snapshot.root, path))
         })
     }
 
@@ -124,6 +132,11 @@ impl Edit {
         }
         out.extend_from_slice(bytes.get(at..)?);
         Some(out)
+    }
+
+    fn adds_refactoring(&self) -> bool {
+        let mut lines = self.new_text.lines();
+        lines.any(|line| matches!(line, "moved {" | "removed {" | "import {"))
     }
 
     fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {

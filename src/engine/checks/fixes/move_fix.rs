@@ -5,6 +5,7 @@
 //! directories, or none.
 
 mod imports;
+mod providers;
 mod refusal;
 mod removals;
 
@@ -14,14 +15,14 @@ use std::path::Path;
 use crate::base::text::{count_noun, join_briefly};
 use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, Arrival, Stack};
+use crate::engine::plan::{Action, Arrival, LazyStack, Stack};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::StackId;
 use crate::inputs::terragrunt::UNIT_FILES;
 
 use super::forget_fix::{append_block, takes_blocks};
 use super::trial::try_edits;
-use super::{Edit, Fix};
+use super::{Edit, Fix, UnsoundState};
 
 pub(crate) use refusal::MoveRefusal;
 use refusal::{MoveObstacle, Obstacles};
@@ -47,6 +48,13 @@ impl<'a> DirectoryMove<'a> {
     /// The old and the new directory.
     pub(crate) fn directories(&self) -> [&'a Path; 2] {
         directories(self.snapshot, self.moves[0])
+    }
+
+    /// The stacks of both directories. All of them get the blocks.
+    pub(crate) fn stacks(&self) -> impl Iterator<Item = &'a LazyStack> {
+        let (all, directories) = (self.snapshot.stacks.iter_lazy(), self.directories());
+        all.filter(move |it| directories.contains(&&*it.directory))
+            .map(|it| &**it)
     }
 
     /// `3 resources from live/shop to live/orders`
@@ -80,6 +88,10 @@ impl<'a> DirectoryMove<'a> {
 
     /// The edits before their trial. This plans no stack again, so a check can call it.
     pub(in crate::engine::checks) fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
+        if let Some(state) = (self.stacks()).find_map(|it| UnsoundState::find(self.snapshot, it.id))
+        {
+            return Err(state.into());
+        }
         let mut obstacles = Obstacles::default();
         for found in &self.moves {
             let old = &self.snapshot.stacks[found.from];
@@ -99,6 +111,7 @@ impl<'a> DirectoryMove<'a> {
                 return Err(MoveRefusal::NoState(found.from));
             }
             self.add_parts_left_behind(found, &mut obstacles);
+            providers::add_missing_providers(old, found, &mut obstacles);
         }
         let ids = imports::find_ids(self, &mut obstacles);
         let removals = removals::find_removals(self, &mut obstacles)?;
@@ -144,7 +157,7 @@ impl<'a> DirectoryMove<'a> {
         {
             for object in &found.objects {
                 let obstacle = match &object.arrival {
-                    _ if object.is_destroyed => MoveObstacle::NotRemovable(found.from),
+                    _ if object.is_destroyed => MoveObstacle::StillDestroyed(found.from),
                     Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
                     Arrival::Created(_) => MoveObstacle::NotImported(found.to),
                     Arrival::Imported => continue,

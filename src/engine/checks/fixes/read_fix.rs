@@ -15,6 +15,7 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::language::syntax::string_literal;
 
+use super::UnsoundState;
 use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, write_lines};
 
 /// If more stacks manage the object, only the first ones are offered.
@@ -88,6 +89,8 @@ impl<'a> ReadableResource<'a> {
                 owners = &owners & &self.owners_of(claims, *row, &users).unwrap_or_default();
             }
         }
+        // Such a stack may have given up the object, and then no stack would manage it.
+        owners.retain(|owner| UnsoundState::find(self.snapshot, *owner).is_none());
         owners
     }
 
@@ -137,6 +140,7 @@ impl<'a> ReadableResource<'a> {
         let nodes = snapshot.nodes_of_file(&block.file);
         let mut stacks = nodes.iter().map(|it| &*snapshot.stacks[it.stack]);
         if !takes_blocks(snapshot, &block.file)
+            || (nodes.iter()).any(|it| UnsoundState::find(snapshot, it.stack).is_some())
             || self.resource.has_overrides()
             || self.resource.lifecycle("enabled").is_some()
             || module.has_data_source(resource_type, name)

@@ -13,7 +13,7 @@ use crate::inputs::project::StackId;
 use crate::language::syntax::string_literal;
 
 use super::trial::{removed_rows, try_edits};
-use super::{Edit, Fix};
+use super::{Edit, Fix, UnsoundState};
 
 /// The maximum number of stacks that may use the edited file. The fix plans each of them.
 const MAX_STACKS: usize = 16;
@@ -27,6 +27,10 @@ pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) ->
         .stacks
         .get(at.stack)
         .filter(|stack| stack.plan.is_none())?;
+    // The object may have another name by now, and the recorded one would then replace it.
+    if UnsoundState::find(snapshot, at.stack).is_some() {
+        return None;
+    }
     let recorded = &stack.record(at.row)?.row;
     let edited = stack.edited_arguments(at.row);
     // The recorded id in place of a reference would keep the row, but not the object with that id.

@@ -82,6 +82,22 @@ pub(crate) enum TrialFailure {
     },
 }
 
+impl TrialFailure {
+    /// The way out, for a user who has asked for the edits.
+    pub(super) fn remedy(&self) -> &'static str {
+        match self {
+            Self::Misfit(_) => "save that file and try again, or write the blocks yourself",
+            Self::SyntaxError(_) => "correct the syntax at its end, or write the blocks yourself",
+            Self::Unpredictable(_) => "write the blocks yourself, and run `gantrycd-ls check`",
+            Self::Refused(..) => "delete or correct the older block for that address",
+            Self::Removal { .. } => {
+                "give its block the recorded values, or move it in a change of its own"
+            }
+            Self::Harm { .. } => "first let only one of them manage the object, or move both",
+        }
+    }
+}
+
 /// The snapshot after some edits. It has a prediction for each edited stack, in place of a real plan.
 ///
 /// # Errors

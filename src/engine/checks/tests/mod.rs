@@ -8,3 +8,4 @@ mod incremental;
 mod many_stacks;
 mod provider_tests;
 mod user_reports;
+mod ways_out;

@@ -1,9 +1,11 @@
-//! The reasons why a move gets no fix.
+//! The reasons why a move gets no fix. Each names its cause, and then a way out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::base::text::join_briefly;
+use crate::engine::checks::fixes::UnsoundState;
+use crate::engine::checks::fixes::forget_obstacle::ForgetObstacle;
 use crate::engine::checks::fixes::trial::TrialFailure;
 use crate::engine::plan::Doubt;
 use crate::identity::{Address, ImportRefusal};
@@ -13,26 +15,40 @@ use crate::inputs::project::StackId;
 pub(crate) enum MoveRefusal {
     #[error("{0}")]
     Resources(Obstacles),
-    #[error("{0} fits one of the resources equally well")]
+    #[error(
+        "{0} fits one of the resources equally well; keep its block in only one stack, or write its `import` block yourself"
+    )]
     Ambiguous(StackId),
     #[error("the import ids need the state of {0}; run `gantrycd-ls refresh {0}`")]
     NoState(StackId),
-    #[error("no workspace `{1}` of {0} is known; create it, and fetch its state")]
+    #[error(transparent)]
+    UnsoundState(#[from] UnsoundState),
+    #[error(
+        "no workspace `{1}` of {0} is known; create it, and run `gantrycd-ls refresh {0} --all-workspaces`"
+    )]
     NoWorkspace(StackId, String),
-    #[error("{0} and {1} seem to be different environments; fetch the states of all")]
+    #[error(
+        "{0} and {1} seem to be different environments; fetch the states of all with `gantrycd-ls refresh --all --all-workspaces`"
+    )]
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
-    #[error("{0} asks for a version of its tool that lacks {1}")]
+    #[error(
+        "{0} asks for a version of its tool that lacks {1}; allow such a version, or move the objects with the commands `import` and `state rm`"
+    )]
     OldTool(StackId, &'static str),
-    #[error("{0} has no file of its own that can take the blocks")]
+    #[error(
+        "{0} has no file of its own that can take the blocks: generated, linked, JSON and override files cannot, nor those that git ignores; create an empty file such as moves.tf in its directory"
+    )]
     NoFile(StackId),
-    #[error("{1} uses the files of {0}, and would get the same blocks")]
+    #[error(
+        "{1} uses the files of {0}, and would get the same blocks; write them yourself into a file that only {0} uses, or move the objects with the commands `import` and `state rm`"
+    )]
     SharedFile(StackId, StackId),
     #[error(
-        "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart"
+        "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart; add a variable with the name of the environment, and set it in the `var_files` of each"
     )]
     NoSelector(StackId),
-    #[error(transparent)]
+    #[error("{0}; {remedy}", remedy = .0.remedy())]
     Trial(#[from] TrialFailure),
 }
 
@@ -41,26 +57,63 @@ pub(crate) enum MoveRefusal {
 pub(super) enum MoveObstacle {
     #[error(transparent)]
     NoImportId(ImportRefusal),
-    #[error("the apply would replace the imported object, because {0}")]
+    #[error(
+        "the apply would replace the imported object, because {0}; give the block the values that the object has"
+    )]
     Replaced(String),
-    #[error("{0}{remedy}", remedy = .0.remedy(*.1).map_or(String::new(), |it| format!("; {it}")))]
+    #[error("{0}; {remedy}", remedy = describe_remedy(.0, *.1))]
     Unknown(Doubt, StackId),
     #[error(
         "its name is unknown, so the apply may replace it; write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
     )]
     UnknownName(StackId),
-    #[error("{0} uses another account or region")]
+    #[error(
+        "{0} uses another account or region; give the block a provider for those of the object, or copy the data, because no import moves an object"
+    )]
     OtherPlacement(StackId),
     #[error(
         "a moved object may need it, but {0} destroys it; paste it into {1}, or give it a `removed` block with the `destroy` that you want"
     )]
     LeftBehind(StackId, StackId),
-    #[error("no `removed` block can keep it in {0}")]
-    NotRemovable(StackId),
-    #[error("no `import` block can reach it in {0}")]
+    #[error(transparent)]
+    NotRemovable(ForgetObstacle),
+    #[error(
+        "{0} would destroy it despite the new `removed` block; correct the `moved` or `removed` block that names it there"
+    )]
+    StillDestroyed(StackId),
+    /// Holds the name and the alias of the provider.
+    #[error(
+        "{0} needs the `provider` block of {1} to forget it, so its plan would fail; put that block back, and keep it until {0} is applied"
+    )]
+    NoProvider(StackId, String),
+    #[error(
+        "{old} needs the `provider` block in {call} to forget it, so its plan would fail; write the `import` block yourself, apply {new}, and then run `{command}` in {old}"
+    )]
+    ProviderInCall {
+        old: StackId,
+        new: StackId,
+        call: String,
+        command: String,
+    },
+    #[error(
+        "{0} would create it despite the new `import` block; correct the `import` block that names it there, or set the variables that decide its key in gantrycd.hcl"
+    )]
     NotImported(StackId),
-    #[error("{0} would forget it too, but no stack imports it")]
+    #[error(
+        "{0} would forget it too, but no stack imports it; paste its block too, and fetch the states of all environments. If it should go, first destroy it in a change of its own"
+    )]
     Orphaned(StackId),
+}
+
+fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {
+    doubt.remedy(stack).unwrap_or_else(|| match doubt {
+        Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
+            format!("write literal values into the block, or set the variables of {stack} in gantrycd.hcl")
+        }
+        Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
+        Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
+        _ => format!("follow the advice of `gantrycd-ls check {stack}`, or write its `import` block yourself"),
+    })
 }
 
 /// The resources that cannot move, by their reason.

@@ -1,15 +1,15 @@
 //! The `removed` blocks of a move.
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::checks::Edit;
 use crate::engine::checks::fixes::forget_fix::{
-    RemovalEdits, add_to_stack, can_forget, removed_block,
+    RemovalEdits, add_to_stack, can_forget, is_excluded_instance, removed_block,
 };
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, IdentityAfter, Move, Stack};
+use crate::engine::plan::{Action, Move};
 use crate::identity::{Address, ModulePath};
-use crate::inputs::project::RowId;
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};
@@ -29,17 +29,21 @@ pub(super) fn find_removals(
         }
         if is_excluded_instance(old, at.row) {
             instances.insert(&row.address);
-        } else if removals.add(all.snapshot, at).is_none() {
-            obstacles.add(&row.address, MoveObstacle::NotRemovable(old.id));
+        } else if let Err(obstacle) = removals.add(all.snapshot, at) {
+            obstacles.add(&row.address, MoveObstacle::NotRemovable(obstacle));
         }
     }
     // A `removed` block cannot name one instance, but it can name the address that the instance gets
     // from a `moved` block.
-    let mut taken = BTreeSet::new();
+    let taken = LazyCell::new(|| list_taken_labels(all));
+    let (mut given, mut numbers) = (BTreeSet::new(), BTreeMap::new());
     for address in instances {
-        let mut name = spell_as_label(address);
-        while !taken.insert((&address.resource_type, name.clone())) {
-            name.push('_');
+        // The keys `a.b` and `a-b` have one spelling, and so have all keys without Latin letters.
+        let spelled = spell_as_label(address);
+        let (mut name, number) = (spelled.clone(), numbers.entry(spelled.clone()).or_insert(1));
+        while taken.contains(&name) || !given.insert((&address.resource_type, name.clone())) {
+            *number += 1;
+            name = format!("{spelled}_{number}");
         }
         let own = Address {
             module: ModulePath::default(),
@@ -67,14 +71,20 @@ fn unprotected_rows(all: &DirectoryMove) -> impl Iterator<Item = RowRef> {
     })
 }
 
-/// Whether the block of a row stays, and only `count` or `for_each` leaves out its key.
-fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
-    let row = &stack.rows[row];
-    let mut calls = row.address.module.steps().iter();
-    row.resource_id.is_some()
-        && row.change.identity_after == IdentityAfter::Gone
-        && row.extras.moved_to.is_none()
-        && (row.address.key.is_some() || calls.any(|(_, key)| key.is_some()))
+/// The words of the old directory that a new label could equal. An earlier move has left some.
+fn list_taken_labels(all: &DirectoryMove) -> BTreeSet<String> {
+    let mut words = BTreeSet::new();
+    for stack in all.stacks_in(all.directories()[0]) {
+        let files = stack.module().into_iter().flat_map(|module| &module.files);
+        let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
+        let written = files.flat_map(|file| file.source().text().split(is_separator));
+        let recorded = stack.records().map(|record| &*record.row.address.name);
+        let labels = written
+            .chain(recorded)
+            .filter(|it| it.starts_with("moved_"));
+        words.extend(labels.map(String::from));
+    }
+    words
 }
 
 /// `moved_db_this_orders` for `module.db.aws_dynamodb_table.this["orders"]`.

@@ -59,14 +59,14 @@
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::conflict_fixes;
 
-use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::{Conflict, RowRef};
 use crate::engine::plan::object_noun;
 use crate::identity::TagScheme;
 use crate::identity::overlap::OverlapRelation;
 
-use super::harm_wording::{UNDO_OR_FORGET, with_article};
+use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -121,7 +121,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
     let object = wording.key_after("for");
     if wording.is_removal() {
-        let help = describe_keep_fix(wording.snapshot, wording.cause);
+        let help = describe_loss_remedy(wording.snapshot, wording.cause);
         let note = format!(
             "destroying this resource removes each {noun}{object}, including {}",
             wording.row_names()
@@ -130,7 +130,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             wording
                 .with_removal(finding)
                 .with_note(note)
-                .with_help(help.unwrap_or(UNDO_OR_FORGET)),
+                .with_help(help),
         );
     }
     let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);

@@ -4,11 +4,6 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::Action;
 
-/// The help for a loss that no quick fix prevents. Without `destroy = false`, Terraform's `removed`
-/// block destroys the object too.
-pub(super) const UNDO_OR_FORGET: &str =
-    "undo the change, or first apply a `removed` block with `destroy = false` for the resource";
-
 /// The help for a resource that wants the name or the slot of another. The finding can be at either
 /// of them, and only the newer one can change without a loss.
 pub(super) fn describe_collision_remedy(noun: &str) -> String {

@@ -45,13 +45,13 @@
 //! ```
 
 use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
 use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
-use super::harm_wording::{UNDO_OR_FORGET, describe_collision_remedy, with_article};
+use super::harm_wording::{describe_collision_remedy, with_article};
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -78,10 +78,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
 
     Some(match used.action {
         Action::Destroy => {
-            let help = describe_keep_fix(wording.snapshot, wording.cause);
-            wording.with_removal(finding).with_help(help.unwrap_or(
-                UNDO_OR_FORGET,
-            ))
+            let help = describe_loss_remedy(wording.snapshot, wording.cause);
+            wording.with_removal(finding).with_help(help)
         }
         Action::Import => finding.with_help(
             "to move the object, replace its old block by a `removed` block with `destroy = false`",

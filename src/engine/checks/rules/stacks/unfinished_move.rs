@@ -206,9 +206,9 @@ impl MoveReport<'_> {
             None => finding.with_help(FIX_HELP),
             // An import that the user writes could do the harm that the fix refuses.
             Some(refusal) => finding
-                .with_note(format!("no fix can finish the move: {refusal}"))
+                .with_note("no fix can finish the move yet")
                 .with_help(format!(
-                    "mend that cause, or put the block back into {} before any apply",
+                    "{refusal}. Otherwise, put the block back into {} before any apply",
                     self.found.from
                 )),
         }

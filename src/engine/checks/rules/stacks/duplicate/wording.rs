@@ -3,9 +3,9 @@
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::rules::stacks::harm_wording::{
-    UNDO_OR_FORGET, describe_change, describe_collision_remedy, with_article,
+    describe_change, describe_collision_remedy, with_article,
 };
 use crate::engine::checks::{Check, Finding, Severity};
 use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
@@ -106,7 +106,7 @@ impl DuplicateWording<'_> {
             self.titled(format!("{} {verb} this {noun}", self.apply_of(cause)))
                 .with_note(change)
         };
-        finding.with_help(describe_keep_fix(self.snapshot, cause).unwrap_or(UNDO_OR_FORGET))
+        finding.with_help(describe_loss_remedy(self.snapshot, cause))
     }
 
     /// An apply creates or imports an object that another resource has or creates.

@@ -1,0 +1,78 @@
+//! Completes the edits that a writer applies together, so that formatted files stay formatted.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::language::eval::Location;
+use crate::language::syntax::find_misaligned_gaps;
+
+use super::Edit;
+
+/// The edits, with further ones for the `=` and the comments on the lines around them. A fix alone
+/// cannot know these, because another fix can change the same column.
+pub(crate) fn align_edits<'a>(
+    snapshot: &Snapshot,
+    edits: impl IntoIterator<Item = &'a Edit>,
+) -> Vec<Edit> {
+    let mut edits = Vec::from_iter(edits.into_iter().cloned());
+    let mut by_file: BTreeMap<_, Vec<&mut Edit>> = BTreeMap::new();
+    for edit in &mut edits {
+        let path = edit.location.path.clone();
+        by_file.entry(path).or_default().push(edit);
+    }
+    let mut further = Vec::new();
+    for (path, edits) in by_file {
+        let is_hcl = path.extension().is_some_and(|it| {
+            ["tf", "tofu", "tfvars", "tfbackend", "hcl"]
+                .iter()
+                .any(|end| it == *end)
+        });
+        if let Some(source) = snapshot.source(&path).filter(|_| is_hcl) {
+            let gaps = align_file(source.text(), edits).unwrap_or_default();
+            let edits = gaps.into_iter();
+            further.extend(edits.map(|(span, text)| Edit::new(Location::new(&path, span), text)));
+        }
+    }
+    edits.extend(further);
+    edits
+}
+
+/// Corrects the gaps in the new texts of the edits, and returns the replacements for those between
+/// them. `None` if the edits do not fit the text.
+fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)>> {
+    edits.sort_by_key(|edit| edit.location.span);
+    let (mut new, mut copied) = (String::new(), 0);
+    let mut new_ranges: Vec<Range<usize>> = Vec::new();
+    for edit in &edits {
+        let range = edit.location.span.range();
+        new += old.get(copied..range.start)?;
+        new_ranges.push(new.len()..new.len() + edit.new_text.len());
+        new += &edit.new_text;
+        copied = range.end;
+    }
+    new += old.get(copied..)?;
+
+    let mut further = Vec::new();
+    // From the end, so that a corrected gap moves no other one.
+    for gap in find_misaligned_gaps(old, &new).iter().rev() {
+        let (Range { start, end }, spaces) = (gap.span.range(), " ".repeat(gap.spaces));
+        let next = new_ranges.partition_point(|range| range.end <= start);
+        match new_ranges.get(next).filter(|range| range.start < end) {
+            Some(range) if range.start <= start && end <= range.end => {
+                let inner = start - range.start..end - range.start;
+                edits[next].new_text.replace_range(inner, &spaces);
+            }
+            // An edit has only a part of the gap, so a further edit would overlap it.
+            Some(_) => {}
+            None => {
+                let old_start = next.checked_sub(1).map_or(start, |last| {
+                    edits[last].location.span.range().end + start - new_ranges[last].end
+                });
+                further.push((Span::new(old_start, old_start + end - start), spaces));
+            }
+        }
+    }
+    Some(further)
+}

@@ -1,0 +1,59 @@
+//! The reasons why no `removed` block can keep an object, each with a way out.
+
+use crate::engine::plan::Stack;
+use crate::identity::{Address, InstanceKey};
+use crate::inputs::project::StackId;
+
+/// Its text is about one resource.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
+pub(super) enum ForgetObstacle {
+    #[error(
+        "{0} asks for a version of its tool without these `removed` blocks; allow Terraform 1.7 or OpenTofu 1.10"
+    )]
+    OldTool(StackId),
+    /// Terraform refuses a `moved` block from an instance that is still declared.
+    #[error(
+        "another element of the `count` list takes its position in {0}, and no `moved` block can free a position; change that block to `for_each`, and write a `moved` block for each element that stays"
+    )]
+    ShiftedPosition(StackId),
+    #[error(
+        "{0} still declares its address, and a `removed` block cannot name that; give the block or the key that stays another name"
+    )]
+    StillDeclared(StackId),
+    #[error(
+        "its block stays in {0}, and other blocks, stacks or override files may need it; delete that block and the references to it"
+    )]
+    BlockInUse(StackId),
+    #[error(
+        "a new module call of {0} is not installed, and may be the old one under another name; run `gantrycd-ls refresh --modules {0}`"
+    )]
+    UnreadCall(StackId),
+    /// Holds the path, and the edit that it needs.
+    #[error(
+        "no fix edits {0}, because it is generated, ignored by git, linked, installed or JSON; {1} yourself"
+    )]
+    ForeignFile(Box<str>, &'static str),
+}
+
+impl ForgetObstacle {
+    /// The obstacle of an address that a stack declares for another object.
+    pub(super) fn for_declared(stack: StackId, address: &Address) -> Self {
+        let calls = address.module.steps().iter().map(|(_, key)| key);
+        let mut keys = calls.chain([&address.key]);
+        if keys.any(|key| matches!(key, Some(InstanceKey::Index(_)))) {
+            Self::ShiftedPosition(stack)
+        } else {
+            Self::StillDeclared(stack)
+        }
+    }
+}
+
+/// The command that makes a stack forget an address in each version of its tool.
+pub(super) fn state_rm_command(stack: &Stack, address: &str) -> String {
+    let program = match stack.tool() {
+        _ if stack.unit.is_some() => "terragrunt",
+        Some(tool) => tool.tool.as_str(),
+        None => "terraform",
+    };
+    format!("{program} state rm '{}'", address.replace('\'', r"'\''"))
+}

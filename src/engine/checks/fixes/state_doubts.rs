@@ -1,0 +1,63 @@
+//! Decides whether a fix may rely on the state of a stack. The reasons are those of
+//! `check --require-states`.
+
+use std::time::SystemTime;
+
+use crate::engine::analysis::{Snapshot, StateGap};
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::StackId;
+use crate::inputs::settings::StateSettings;
+
+/// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object, which
+/// the apply then destroys.
+#[derive(Debug, thiserror::Error)]
+#[error("{}; {}", .gap.describe(.stack.name()), self.remedy())]
+pub(crate) struct UnsoundState {
+    stack: StackId,
+    gap: StateGap,
+}
+
+impl UnsoundState {
+    /// `None` also for a stack of another repository.
+    pub(crate) fn find(snapshot: &Snapshot, id: StackId) -> Option<Self> {
+        let stack = snapshot.stacks.get_lazy(id)?;
+        // `state_gap` has only the first reason, and a harmless one can come before these.
+        let gap = match &stack.state {
+            // A real plan has the current state.
+            _ if stack.plan.is_some() => return None,
+            _ if stack.has_outdated_copy() => StateGap::Outdated,
+            Some(state) if state.file.malformed_rows > 0 => StateGap::PartlyUnreadable,
+            None if !stack.unreadable.is_empty() => StateGap::Unreadable,
+            _ => return None,
+        };
+        Some(Self { stack: id, gap })
+    }
+
+    fn remedy(&self) -> String {
+        let stack = self.stack;
+        match self.gap {
+            StateGap::Outdated => {
+                format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")
+            }
+            _ => format!("repair the state, or fetch it again with `gantrycd-ls refresh {stack}`"),
+        }
+    }
+}
+
+/// A clause about a state that may lack the latest applies. Unlike an [`UnsoundState`], it stops no fix.
+pub(crate) fn describe_old_state(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    settings: &StateSettings,
+) -> Option<String> {
+    let now = SystemTime::now();
+    let gap = match settings.is_old(stack, now) {
+        Some(max_days) => StateGap::Old { max_days },
+        None => snapshot.state_gap(stack, settings, now)?,
+    };
+    let may_lack_applies = matches!(
+        gap,
+        StateGap::Old { .. } | StateGap::LeftOver(_) | StateGap::OtherAddress(_)
+    );
+    may_lack_applies.then(|| gap.describe(&stack.name))
+}
