@@ -8,7 +8,8 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use crate::base::text::{Source, Span};
-use crate::engine::checks::Finding;
+use crate::engine::checks::{Finding, describe_old_state};
+use crate::inputs::settings::Settings;
 use crate::views::ide::{self, OfferedFix};
 
 use super::session::Session;
@@ -18,6 +19,9 @@ use super::workspace_edit::{can_apply, workspace_edit};
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
+
+/// A large duplicate has hundreds of stacks, and the user waits for the actions.
+const MAX_SEARCHED_STATES: usize = 16;
 
 /// The data that the client sends back to request the edit of an action.
 #[derive(Serialize, Deserialize)]
@@ -122,7 +126,7 @@ fn offered_actions<'a>(
     let findings = || file.workspace.findings.with_relocated(&file.path);
     let actions = ide::actions(file.snapshot, findings(), &file.path, span).into_iter();
     let actions = actions.map(|action| match action.finding {
-        Some(_) => (CodeActionKind::QUICKFIX, action),
+        Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
         None => (CodeActionKind::REFACTOR_REWRITE, action),
     });
     let mut offered: Vec<_> = actions
@@ -134,6 +138,23 @@ fn offered_actions<'a>(
     }
     offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
     offered
+}
+
+/// The fix of a conflict comes from states. The user decides on its title, so that warns of an old one.
+fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
+    let Some(finding) = action.finding.filter(|it| it.conflict.is_some()) else {
+        return action;
+    };
+    let snapshot = file.snapshot;
+    let settings = Settings::merged(snapshot, &file.view.editor_settings).states;
+    let mut stacks = finding
+        .source_stacks()
+        .take(MAX_SEARCHED_STATES)
+        .map(|id| snapshot.stacks.lazy(id));
+    if let Some(cause) = stacks.find_map(|it| describe_old_state(snapshot, it, &settings)) {
+        action.fix.title += &format!(" (refresh first: {cause})");
+    }
+    action
 }
 
 /// Whether a requested kind includes another: `refactor` includes `refactor.rewrite`.

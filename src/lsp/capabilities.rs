@@ -40,6 +40,8 @@ pub(super) struct ClientCapabilities {
     pub(super) shows_status: bool,
     /// The client shows the `headline` of a diagnostic itself, so it needs no lens for it.
     pub(super) shows_headlines: bool,
+    /// The client saves the files of `gantrycd/saveFiles`.
+    pub(super) saves_files: bool,
 }
 
 impl ClientCapabilities {
@@ -91,6 +93,7 @@ impl ClientCapabilities {
             shows_documents: has("/window/showDocument/support"),
             shows_status: has("/experimental/gantrycd/status"),
             shows_headlines: has("/experimental/gantrycd/headlines"),
+            saves_files: has("/experimental/gantrycd/saveFiles"),
         }
     }
 }

@@ -47,6 +47,7 @@ mod status;
 mod symbols;
 mod transport;
 mod tree;
+mod unsaved_edits;
 mod uri;
 mod view;
 mod web_links;
@@ -188,11 +189,18 @@ impl LanguageServer for LspHandler {
     }
 
     async fn did_open(&self, params: lsp::DidOpenTextDocumentParams) {
+        let path = uri::path_of(&params.text_document.uri);
         self.session.open_document(params.text_document);
+        if let Some(path) = path {
+            unsaved_edits::note_text(&self.session, &path);
+        }
     }
 
     async fn did_change(&self, params: lsp::DidChangeTextDocumentParams) {
         self.session.change_document(&params);
+        if let Some(path) = uri::path_of(&params.text_document.uri) {
+            unsaved_edits::note_text(&self.session, &path);
+        }
     }
 
     async fn did_close(&self, params: lsp::DidCloseTextDocumentParams) {
@@ -204,6 +212,7 @@ impl LanguageServer for LspHandler {
         self.session.add_client_file_changes([uri].into_iter());
         if let Some(path) = uri::path_of(uri) {
             self.session.fetch_after_save(&path);
+            unsaved_edits::note_save(&self.session, &path);
         }
     }
 

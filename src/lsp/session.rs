@@ -28,6 +28,7 @@ use super::loading::LoadingStatus;
 use super::organization_index::IndexChannel;
 use super::pull_diagnostics::PulledDocuments;
 use super::state_fetch::StateFetcher;
+use super::unsaved_edits::UnsavedEdits;
 use super::uri::{path_of, uri_of};
 use super::view::AnalysisView;
 
@@ -54,6 +55,7 @@ pub(super) struct Session {
     pub(super) state_fetcher: StateFetcher,
     pub(super) index: IndexChannel,
     pub(super) pulled_documents: PulledDocuments,
+    pub(super) unsaved_edits: UnsavedEdits,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
@@ -104,6 +106,7 @@ impl Session {
             state_fetcher: StateFetcher::default(),
             index: IndexChannel::default(),
             pulled_documents: PulledDocuments::default(),
+            unsaved_edits: UnsavedEdits::default(),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),

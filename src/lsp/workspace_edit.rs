@@ -5,9 +5,10 @@ use std::path::Path;
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::engine::checks::Edit;
+use crate::engine::checks::{Edit, align_edits};
 
 use super::convert;
+use super::unsaved_edits::note_offer;
 use super::view::OpenFile;
 
 /// Whether the client can create all new files, and has the text that the edits were made for.
@@ -25,6 +26,8 @@ pub(super) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     if !can_apply(file, edits) {
         return None;
     }
+    let edits = &align_edits(file.snapshot, edits);
+    note_offer(file, edits);
     let (session, capabilities) = (file.session, file.session.capabilities());
     let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
     let mut positions = HashMap::new();

@@ -162,6 +162,20 @@ fn a_move_is_finished_or_refused() {
 }
 
 #[test]
+fn one_save_writes_or_names_the_hidden_files_of_an_edit() {
+    run_without_plugin("unsaved", &crate::editors::with_stack_to_split());
+    if let Some(neovim) = neovim() {
+        let workspace = crate::editors::with_stack_to_split();
+        run_with_plugin_in(
+            &workspace,
+            "unsaved",
+            &neovim,
+            &["let g:has_plugin = v:true"],
+        );
+    }
+}
+
+#[test]
 fn a_reader_in_another_repository_is_named_with_and_without_states() {
     let Some((neovim, (index, events, orders))) = neovim().zip(Index::with_two_repositories())
     else {

@@ -308,6 +308,13 @@ fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
 }
 
 #[test]
+fn one_save_writes_or_names_the_other_file_of_a_move() {
+    if let Some(editor) = editor() {
+        editor.run("move", &with_stack_to_split(), &[]);
+    }
+}
+
+#[test]
 fn another_extension_for_the_same_files_still_works() {
     if let Some(editor) = editor() {
         let example = Example::copy();

@@ -15,3 +15,4 @@ mod released;
 mod scopes;
 mod secrets;
 mod shared_module;
+mod unsaved_edits;

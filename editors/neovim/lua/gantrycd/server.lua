@@ -6,6 +6,7 @@
 --   autostart = true               start the server automatically
 --   code_lens = true               show code lenses
 --   harm_lines = true              show the harm of the next apply on a line of its own
+--   save_edits = true              after a fix or a rename, saving one of its files saves the others
 
 local M = {}
 
@@ -106,11 +107,36 @@ local function reload_lenses(_, _, context)
   return vim.NIL
 end
 
+--- Saves the other files of a fix or a rename, which are often in hidden buffers. The server warns of each
+--- file that stays unsaved.
+---@param params { uris: string[] }
+local function save_files(_, params)
+  local saved = {}
+  for _, uri in ipairs(params.uris) do
+    local buffer = vim.uri_to_bufnr(uri)
+    if vim.api.nvim_buf_is_loaded(buffer) and vim.bo[buffer].modified then
+      pcall(vim.api.nvim_buf_call, buffer, function() vim.cmd('silent update') end)
+      if not vim.bo[buffer].modified then
+        table.insert(saved, vim.fn.fnamemodify(vim.uri_to_fname(uri), ':.'))
+      end
+    end
+  end
+  if #saved > 0 then
+    vim.notify('gantrycd: also saved ' .. table.concat(saved, ', '))
+  end
+end
+
 --- The configuration for `vim.lsp`.
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
   local capabilities = vim.lsp.protocol.make_client_capabilities()
-  capabilities.experimental = { gantrycd = { status = true, headlines = M.option('harm_lines') ~= false } }
+  capabilities.experimental = {
+    gantrycd = {
+      status = true,
+      headlines = M.option('harm_lines') ~= false,
+      saveFiles = M.option('save_edits') ~= false,
+    },
+  }
   capabilities.workspace.codeLens = { refreshSupport = M.option('code_lens') ~= false }
   return {
     name = M.NAME,
@@ -126,6 +152,7 @@ function M.config()
     capabilities = capabilities,
     handlers = {
       ['workspace/codeLens/refresh'] = vim.lsp.handlers['workspace/codeLens/refresh'] or reload_lenses,
+      ['gantrycd/saveFiles'] = save_files,
       ['gantrycd/status'] = function(_, status)
         M.status = status
         vim.api.nvim_exec_autocmds('User', { pattern = 'GantrycdStatus', modeline = false })
