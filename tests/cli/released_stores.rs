@@ -8,12 +8,12 @@ use serde_json::Value;
 use crate::cli::{json, run};
 use crate::support::example::Example;
 use crate::support::released::{
-    RELEASES_WITH_INDEX, assert_has_fields, assert_same_findings, read_json, released, stored_by,
-    write_repository,
+    RELEASES_WITH_INDEX, RELEASES_WITH_SERVER, assert_has_fields, assert_same_findings, read_json,
+    released, stored_by, write_repository,
 };
 use crate::support::terraform::write_files;
 
-const RELEASES: [&str; 4] = ["e04a8bb", "344ec98", "1aa028a", "8bb9138"];
+const RELEASES: [&str; 5] = ["e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f"];
 
 /// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
 fn findings(workspace: &Example) -> Vec<String> {
@@ -228,42 +228,84 @@ fn inventories_without_digests_open_and_the_coverage_asks_for_a_refresh() {
 
 #[test]
 fn all_codes_remain() {
-    let codes = fs::read_to_string(released("8bb9138/codes.txt")).unwrap();
-    let codes = Vec::from_iter(codes.lines()).join(",");
-    let done = run(stored_by("8bb9138").root(), &["check", "--exclude", &codes]);
-    assert_eq!(done.code, Some(0), "{done:?}");
+    for release in RELEASES_WITH_SERVER {
+        let codes = fs::read_to_string(released(&format!("{release}/codes.txt"))).unwrap();
+        let codes = Vec::from_iter(codes.lines()).join(",");
+        let done = run(stored_by(release).root(), &["check", "--exclude", &codes]);
+        assert_eq!(done.code, Some(0), "{done:?}");
+    }
 }
 
 #[test]
 fn the_fields_of_affected_remain() {
-    let done = run(
-        stored_by("8bb9138").root(),
-        &["affected", "a/main.tf", "--format", "json"],
-    );
-    assert_has_fields(&json(&done), "8bb9138/mixed-output/affected.json");
+    for release in RELEASES_WITH_SERVER {
+        let done = run(
+            stored_by(release).root(),
+            &["affected", "a/main.tf", "--format", "json"],
+        );
+        assert_has_fields(
+            &json(&done),
+            &format!("{release}/mixed-output/affected.json"),
+        );
+    }
 }
 
 /// With another fingerprint, a merge request shows an old finding as fixed and as new.
 #[test]
 fn fingerprints_remain_and_the_inventories_are_current() {
-    let workspace = incidents_with_inventories("8bb9138");
-    let done = run(
-        workspace.root(),
-        &["check", "--format", "gitlab", "--require-states"],
-    );
-    assert_eq!(done.code, Some(1), "{}", done.err);
-    let [old, new] = [read_json("8bb9138/organization/gitlab.json"), json(&done)].map(|report| {
-        let findings = report.as_array().unwrap().iter();
-        BTreeSet::from_iter(findings.map(|it| it["fingerprint"].as_str().unwrap().to_owned()))
-    });
-    assert_eq!(new, old);
+    for release in RELEASES_WITH_SERVER {
+        let workspace = incidents_with_inventories(release);
+        let done = run(
+            workspace.root(),
+            &["check", "--format", "gitlab", "--require-states"],
+        );
+        assert_eq!(done.code, Some(1), "{}", done.err);
+        let [old, new] = [
+            read_json(&format!("{release}/organization/gitlab.json")),
+            json(&done),
+        ]
+        .map(|report| {
+            let findings = report.as_array().unwrap().iter();
+            BTreeSet::from_iter(findings.map(|it| it["fingerprint"].as_str().unwrap().to_owned()))
+        });
+        assert_eq!(new, old);
+    }
 }
 
 #[test]
 fn a_downloaded_module_is_read() {
+    for release in RELEASES_WITH_SERVER {
+        let workspace = Example::empty();
+        write_files(workspace.root(), include_str!("../released/modules.txt"));
+        Example::copy_of(&released(&format!("{release}/modules/stored")))
+            .copy_to(&workspace.path(".gantrycd"));
+        let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+        assert_same_findings(&report, &format!("{release}/modules/check.json"));
+    }
+}
+
+/// The workspace `moves`, with the inventories of 5e8e99f.
+fn pasted_blocks() -> Example {
     let workspace = Example::empty();
-    write_files(workspace.root(), include_str!("../released/modules.txt"));
-    Example::copy_of(&released("8bb9138/modules/stored")).copy_to(&workspace.path(".gantrycd"));
+    write_files(workspace.root(), include_str!("../released/moves.txt"));
+    Example::copy_of(&released("5e8e99f/moves/stored")).copy_to(&workspace.path(".gantrycd"));
+    workspace
+}
+
+#[test]
+fn a_stored_move_is_found_and_its_baseline_accepts_it() {
+    let workspace = pasted_blocks();
     let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-    assert_same_findings(&report, "8bb9138/modules/check.json");
+    assert_same_findings(&report, "5e8e99f/moves/check.json");
+    let baseline = released("5e8e99f/moves/baseline.json");
+    let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
+    let done = run(workspace.root(), &arguments);
+    assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+}
+
+#[test]
+fn stored_import_values_give_the_same_blocks() {
+    let done = run(pasted_blocks().root(), &["finish-move"]);
+    let expected = fs::read_to_string(released("5e8e99f/moves/finish-move.diff")).unwrap();
+    assert_eq!((done.code, done.out), (Some(0), expected), "{}", done.err);
 }

@@ -30,7 +30,7 @@ fn migrate(index: &Index) {
 /// The same after `index init` of today's version.
 fn restored_index(release: &str) -> Option<Index> {
     let index = released_index(release)?;
-    // 8bb9138 has today's schema.
+    // Later releases have today's schema.
     if release == "1aa028a" {
         migrate(&index);
     }

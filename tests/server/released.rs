@@ -1,14 +1,20 @@
-//! The capabilities, commands and requests that 8bb9138 offered to editors.
+//! The capabilities, commands and requests that releases offered to editors.
 
 use serde_json::json;
 
 use crate::support::client::Client;
-use crate::support::released::{assert_has_fields, read_json, stored_by};
+use crate::support::released::{RELEASES_WITH_SERVER, assert_has_fields, read_json, stored_by};
 
 #[test]
 fn all_commands_and_requests_answer_with_their_fields() {
-    let workspace = stored_by("8bb9138");
-    let recorded = |name: &str| format!("8bb9138/server/{name}.json");
+    for release in RELEASES_WITH_SERVER {
+        assert_answers(release);
+    }
+}
+
+fn assert_answers(release: &str) {
+    let workspace = stored_by(release);
+    let recorded = |name: &str| format!("{release}/server/{name}.json");
     let mut client = Client::spawn(workspace.root());
     let new = client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
     client.notify("initialized", json!({}));
@@ -46,7 +52,7 @@ fn all_commands_and_requests_answer_with_their_fields() {
 #[test]
 fn the_stored_variables_of_github_are_shown() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
-    for release in ["344ec98", "1aa028a", "8bb9138"] {
+    for release in ["344ec98", "1aa028a", "8bb9138", "5e8e99f"] {
         let workspace = stored_by(release);
         workspace.write(
             ".git/config",

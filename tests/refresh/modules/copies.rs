@@ -7,7 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use super::{BUCKET, Shop, state};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
-use crate::support::released::released;
+use crate::support::released::{RELEASES_WITH_SERVER, released};
 use crate::support::terraform::write_files;
 use crate::support::tools::wait_until;
 
@@ -81,12 +81,14 @@ fn damaged_files_are_replaced_or_deleted() {
 
 #[test]
 fn the_download_of_a_release_matches_its_hash() {
-    let shop = Shop::new(Tool::OpenTofu);
-    let files = include_str!("../../released/modules.txt");
-    write_files(shop.workspace.root(), files);
-    let stored = Example::copy_of(&released("8bb9138/modules/stored"));
-    stored.copy_to(&shop.workspace.path(".gantrycd"));
-    shop.refresh("0 module packages downloaded, 1 already stored");
+    for release in RELEASES_WITH_SERVER {
+        let shop = Shop::new(Tool::OpenTofu);
+        let files = include_str!("../../released/modules.txt");
+        write_files(shop.workspace.root(), files);
+        let stored = Example::copy_of(&released(&format!("{release}/modules/stored")));
+        stored.copy_to(&shop.workspace.path(".gantrycd"));
+        shop.refresh("0 module packages downloaded, 1 already stored");
+    }
 }
 
 #[test]
