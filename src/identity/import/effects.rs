@@ -37,7 +37,7 @@ pub(crate) struct ImportEffects {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ImportEffect {
-    /// The apply writes a secret again, which a person or a rotation may have changed since.
+    /// The apply writes a secret or a content again, which a person or a rotation may have changed since.
     Overwrites,
     Replaces,
 }

@@ -336,7 +336,7 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
         return None;
     }
     let Some(lifecycle) = body.blocks("lifecycle").next() else {
-        return append_to_body(removed, LIFECYCLE).or_else(|| unfold_body(removed, LIFECYCLE));
+        return append_lines(removed, LIFECYCLE);
     };
     if let Some(destroy) = lifecycle.body.attribute("destroy") {
         return Some(Edit::in_file(file, destroy.span, "false"));
@@ -358,8 +358,12 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     ))
 }
 
-/// Adds lines to a block such as `removed { from = X }`. HCL allows only one argument on that line.
-fn unfold_body(block: &BlockRef, text: &str) -> Option<Edit> {
+/// Adds lines to any block. One such as `removed { from = X }` is unfolded, because HCL allows only
+/// one argument on that line.
+pub(super) fn append_lines(block: &BlockRef, text: &str) -> Option<Edit> {
+    if let Some(edit) = append_to_body(block, text) {
+        return Some(edit);
+    }
     let file = &block.file;
     let body = file.syntax()?.block(block.id()).body?;
     let (argument, added) = (file.source().slice(body).trim(), text.replace('\n', "\n  "));

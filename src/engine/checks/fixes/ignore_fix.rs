@@ -11,8 +11,7 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::language::syntax::{ExpressionKind, NestedBlock};
 
-use super::forget_fix::{takes_blocks, write_lines};
-use super::tag_fix::append_to_body;
+use super::forget_fix::{append_lines, takes_blocks, write_lines};
 use super::{Edit, indent_before};
 
 /// The reason why a block gets no `ignore_changes`.
@@ -23,7 +22,7 @@ pub(in crate::engine::checks) enum IgnoreRefusal {
     )]
     NotEditable(String),
     #[error(
-        "an import cannot read {0}, and `ignore_changes` would also freeze the secret of {1}, which has the same module; add it yourself, or move the resource with `state mv`"
+        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module; add it yourself, or move the resource with `state mv`"
     )]
     SharedSecret(String, StackId),
 }
@@ -113,7 +112,7 @@ fn write_comment(unread: &[UnreadUse]) -> String {
     let mut comment = String::new();
     for (effect, harm) in [
         (ImportEffect::Replaces, "replace the object"),
-        (ImportEffect::Overwrites, "overwrite the current secret"),
+        (ImportEffect::Overwrites, "overwrite the current value"),
     ] {
         let uses = Vec::from_iter(has_effect(unread, effect));
         if uses.is_empty() {
@@ -138,7 +137,7 @@ fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>>
     let (comment, entries) = (write_comment(unread), Vec::from_iter(entries).join(", "));
     let Some(lifecycle) = body.blocks("lifecycle").next() else {
         let lines = format!("{comment}\nlifecycle {{\n  ignore_changes = [{entries}]\n}}");
-        return Some(vec![append_to_body(block.base(), &lines)?]);
+        return Some(vec![append_lines(block.base(), &lines)?]);
     };
     let start = Span::empty_at(lifecycle.header.start as usize);
     let indent = indent_before(file.source(), start.start)?;

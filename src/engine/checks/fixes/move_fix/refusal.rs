@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::base::text::join_briefly;
-use crate::engine::checks::fixes::ignore_fix::IgnoreRefusal;
 use crate::engine::checks::fixes::UnsoundState;
 use crate::engine::checks::fixes::forget_obstacle::ForgetObstacle;
+use crate::engine::checks::fixes::ignore_fix::IgnoreRefusal;
 use crate::engine::checks::fixes::trial::TrialFailure;
 use crate::engine::plan::Doubt;
 use crate::identity::{Address, ImportRefusal};
@@ -56,7 +56,7 @@ pub(crate) enum MoveRefusal {
 /// The reason why one resource cannot move. Its text follows a list of addresses.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum MoveObstacle {
-    #[error(transparent)]
+    #[error("{0}; {remedy}", remedy = describe_import_remedy(.0))]
     NoImportId(ImportRefusal),
     #[error(transparent)]
     Unread(IgnoreRefusal),
@@ -114,6 +114,21 @@ pub(super) enum MoveObstacle {
         "{0} would forget it too, but no stack imports it; paste its block too, and fetch the states of all environments. If it should go, first destroy it in a change of its own"
     )]
     Orphaned(StackId),
+}
+
+fn describe_import_remedy(refusal: &ImportRefusal) -> &'static str {
+    match refusal {
+        ImportRefusal::Unsupported | ImportRefusal::Harmful(_) => {
+            "leave the resource in the old stack, or move it with `state mv`"
+        }
+        ImportRefusal::OldProvider(_) => "upgrade the provider of the new stack",
+        ImportRefusal::NotStored => "run `gantrycd-ls refresh`",
+        ImportRefusal::NoTemplate
+        | ImportRefusal::RefusedWith(_)
+        | ImportRefusal::Sensitive
+        | ImportRefusal::Personal(_)
+        | ImportRefusal::NotRecorded => "write its `import` block yourself, and run the fix again",
+    }
 }
 
 fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {

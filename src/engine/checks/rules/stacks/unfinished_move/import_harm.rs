@@ -31,7 +31,7 @@ impl ImportHarm<'_> {
             (ImportEffect::Replaces, true) => "then destroys it",
             (ImportEffect::Replaces, false) => "may then destroy it",
             (ImportEffect::Overwrites, true) => "then overwrites its secret",
-            (ImportEffect::Overwrites, false) => "may then overwrite its secret",
+            (ImportEffect::Overwrites, false) => "may then overwrite its secret or content",
         }
     }
 

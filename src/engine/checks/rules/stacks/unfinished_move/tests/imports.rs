@@ -78,6 +78,8 @@ fn the_fix_ignores_an_unread_argument_in_each_form_of_lifecycle() {
             "{written}"
         );
     }
+    let on_one_line = r#"resource "aws_rds_cluster" "main" { snapshot_identifier = "last" }"#;
+    assert!(finish(&pasted(&[on_one_line], &[DATABASE_ROW])).contains("ignore_changes"));
     assert!(!finish(&pasted(&[&database("")], &[DATABASE_ROW])).contains("ignore_changes"));
 }
 
@@ -186,7 +188,7 @@ fn a_block_that_the_fix_must_not_edit_is_refused() {
     finish(&secret);
     let other_row = format!("module.m.{PARAMETER_ROW}").replace("111122223333", "444455556666");
     let other = stack("c", &[call], &[&other_row]).replace("111122223333", "444455556666");
-    assert_refused(&(secret + &other), "would also freeze the secret of c");
+    assert_refused(&(secret + &other), "would also freeze that value in c");
     let overridden = "#- m/override.tf\nresource \"aws_rds_cluster\" \"main\" {}\n";
     assert_refused(&(restored + overridden), "the fix cannot edit this block");
 }
