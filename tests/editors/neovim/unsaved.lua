@@ -30,7 +30,7 @@ end
 editor.run(function()
   vim.notify = function(text) table.insert(messages, text) end -- luacheck: ignore 122
   local show = vim.lsp.handlers['window/showMessage']
-  vim.lsp.handlers['window/showMessage'] = function(problem, params, context)
+  vim.lsp.handlers['window/showMessage'] = function(problem, params, context) -- luacheck: ignore 122
     table.insert(messages, params.message)
     return show(problem, params, context)
   end
