@@ -33,7 +33,7 @@ fn read_test<'a>(
 ) {
     // An import step checks the objects of the configuration before it.
     for step in test.text.split("\tConfig:").skip(1) {
-        let imports = find_imports(test.text, step);
+        let imports = find_imports(package, test, step);
         if imports.is_empty() {
             continue;
         }
@@ -55,13 +55,19 @@ fn read_test<'a>(
 }
 
 /// The address of each import in `step`, with the paths that it skips.
-fn find_imports(test: &str, step: &str) -> Vec<(String, Vec<String>)> {
+fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String, Vec<String>)> {
     let paths = |list: &str| {
         let code = list.lines().flat_map(|line| line.split("//").next());
         Vec::from_iter(code.flat_map(go::literals).map(go::without_indexes))
     };
+    // The field has an address, or the name of a variable in the test.
+    let address = |field: &str| {
+        let definition = test.text.split_once(&format!("\t{field} := "));
+        let mut literals = go::literals(definition.map_or(field, |(_, rest)| rest));
+        literals.next().map(str::to_owned)
+    };
     let mut imports = Vec::new();
-    if let Some((_, rest)) = test.split_once("BuildTestData(") {
+    if let Some((_, rest)) = test.text.split_once("BuildTestData(") {
         let address = Vec::from_iter(go::literals(rest).take(2)).join(".");
         for call in step.split("\tdata.ImportStep(").skip(1) {
             let list = call.split(')').next().unwrap_or_default();
@@ -72,18 +78,32 @@ fn find_imports(test: &str, step: &str) -> Vec<(String, Vec<String>)> {
         if !fields.contains("ImportStateVerify:") {
             continue;
         }
-        let name = fields.split(',').next().unwrap_or_default().trim();
-        let definition = test.split_once(&format!("\t{name} := "));
-        let address = go::literals(definition.map_or(name, |(_, rest)| rest)).next();
         let list = match fields.split_once("ImportStateVerifyIgnore:") {
             Some((_, rest)) if rest.trim_start().starts_with("[]string{") => rest.split('}').next(),
             // A list in a variable can skip any path.
             Some(_) => None,
             None => Some(""),
         };
-        imports.extend(address.map(str::to_owned).zip(list.map(paths)));
+        imports.extend(address(first_expression(fields)).zip(list.map(paths)));
+    }
+    // A function can build the step. Then each of its texts and of the call's can be a skipped path.
+    for line in step.lines().filter(|it| it.contains("ImportStep(")) {
+        if let Some((name, arguments)) = line.trim().split_once('(')
+            && let Some(helper) = package.find(name, test.file)
+            && let Some((_, fields)) = helper.text.split_once("\tResourceName:")
+        {
+            let own = go::literals(first_expression(fields)).next();
+            let address = own
+                .map(str::to_owned)
+                .or(address(first_expression(arguments)));
+            imports.extend(address.zip(Some([paths(helper.text), paths(line)].concat())));
+        }
     }
     imports
+}
+
+fn first_expression(code: &str) -> &str {
+    code.split([',', ')']).next().unwrap_or_default().trim()
 }
 
 /// The arguments and blocks in the body of a resource, up to its closing brace.

@@ -56,8 +56,6 @@ pub struct Evidence<'a> {
 pub struct Suspicion {
     pub recorded: Json,
     pub is_certain: bool,
-    /// Whether a hint or a real import says so.
-    pub is_stated: bool,
     /// For a block: whether an import lacks all of it.
     pub covers_block: bool,
     /// For the log.
@@ -173,12 +171,10 @@ impl Evidence<'_> {
             (" verified", is_verified),
         ];
         let origins = String::from_iter(origins.iter().filter(|it| it.1).map(|it| it.0));
-        let is_stated = hint.is_some() || run.is_some() || is_version;
         Some(Suspicion {
             recorded,
             is_certain,
-            is_stated,
-            covers_block: is_stated || is_unset,
+            covers_block: hint.is_some() || run.is_some() || is_unset,
             origin: format!("{reading:?}{origins}"),
         })
     }

@@ -116,8 +116,15 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
                 .attribute(&format!("{path}_version"))
                 .is_none()
             {
-                self.line.unconfirmed.insert(top_level(path));
+                self.line.unconfirmed.insert(path.to_owned());
             }
+            return Ok(());
+        }
+        // Some arguments replace only when they are first set, so `replaces.json` cannot rule any out.
+        let own = evidence.suspicion(path);
+        if let Some(suspicion) = own.as_ref().or(outer)
+            && self.add_unread(path, suspicion, outer.is_some())?
+        {
             return Ok(());
         }
         // `replaces.json` has neither maps nor secrets, and only two levels of blocks.
@@ -126,23 +133,18 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
             || attribute.kind().is_none()
             || self.planner.configs.hints.secrets.contains(type_name, path);
         let is_deep = path.split('.').count() > 3;
-
-        let own = evidence.suspicion(path);
-        if let Some(suspicion) = own.as_ref().or(outer)
-            && (is_listed || is_unlisted || is_deep || suspicion.is_stated)
-            && self.add_unread(path, suspicion, outer.is_some())?
-        {
-            return Ok(());
-        }
         // A required argument of an optional block is optional too.
-        let top = evidence.schema.nested(&top_level(path));
+        let top = path
+            .split('.')
+            .next()
+            .and_then(|it| evidence.schema.nested(it));
         let is_optional = attribute.is_optional || top.is_some_and(|it| it.min_items == 0);
         if is_optional
             && (is_listed || is_unlisted && !is_deep)
             && !evidence.is_confirmed(path)
             && (is_listed || self.run_trial(path, &Json::Null, None)?.replaces == Some(true))
         {
-            self.line.unconfirmed.insert(top_level(path));
+            self.line.unconfirmed.insert(path.to_owned());
         }
         Ok(())
     }
@@ -217,10 +219,6 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         self.line.unread.insert(path.to_owned(), unread);
         Ok(true)
     }
-}
-
-fn top_level(path: &str) -> String {
-    path.split('.').next().unwrap_or(path).to_owned()
 }
 
 /// `disk[0].size` for `disk.size`, if each block on the way is a list with at most one element.

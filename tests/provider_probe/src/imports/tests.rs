@@ -93,6 +93,17 @@ func TestShop(t *testing.T) {
 		{
 			Config: withOrigin(),
 		},
+		{
+			Config: withTill(),
+		},
+		shopImportStep(resourceName, "size"),
+	}
+}
+
+func shopImportStep(name string, more string) Step {
+	return Step{
+		ResourceName:            name,
+		ImportStateVerifyIgnore: []string{"till", more},
 	}
 }
 
@@ -185,7 +196,7 @@ fn an_import_step_verifies_the_configuration_before_it() {
     let files = files("shop_test.go", ACCEPTANCE_TESTS);
     let types = acceptance::read(&GoPackage::new(&files));
     let paths = |list: &str| BTreeSet::from_iter(list.split(' ').map(str::to_owned));
-    assert_eq!(types["aws_shop"].skipped, paths("till.pin"));
+    assert_eq!(types["aws_shop"].skipped, paths("size till till.pin"));
     assert_eq!(types["aws_shop"].verified, paths("size till till.count"));
     assert_eq!(types["azurerm_stall"].skipped, paths("password"));
     assert_eq!(types["azurerm_stall"].verified, paths("size"));
