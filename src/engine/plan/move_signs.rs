@@ -126,7 +126,7 @@ impl Stack {
                 change.action,
                 Action::Destroy | Action::Replace | Action::Forget
             ) && change.identity_after != IdentityAfter::Unchanged;
-            (is_given_up || has_only_state)
+            (is_given_up || has_only_state || self.rows[*id].has_open_removal())
                 && record.row.address.mode == Mode::Managed
                 && record.row.deposed.is_none()
         });

@@ -43,7 +43,8 @@ impl RemovalEdits {
         }
         // A plan also lists a deletion if the provider only forgets the object.
         let is_deleted = matches!(row.change.action, Action::Destroy | Action::Forget);
-        if !is_deleted || row.change.identity_after != IdentityAfter::Gone {
+        let is_gone = is_deleted && row.change.identity_after == IdentityAfter::Gone;
+        if !is_gone && !row.has_open_removal() {
             return Err(ForgetObstacle::for_declared(stack.id, address));
         }
         if !can_forget(stack) {

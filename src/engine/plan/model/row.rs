@@ -28,6 +28,14 @@ pub struct ResolvedRow {
 }
 
 impl ResolvedRow {
+    /// Whether a `removed` block names it, and it is unknown whether that destroys the object. Without
+    /// `destroy`, Terraform does and OpenTofu does not.
+    pub(crate) fn has_open_removal(&self) -> bool {
+        self.change.action == Action::Unknown
+            && self.resource_id.is_none()
+            && self.extras.refactoring_block.is_some()
+    }
+
     /// Applies the identity rules to a recorded row. Its change is that of a stack without
     /// configuration.
     pub(crate) fn recorded(

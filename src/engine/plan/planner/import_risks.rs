@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use crate::engine::plan::evaluation::Evaluation;
 use crate::engine::plan::model::{ImportRisks, PendingImport, UnreadUse};
-use crate::identity::template::split_path;
+use crate::identity::template::{at_path, split_path};
 use crate::identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
 use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use crate::language::eval::{KeyLookup, Type, Value, ValueData};
@@ -66,8 +66,12 @@ impl Planner<'_> {
         (risks.unread).sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
         if let Some(resource) = self.evaluation.resource_at(address) {
             for &path in &effects.unconfirmed {
-                let value = self.evaluation.argument_at(&resource, path);
-                if !is_unset(&value) && !block.may_ignore_path(path) {
+                let (name, rest) = split_path(path);
+                let outer = self.evaluation.argument_or_blocks(&resource, name);
+                if !is_unset(&outer)
+                    && !at_path(&outer, rest).is_empty()
+                    && !block.may_ignore_path(path)
+                {
                     risks.unconfirmed.push(path);
                 }
             }

@@ -36,6 +36,8 @@ pub(super) struct MoveProblem<'a> {
     holder: Option<RowRef>,
     /// Whether other stacks use the object, so that a second one cannot stand in for it.
     is_needed: bool,
+    /// Whether the tool decides if the old stack destroys the object.
+    is_removal_open: bool,
 }
 
 impl<'a> MoveProblem<'a> {
@@ -63,6 +65,7 @@ impl<'a> MoveProblem<'a> {
             outcome,
             holder: snapshot.claims.find_holder(row),
             is_needed: snapshot.is_needed_by_others(row),
+            is_removal_open: snapshot.row(row).has_open_removal(),
         })
     }
 
@@ -116,6 +119,7 @@ impl<'a> MoveProblem<'a> {
             }
             // In any account, an import by the old name is replaced by a block with another name.
             (MoveOutcome::Replaced, _) => object.evidence >= MoveEvidence::Name,
+            _ if self.is_removal_open => false,
             // The object may have no credentials or messages, and no value may be set by hand.
             (MoveOutcome::Recreated, _) => object.is_certain() && object.loss == Some(Loss::Data),
             _ => object.is_certain(),
@@ -237,6 +241,12 @@ impl<'a> MoveProblem<'a> {
             if self.object.placement == PlacementMatch::Unknown {
                 notes.push("the stacks may use different accounts; set `scopes` in gantrycd.hcl to be sure".to_owned());
             }
+        }
+        if self.is_removal_open {
+            notes.push(
+                "without `destroy = false`, a `removed` block of Terraform destroys the object"
+                    .to_owned(),
+            );
         }
         if !self.found.is_new {
             notes.push(format!(

@@ -116,3 +116,11 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
     let text = old + &stack("b", &[provider, subnet, machine], &[&row]);
     assert!(assert_findings(&text, &LOSS).contains("the cloud refuses to delete"));
 }
+
+#[test]
+fn a_removed_block_without_destroy_may_lose_the_data() {
+    let removed = "removed {\n  from = aws_kms_key.main\n}";
+    let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
+    assert!(assert_findings(&text, &LOSS).contains("without `destroy = false`"));
+    assert!(finish(&text).contains("destroy = false"));
+}
