@@ -47,11 +47,18 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&path, name));
     let mut loaded = super::load_workspace(&arguments.path)?;
     let before = &match since {
-        Some(since) => (since.finish()?.analyse_older(&mut loaded)).compared_workspace(),
+        Some(since) => {
+            let older = since.finish()?.analyse_older(&mut loaded);
+            (loaded.analyzer)
+                .assume_applied(&mut loaded.workspace, &older)
+                .0
+        }
         None => loaded.snapshot.clone(),
     };
     super::warn_unreadable_states(before);
-    let Some(FinishedMoves { after, files }) = finish_all(before, &path) else {
+    let finished = finish_all(before, &path);
+    let has_merge = refuse_merges(before, &path);
+    let Some(FinishedMoves { after, files }) = finished.filter(|_| !has_merge) else {
         print_message("No file was changed.");
         return Ok(ExitCode::FAILURE);
     };
@@ -125,6 +132,20 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
         }
     }
     (!is_refused).then_some(FinishedMoves { after, files })
+}
+
+/// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
+fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
+    let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
+    let mut merges = snapshot.merged_stacks();
+    merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
+    let revision = snapshot.revision_name().unwrap_or_default();
+    for merged in &merges {
+        let (from, to) = (merged.from, merged.to);
+        print_error(&format!("cannot finish the move from {from} to {to}"));
+        print_message(format!("  {}", merged.describe_remedy(revision)));
+    }
+    !merges.is_empty()
 }
 
 /// A block with a new name or a new address may be a move that nothing shows.

@@ -26,7 +26,7 @@ impl Snapshot {
                     row,
                 };
                 if matches!(rows.change(row).action, Action::Destroy | Action::Replace)
-                    && ResourceType::find(&self.address(at).resource_type).is_irreplaceable()
+                    && has_content(ResourceType::find(&self.address(at).resource_type))
                     && !moving.contains(&at)
                 {
                     losses.push(at);
@@ -35,4 +35,8 @@ impl Snapshot {
         }
         losses
     }
+}
+
+fn has_content(known: &ResourceType) -> bool {
+    known.is_irreplaceable() || known.loses.is_some()
 }

@@ -10,8 +10,8 @@ use rustc_hash::FxHashMap;
 
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{
-    Arrival, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
-    PlacementMatch, rows,
+    Arrival, BlockLikeness, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress,
+    PastedBlock, PlacementMatch, rows,
 };
 use crate::identity::Address;
 use crate::inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
@@ -47,8 +47,6 @@ pub(crate) struct StackMove {
     had_blocks: bool,
     /// Whether `from` is deleted. It then needs no `removed` blocks, and has no next apply.
     pub is_merge: bool,
-    /// Whether only the comparison with a revision shows the move, or a part of it.
-    pub needs_revision: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
 }
@@ -82,7 +80,7 @@ impl StackMove {
         match object.evidence {
             MoveEvidence::Id => true,
             MoveEvidence::Name => is_lost || self.is_new || self.is_split_off || is_same_place,
-            MoveEvidence::Arguments => is_lost || self.is_new,
+            MoveEvidence::Import | MoveEvidence::Arguments => is_lost || self.is_new,
             MoveEvidence::Address | MoveEvidence::Company => {
                 is_lost || self.is_new && is_same_place
             }
@@ -208,7 +206,10 @@ impl Snapshot {
         let count_blocks = |signs: &[MoveSign]| signs.iter().filter(|it| it.is_block()).count();
         let is_split_off = 2 * count_blocks(signs) > count_blocks(&new.outline.move_signs.arriving);
         let is_unapplied = !new.completeness.is_deployed();
-        let is_added = !pasted.is_empty()
+        let is_pasted = pasted
+            .iter()
+            .any(|it| it.likeness >= BlockLikeness::Imported);
+        let is_added = is_pasted
             || revision.is_some_and(|revision| signs.iter().any(|sign| revision.adds(to, sign)));
         // A directory without a provider may be a module. The old stack loses a pasted block anyway.
         if !new.completeness.is_root_module() && !is_added {
@@ -218,7 +219,7 @@ impl Snapshot {
         let has_id = signs
             .iter()
             .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
-        let needed = if is_merge && pasted.is_empty() {
+        let needed = if is_merge && !is_pasted {
             // The copy of a state can outlive its objects by months.
             MoveEvidence::Name
         } else if is_new || is_split_off {
@@ -230,9 +231,6 @@ impl Snapshot {
         };
         let had_blocks = revision.is_some() && !is_added && !self.knows_all_rows(to);
         let objects = self.find_moved_objects(old, new, pasted, is_new && !had_blocks);
-        let needs_revision = is_merge && old.orphaned_copy().is_none()
-            || is_added && !self.knows_all_rows(to)
-            || pasted.iter().any(|it| it.old != it.new);
         let found = StackMove {
             from,
             to,
@@ -243,7 +241,6 @@ impl Snapshot {
             is_split_off,
             had_blocks,
             is_merge,
-            needs_revision,
             rival: None,
         };
         (found.best_evidence() >= needed).then_some(found)

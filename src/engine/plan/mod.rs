@@ -43,7 +43,7 @@ pub(crate) use lazy_stack::LazyStack;
 pub(crate) use model::ReplacementDoubt;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-pub(crate) use model::{BlockLabels, PastedBlock, PendingImport, UnreadUse};
+pub(crate) use model::{BlockLabels, BlockLikeness, PastedBlock, PendingImport, UnreadUse};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
     LookupName, Move, NewAddress, NewAddresses, NewRead, OutputRead, OverlapUse, PlannedOutcome,

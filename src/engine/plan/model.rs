@@ -59,7 +59,7 @@ pub(crate) use outcome::PlannedOutcome;
 pub(crate) use outputs::{OutputRead, ReadTarget, RemoteState, StackOutputs};
 pub(super) use overlap_use::UseDetails;
 pub(crate) use overlap_use::{OverlapUse, overlap_uses_of_row};
-pub(crate) use pasted_block::{BlockLabels, PastedBlock, block_labels};
+pub(crate) use pasted_block::{BlockLabels, BlockLikeness, PastedBlock, block_labels};
 pub(crate) use planned_tags::may_ignore_tag_changes;
 pub(super) use planned_tags::{PlannedTags, UpdatedObject, has_gantrycd_tag};
 pub(crate) use possible_read::PossibleRead;

@@ -265,11 +265,15 @@ fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
 }
 
 #[test]
-fn each_key_and_each_type_that_holds_data_has_a_template() {
+fn each_key_and_each_type_that_holds_data_has_a_template_or_a_reason() {
     let rows = TABLES
         .rows()
         .filter(|(_, row)| row.holds_data || row.is_key);
     for (name, row) in rows {
-        assert!(row.import.iter().any(|rule| rule.id.is_some()), "{name}");
+        let mut rules = row.import.iter();
+        assert!(
+            rules.any(|it| it.id.is_some() || it.harm.is_some()),
+            "{name}"
+        );
     }
 }

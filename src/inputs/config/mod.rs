@@ -52,3 +52,4 @@ pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
 pub(crate) use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;
 pub(crate) use wanted_ids::WantedIds;
+pub(crate) use written_arguments::{WrittenArguments, WrittenDetail};

@@ -10,8 +10,10 @@ use crate::language::syntax::{Body, Expression, ExpressionKind};
 use super::MergedBlock;
 
 /// The user adapts these to the new stack, although the object stays the same.
-const ADAPTED_ARGUMENTS: [&str; 6] = [
+const ADAPTED_ARGUMENTS: [&str; 8] = [
+    "count",
     "depends_on",
+    "for_each",
     "lifecycle",
     "provider",
     "providers",
@@ -19,28 +21,64 @@ const ADAPTED_ARGUMENTS: [&str; 6] = [
     "version",
 ];
 
-/// The starts of the references that a pasted block can keep. Each other reference names a block,
-/// which gets a new label or stays behind.
-const KEPT_REFERENCES: [&str; 6] = ["count", "each", "local", "path", "terraform", "var"];
+/// The starts of the references that a pasted block can keep. Each other reference names an instance
+/// key, or a block that gets a new label or stays behind.
+const KEPT_REFERENCES: [&str; 4] = ["local", "path", "terraform", "var"];
+
+/// Two blocks have one hash if they differ only in labels, repetition, order, white space and
+/// references to other blocks.
+#[derive(Clone, Copy)]
+pub(crate) struct WrittenArguments {
+    pub hash: u64,
+    pub detail: WrittenDetail,
+}
+
+/// The most telling kind of value in a block. The last tells most.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum WrittenDetail {
+    /// The block is empty, or only refers to other blocks.
+    None,
+    /// Numbers, switches, variables and locals.
+    Settings,
+    Text,
+}
 
 impl MergedBlock {
-    /// Two blocks have one hash if they differ only in labels, order, white space and references to
-    /// other blocks. `None` for a block with nothing else, which is equal to too many others.
-    pub(crate) fn hash_written_arguments(&self) -> Option<u64> {
+    pub(crate) fn written_arguments(&self) -> WrittenArguments {
         let block = self.base();
         let mut hasher = ArgumentHasher {
             source: block.file.source(),
-            has_own_value: false,
+            detail: WrittenDetail::None,
         };
         let hash = hasher.hash_body(&block.parse_body_uncached(), &ADAPTED_ARGUMENTS);
-        hasher.has_own_value.then_some(hash)
+        WrittenArguments {
+            hash,
+            detail: hasher.detail,
+        }
+    }
+
+    /// Whether both blocks say in literal words what their object is for, and these differ.
+    pub(crate) fn has_other_description(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(Self::list_descriptions);
+        let mut pairs = own.into_iter().zip(other);
+        pairs.any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))
+    }
+
+    /// The argument `description`, and the tag `Name`.
+    fn list_descriptions(&self) -> [Option<String>; 2] {
+        let read = |value: &Expression| Some(value.literal()?.0.to_owned());
+        let [description, tags] = ["description", "tags"].map(|name| self.attribute(name));
+        [
+            description.and_then(|it| read(&it.value)),
+            tags.and_then(|it| read(it.value.get("Name")?)),
+        ]
     }
 }
 
 struct ArgumentHasher<'a> {
     source: &'a Source,
-    /// Whether an argument so far is more than a reference to another block.
-    has_own_value: bool,
+    /// Of the arguments so far.
+    detail: WrittenDetail,
 }
 
 impl ArgumentHasher<'_> {
@@ -66,11 +104,17 @@ impl ArgumentHasher<'_> {
         let mut references = Vec::new();
         add_block_references(expression, &mut references);
         references.sort_unstable();
-        self.has_own_value |= references != [expression.span];
         let (mut hasher, mut start) = (FxHasher::default(), expression.span.start);
         let end = Span::empty_at(expression.span.end as usize);
         for gap in references.into_iter().chain([end]) {
             let text = self.source.slice(start.min(gap.start)..gap.start);
+            self.detail = self.detail.max(if text.contains(['"', '<']) {
+                WrittenDetail::Text
+            } else if text.contains(char::is_alphanumeric) {
+                WrittenDetail::Settings
+            } else {
+                WrittenDetail::None
+            });
             let visible = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
             Vec::from_iter(visible).hash(&mut hasher);
             start = gap.end;

@@ -138,6 +138,7 @@ fn a_merge_without_a_state_names_the_missing_imports() {
     let repository = paste(KEY, KEY);
     repository.delete_directory("shop");
     assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    assert_eq!(repository.run("finish-move --since=HEAD").code, Some(1));
     let import = format!("import {{\n  to = aws_kms_key.main\n  id = \"{KEY_ID}\"\n}}\n");
     repository.write("orders/imports.tf", import);
     assert_eq!(repository.new_findings(), NOTHING);
@@ -181,4 +182,82 @@ import {
     assert_eq!(repository.new_findings(), [WARNINGS[0]]);
     repository.commit();
     assert_eq!(repository.run("check").code, Some(0));
+}
+
+fn password(label: &str, parameter: &str) -> String {
+    format!(
+        r#"resource "random_password" "{label}" {{
+  length = 32
+}}
+resource "aws_ssm_parameter" "{label}" {{
+  name  = "{parameter}"
+  value = random_password.{label}.result
+}}
+"#
+    )
+}
+
+fn store_password(repository: &Repository) {
+    let arn = "arn:aws:ssm:eu-west-1:111122223333:parameter/shop";
+    let parameter = (
+        "aws_ssm_parameter.old",
+        json!({ "arn": arn, "name": "shop" }),
+    );
+    store_states(repository, &[parameter, ("random_password.old", json!({}))]);
+}
+
+#[test]
+fn a_common_block_moves_only_with_its_user() {
+    let repository = paste(&password("old", "shop"), &password("new", "other"));
+    store_password(&repository);
+    assert_eq!(repository.new_findings(), NOTHING);
+
+    repository.write("module/main.tf", password("this", "shop"));
+    repository.write(
+        "orders/pasted.tf",
+        "module \"m\" {\n  source = \"../module\"\n}\n",
+    );
+    assert_eq!(repository.new_findings(), WARNINGS);
+    let refused = repository.run("finish-move --since=HEAD");
+    assert!(
+        refused.err.contains("module.m.random_password.this: "),
+        "{refused:?}"
+    );
+}
+
+#[test]
+fn another_description_outweighs_a_common_label() {
+    let repository = paste(KEY, &KEY.replace("orders", "search"));
+    store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("orders/pasted.tf", KEY.replace("true", "false"));
+    assert_eq!(repository.new_findings(), WARNINGS);
+}
+
+#[test]
+fn a_new_import_meets_a_deleted_key_whose_id_is_unknown() {
+    let key = KEY.replace("main", "new").replace("orders", "search");
+    let import = format!("import {{\n  to = aws_kms_key.new\n  id = \"{KEY_ID}\"\n}}\n");
+    let repository = paste(KEY, &(key + &import));
+    assert_eq!(repository.new_findings(), WARNINGS);
+    let other_id = KEY_ID.replace("1234abcd", "ffffffff");
+    store_states(&repository, &[key_row("aws_kms_key.main", &other_id)]);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
+    let call = |label: &str| {
+        format!("module \"{label}\" {{\n  source = \"acme/kms/aws\"\n  name = \"x\"\n}}\n")
+    };
+    let repository = paste(&call("old"), &call("new"));
+    let (_, attributes) = key_row("", KEY_ID);
+    let state = json!({ "version": 4, "serial": 1, "lineage": "shop", "resources": [{
+        "module": "module.old", "mode": "managed", "type": "aws_kms_key", "name": "this",
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "instances": [{ "attributes": attributes }],
+    }] });
+    repository.write("shop.json", state.to_string());
+    repository.run("import-state shop shop.json");
+    assert_eq!(repository.new_findings(), WARNINGS);
 }

@@ -3,19 +3,21 @@
 //! A state has few of the arguments of a key or a volume. So only the older text shows that a block
 //! with a new label is an old one.
 
+use std::cell::OnceCell;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 
 use crate::engine::analysis::stack_moves::MAX_STACKS_PER_SIGN;
-use crate::engine::plan::{BlockLabels, PastedBlock};
-use crate::identity::Mode;
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ModuleTree, NodeId, StackId};
+use crate::engine::plan::{BlockLabels, BlockLikeness, PastedBlock};
+use crate::identity::{Address, Mode, ResourceType};
+use crate::inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
+use crate::inputs::project::{ModuleTree, NodeId, StackId, is_editable};
 
 use super::Snapshot;
 
-/// By today's ids of the old and the new stack. A deleted stack has its older id.
+/// By today's ids of the old and the new stack, the likest blocks first. A deleted stack has its older id.
 pub(super) type PastedBlocks = BTreeMap<(StackId, StackId), Vec<PastedBlock>>;
 
 /// A block that only one version of a stack has.
@@ -23,67 +25,86 @@ struct ChangedBlock<'a> {
     stack: StackId,
     labels: BlockLabels,
     block: &'a MergedBlock,
-}
-
-/// The property by which two blocks are equal.
-#[derive(PartialEq, Eq, Hash)]
-enum BlockKey<'a> {
-    /// The type of a resource, and the hash of the arguments.
-    Text(Option<&'a str>, u64),
-    /// Only for a deleted stack, whose blocks get the values of its variables when they are merged.
-    Labels(&'a BlockLabels),
+    /// Whether the call of its module is deleted or added too. That call then has its values.
+    is_in_changed_call: bool,
+    arguments: OnceCell<WrittenArguments>,
 }
 
 impl ChangedBlock<'_> {
-    fn text_key(&self) -> Option<BlockKey<'_>> {
-        let resource_type = self.block.base().resource().map(|(_, name, _)| name);
-        let hash = self.block.hash_written_arguments()?;
-        Some(BlockKey::Text(resource_type, hash))
+    /// `None` for a module call.
+    fn resource_type(&self) -> Option<&str> {
+        Some(self.block.base().resource()?.1)
+    }
+
+    fn arguments(&self) -> WrittenArguments {
+        *self
+            .arguments
+            .get_or_init(|| self.block.written_arguments())
     }
 }
 
+/// A property that two blocks of one type share.
+#[derive(PartialEq, Eq, Hash)]
+enum BlockKey<'a> {
+    Arguments(u64),
+    Labels(&'a BlockLabels),
+    /// A deleted block whose object has an unknown id, and a new one with an import.
+    Import,
+}
+
+struct PasteSearch<'a> {
+    snapshots: [&'a Snapshot; 2],
+    successors: &'a BTreeMap<StackId, Option<StackId>>,
+    /// By the stack that loses them.
+    deleted: BTreeMap<StackId, Vec<ChangedBlock<'a>>>,
+}
+
 pub(super) fn find_pasted_blocks(
-    [older, current]: [&Snapshot; 2],
+    snapshots @ [older, current]: [&Snapshot; 2],
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
 ) -> PastedBlocks {
-    let (mut deleted, mut predecessors) = (Vec::new(), BTreeMap::new());
+    let (mut deleted, mut predecessors) = (BTreeMap::new(), BTreeMap::new());
     for (&id, &successor) in successors {
         let new = successor.and_then(|it| find_tree(current, it));
         let stack = successor.unwrap_or(id);
-        deleted.extend(list_own_blocks(stack, find_tree(older, id), new));
+        deleted.insert(stack, list_own_blocks(stack, find_tree(older, id), new));
         predecessors.insert(stack, id);
     }
-    let mut cut = FxHashMap::<_, Vec<_>>::default();
-    for block in &deleted {
-        let is_stack_deleted = successors.get(&block.stack) == Some(&None);
-        let labels = is_stack_deleted.then_some(BlockKey::Labels(&block.labels));
-        for key in block.text_key().into_iter().chain(labels) {
-            cut.entry(key).or_default().push(block);
-        }
-    }
-    cut.retain(|_, blocks| blocks.len() <= MAX_STACKS_PER_SIGN);
-    let mut pasted = PastedBlocks::new();
+    let search = PasteSearch {
+        snapshots,
+        successors,
+        deleted,
+    };
+    let (cut, mut pasted) = (search.index_deleted_blocks(), PastedBlocks::new());
     if cut.is_empty() {
-        // Most changes delete no block, and need no hash of their new ones.
+        // Most changes delete no block, and need no list of their new ones.
         return pasted;
     }
     for &id in changed {
         let old = predecessors.get(&id).and_then(|it| find_tree(older, *it));
         for new in &list_own_blocks(id, find_tree(current, id), old) {
-            let keys = [Some(BlockKey::Labels(&new.labels)), new.text_key()];
-            let equal = keys.into_iter().flatten().filter_map(|key| cut.get(&key));
-            for old in equal.flatten().filter(|old| is_paste(old, new)) {
-                let blocks = pasted.entry((old.stack, id)).or_default();
-                blocks.push(PastedBlock {
-                    old: old.labels.clone(),
-                    new: new.labels.clone(),
-                    is_ambiguous: false,
-                });
+            let Some(by_key) = cut.get(&new.resource_type()) else {
+                continue;
+            };
+            for key in list_keys(new, search.has_import(new)) {
+                for old in by_key.get(&key).into_iter().flatten() {
+                    if let Some(likeness) = search.compare(old, new, &key) {
+                        pasted
+                            .entry((old.stack, id))
+                            .or_default()
+                            .push(PastedBlock {
+                                old: old.labels.clone(),
+                                new: new.labels.clone(),
+                                likeness,
+                                is_ambiguous: false,
+                            });
+                    }
+                }
             }
         }
     }
-    pasted.values_mut().for_each(choose_among_equal_blocks);
+    pasted.values_mut().for_each(keep_likest_pairs);
     pasted
 }
 
@@ -91,28 +112,124 @@ fn find_tree(snapshot: &Snapshot, id: StackId) -> Option<&ModuleTree> {
     snapshot.stacks.get_lazy(id)?.tree.as_deref()
 }
 
-/// A new and a deleted unit can have one module. Its blocks are then in the same file as before.
-fn is_paste(old: &ChangedBlock, new: &ChangedBlock) -> bool {
-    old.stack != new.stack && old.block.base().file.path != new.block.base().file.path
+fn list_keys<'a>(block: &'a ChangedBlock, may_be_imported: bool) -> Vec<BlockKey<'a>> {
+    let mut keys = vec![
+        BlockKey::Arguments(block.arguments().hash),
+        BlockKey::Labels(&block.labels),
+    ];
+    if may_be_imported {
+        keys.push(BlockKey::Import);
+    }
+    keys
 }
 
-/// A block that keeps its labels needs no other partner. The others may be mixed up.
-fn choose_among_equal_blocks(pairs: &mut Vec<PastedBlock>) {
-    let kept = pairs.iter().filter(|it| it.old == it.new);
-    let kept = BTreeSet::from_iter(kept.map(|it| it.old.clone()));
-    pairs.retain(|it| it.old == it.new || !kept.contains(&it.old) && !kept.contains(&it.new));
-    pairs.dedup_by(|a, b| a.old == b.old && a.new == b.new);
-    let (mut old_uses, mut new_uses) = (FxHashMap::default(), FxHashMap::default());
-    for pair in pairs.iter() {
-        *old_uses.entry(pair.old.clone()).or_insert(0) += 1;
-        *new_uses.entry(pair.new.clone()).or_insert(0) += 1;
+type BlockIndex<'a> = FxHashMap<BlockKey<'a>, Vec<&'a ChangedBlock<'a>>>;
+
+impl PasteSearch<'_> {
+    /// By their resource type.
+    fn index_deleted_blocks(&self) -> FxHashMap<Option<&str>, BlockIndex<'_>> {
+        let mut by_type = FxHashMap::<_, BlockIndex>::default();
+        for block in self.deleted.values().flatten() {
+            let by_key = by_type.entry(block.resource_type()).or_default();
+            for key in list_keys(block, self.has_unknown_id(block)) {
+                by_key.entry(key).or_default().push(block);
+            }
+        }
+        for by_key in by_type.values_mut() {
+            by_key.retain(|_, blocks| blocks.len() <= MAX_STACKS_PER_SIGN);
+        }
+        by_type
     }
+
+    /// Whether a deleted block has data, and only its missing state has the id.
+    fn has_unknown_id(&self, old: &ChangedBlock) -> bool {
+        let [_, current] = self.snapshots;
+        let known = old.resource_type().map(ResourceType::find);
+        known.is_some_and(|it| it.is_irreplaceable() && !it.has_predictable_id())
+            && (current.stacks.get_lazy(old.stack)).is_some_and(|it| !it.knows_all_rows())
+    }
+
+    fn has_import(&self, new: &ChangedBlock) -> bool {
+        let [calls @ .., resource_type, name] = &new.labels[..] else {
+            return false;
+        };
+        let calls = String::from_iter(calls.iter().map(|call| format!("module.{call}.")));
+        let address = Address::parse(&format!("{calls}{resource_type}.{name}"));
+        let tree = find_tree(self.snapshots[1], new.stack);
+        (tree.zip(address))
+            .is_some_and(|(tree, address)| !tree.refactorings_of("import", &address).is_empty())
+    }
+
+    fn compare(
+        &self,
+        old: &ChangedBlock,
+        new: &ChangedBlock,
+        key: &BlockKey,
+    ) -> Option<BlockLikeness> {
+        // A new and a deleted unit can have one module. Its blocks are then in the same file as before.
+        if old.stack == new.stack || old.block.base().file.path == new.block.base().file.path {
+            return None;
+        }
+        let is_in_call = old.is_in_changed_call || new.is_in_changed_call;
+        Some(match key {
+            BlockKey::Import => BlockLikeness::Imported,
+            BlockKey::Labels(_) if old.block.has_other_description(new.block) => {
+                BlockLikeness::OtherDescription
+            }
+            // A merge replaces the variables of the deleted stack by their values.
+            BlockKey::Labels(_)
+                if self.successors.get(&old.stack) == Some(&None) && !is_in_call =>
+            {
+                BlockLikeness::Likely
+            }
+            BlockKey::Labels(_) => return None,
+            BlockKey::Arguments(_) if is_in_call => BlockLikeness::Common,
+            BlockKey::Arguments(_) => match old.arguments().detail {
+                _ if old.labels == new.labels => BlockLikeness::Same,
+                WrittenDetail::Text => BlockLikeness::Same,
+                // Many passwords have one length. If this one moves, then so does its user.
+                WrittenDetail::Settings if !self.has_deleted_user(old) => BlockLikeness::Likely,
+                WrittenDetail::Settings | WrittenDetail::None => BlockLikeness::Common,
+            },
+        })
+    }
+
+    fn has_deleted_user(&self, old: &ChangedBlock) -> bool {
+        let reference = match old.block.base().resource() {
+            Some((_, resource_type, name)) => format!("{resource_type}.{name}"),
+            None => format!("module.{}", old.labels.last().map_or("", |it| it)),
+        };
+        let mut blocks = self.deleted[&old.stack].iter();
+        blocks.any(|other| other.block.contains_word(&reference))
+    }
+}
+
+/// Keeps the likest partners of each block. Among those, one with the same labels wins.
+fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
+    let rank = |pair: &PastedBlock| (pair.likeness, pair.old == pair.new);
+    pairs.sort_by_key(|pair| Reverse(rank(pair)));
+    let mut best = [FxHashMap::default(), FxHashMap::default()];
+    pairs.retain(|pair| {
+        let is_outranked = |ranks: &FxHashMap<BlockLabels, (_, usize)>, labels| {
+            ranks
+                .get(labels)
+                .is_some_and(|(other, _)| *other > rank(pair))
+        };
+        if is_outranked(&best[0], &pair.old) || is_outranked(&best[1], &pair.new) {
+            return false;
+        }
+        for (ranks, labels) in best.iter_mut().zip([&pair.old, &pair.new]) {
+            ranks.entry(labels.clone()).or_insert((rank(pair), 0)).1 += 1;
+        }
+        true
+    });
     for pair in pairs {
-        pair.is_ambiguous = old_uses[&pair.old] > 1 || new_uses[&pair.new] > 1;
+        pair.is_ambiguous = best[0][&pair.old].1 > 1 || best[1][&pair.new].1 > 1;
     }
 }
 
-/// The outermost `resource` and `module` blocks of one version of a stack that the other one lacks.
+/// The `resource` and `module` blocks of one version of a stack that the other one lacks. A new or
+/// deleted call of a downloaded module stands for all its blocks.
 fn list_own_blocks<'a>(
     stack: StackId,
     own: Option<&'a ModuleTree>,
@@ -132,6 +249,8 @@ fn list_own_blocks<'a>(
                 stack,
                 labels: own.call_path(node).into_iter().chain(labels).collect(),
                 block,
+                is_in_changed_call: other.is_none() && node != NodeId::ROOT,
+                arguments: OnceCell::new(),
             });
         };
         for block in module.resources() {
@@ -144,6 +263,9 @@ fn list_own_blocks<'a>(
         for (name, block) in module.calls.iter() {
             if other_module.is_none_or(|it| !it.calls.contains(name)) {
                 add(&[name], block);
+                let child = own.child(node, name);
+                let is_local = |child: &NodeId| is_editable(&own.nodes()[*child].module.directory);
+                pending.extend(child.filter(is_local).map(|child| (child, None)));
             } else if let Some((tree, node_of_other)) = other
                 && let Some(child) = own.child(node, name)
                 && let Some(child_of_other) = tree.child(node_of_other, name)

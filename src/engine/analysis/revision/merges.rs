@@ -1,6 +1,6 @@
 //! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
 
-use crate::engine::plan::rows;
+use crate::engine::plan::{BlockLikeness, rows};
 use crate::identity::{Address, ResourceType};
 use crate::inputs::project::StackId;
 
@@ -38,13 +38,27 @@ impl Snapshot {
             }
             let mut created = Vec::from_iter(rows::new_resources(stack, &self.registry));
             created.retain(|address| {
-                blocks.iter().any(|block| block.declares(address))
+                (blocks.iter())
+                    .any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))
                     && stack.imports_of(address).is_empty()
                     && !self.allows_new_object(to, address)
             });
             created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
-            merged.push(MergedStack { from, to, created });
+            if !created.is_empty() {
+                merged.push(MergedStack { from, to, created });
+            }
         }
         merged
+    }
+}
+
+impl MergedStack {
+    pub(crate) fn describe_remedy(&self, revision: &str) -> String {
+        format!(
+            "the import ids need the state of {}. Restore its directory with only the `terraform` and \
+             `provider` blocks, fetch its state, and run `gantrycd-ls finish-move --since {revision}`. \
+             Delete the directory after both applies",
+            self.from
+        )
     }
 }

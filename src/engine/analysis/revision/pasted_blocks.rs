@@ -75,7 +75,10 @@ impl OlderSnapshot {
             .into_iter()
             .map(|(sign, address)| (sign, address.clone()));
         let resources = blocks.chain(names).filter(|(sign, address)| {
-            pasted.contains(sign) || equal.iter().any(|it| it.find_new_labels(address).is_some())
+            pasted.contains(sign)
+                || equal
+                    .iter()
+                    .any(|it| it.find_new_address(address).is_some())
         });
         resources.map(|(_, address)| address).collect()
     }

@@ -21,7 +21,7 @@ pub(super) enum ForgetObstacle {
     )]
     StillDeclared(StackId),
     #[error(
-        "its block stays in {0}, and other blocks, stacks or override files may need it; delete that block and the references to it"
+        "its block stays in {0}, so no `removed` block can name it; if no other stack or workspace needs that block, delete it and the references to it. Or write the `import` block yourself, apply it, and then run `state rm` in {0}"
     )]
     BlockInUse(StackId),
     #[error(

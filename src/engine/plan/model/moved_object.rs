@@ -30,9 +30,9 @@ pub(crate) struct MovedObject {
 /// The reason why a pasted block cannot import its object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mismatch {
-    /// The same text gives another name, region or replacing argument in the new stack.
+    /// The block gives another name, region or replacing argument than the object has.
     OtherValues,
-    /// Several blocks have the same text, and all have new labels.
+    /// Several blocks or instances fit as well, and all have new labels or keys.
     EqualBlocks,
 }
 
@@ -66,6 +66,8 @@ pub(crate) enum MoveEvidence {
     Company,
     /// It has the old address, and no recorded argument differs.
     Address,
+    /// It imports an object of the type, and no state shows the id of the old one.
+    Import,
     /// Its block has the text of the old one, or a recorded value that few objects share.
     Arguments,
     /// It has the recorded name.

@@ -1,24 +1,60 @@
-//! A block that one change cuts from one stack, and pastes into another.
+//! A block that one change deletes from one stack, and a like one that it adds to another.
 
 use crate::identity::Address;
 
 /// The labels of the module calls above a block, and then its own: `db`, `aws_kms_key`, `main`.
 pub(crate) type BlockLabels = Box<[Box<str>]>;
 
-/// A `resource` or `module` block.
+/// Two `resource` blocks of one type, or two `module` blocks.
 #[derive(Clone, Debug)]
 pub(crate) struct PastedBlock {
     pub old: BlockLabels,
     pub new: BlockLabels,
-    /// Whether further blocks have the same text, so that this pair may be the wrong one.
+    pub likeness: BlockLikeness,
+    /// Whether further blocks fit as well, so that this pair may be the wrong one.
     pub is_ambiguous: bool,
 }
 
+/// The relation between the texts of two blocks. The weakest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum BlockLikeness {
+    /// They have the same labels, but another description or name tag.
+    OtherDescription,
+    /// They are equal, but so are many unrelated blocks. That counts only beside another moved object.
+    Common,
+    /// The new one has an `import` block, and no state shows the id of the old object.
+    Imported,
+    /// They are equal, or have the same labels in a stack and in the stack that it is merged into.
+    Likely,
+    /// They are equal, and have the same labels or a text of their own. Even another name is a paste.
+    Same,
+}
+
 impl PastedBlock {
-    /// The labels that a resource of the old stack has in the new one. `None` if it is not in this block.
-    pub(crate) fn find_new_labels<'a>(&'a self, address: &'a Address) -> Option<Vec<&'a str>> {
+    /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if it
+    /// is not in this block.
+    pub(crate) fn find_new_address(&self, address: &Address) -> Option<Address> {
         let inner = strip_labels(address, &self.old)?;
-        Some(self.new.iter().map(|it| &**it).chain(inner).collect())
+        let labels = Vec::from_iter(self.new.iter().map(|it| &**it).chain(inner));
+        let [calls @ .., _, name] = &labels[..] else {
+            return None;
+        };
+        // The calls below the pasted one are the same, so the keys line up from the inside.
+        let mut keys = address
+            .module
+            .steps()
+            .iter()
+            .rev()
+            .map(|(_, key)| key.clone());
+        let steps = calls
+            .iter()
+            .rev()
+            .map(|call| ((*call).into(), keys.next().flatten()));
+        Some(Address {
+            module: Vec::from_iter(steps).into_iter().rev().collect(),
+            name: (*name).into(),
+            ..address.clone()
+        })
     }
 
     /// Whether it declares a resource of the new stack.

@@ -1,6 +1,7 @@
 //! Pairs the objects that one stack gives up with the new resources of another stack.
 
 mod comparison;
+mod instances;
 mod loss;
 mod renamed_blocks;
 
@@ -175,24 +176,35 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Returns the rows whose address stands for another object in the new stack.
     fn pair_by_address(&mut self) -> Vec<RowId> {
-        let (mut refuted, new_calls) = (Vec::new(), self.new.new_unread_calls());
-        for row in self.unpaired_rows() {
-            let address = self.old.rows[row].planned_address();
-            let sign = Some(MoveSign::for_block(address));
-            if self.free.contains_key(address) {
-                if !self.try_pair(row, address, sign) {
-                    refuted.push(row);
-                }
-            } else if let Some(doubt) = self
-                .new_planner
-                .explain_unknown_instance(self.new, &new_calls, address)
-                && let Some(object) = self.compare(row, address, sign)
+        let rows = self.unpaired_rows().into_iter();
+        let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
+        let targets = Vec::from_iter(targets);
+        let compare = |search: &Self, row, address: &Address| {
+            search.compare(row, address, Some(MoveSign::for_block(address)))
+        };
+        let refuted = self.pair_instances(&targets, compare);
+        self.pair_unknown_instances(&targets, compare);
+        refuted
+    }
+
+    /// Pairs the remaining rows with their targets, if the instances or the module there are unknown.
+    fn pair_unknown_instances(
+        &mut self,
+        targets: &[(RowId, Address)],
+        compare: impl Fn(&Self, RowId, &Address) -> Option<MovedObject>,
+    ) {
+        let new_calls = self.new.new_unread_calls();
+        for (row, address) in targets {
+            if !self.found.contains_key(row)
+                && !self.free.contains_key(address)
+                && let Some(doubt) =
+                    (self.new_planner).explain_unknown_instance(self.new, &new_calls, address)
+                && let Some(object) = compare(self, *row, address)
             {
                 let doubt = Some(doubt);
                 self.add(MovedObject { doubt, ..object });
             }
         }
-        refuted
     }
 
     /// If the new VPC has another range, its route tables are new too, although nothing in their own

@@ -65,7 +65,7 @@ pub(super) enum MoveObstacle {
     )]
     OtherValues(StackId),
     #[error(
-        "several blocks are equal and have new labels, so their objects may be mixed up; paste them under their old labels, or write the imports yourself"
+        "several resources fit equally well, so their objects may be mixed up; paste them with their old labels and keys, or write the imports yourself"
     )]
     EqualBlocks,
     #[error(

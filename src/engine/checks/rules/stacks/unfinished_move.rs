@@ -236,10 +236,11 @@ impl MoveReport<'_> {
             "`removed` and `import` blocks"
         };
         match self.snapshot.revision_name() {
-            Some(revision) if self.found.needs_revision => format!(
+            // The editor and the plain command lack the older text, and may not see this move.
+            Some(revision) => format!(
                 "keep the object with {blocks}: run `gantrycd-ls finish-move --since {revision}`"
             ),
-            _ => format!(
+            None => format!(
                 "keep the object with {blocks}: take the quick fix \"Finish the move\", or run \
                  `gantrycd-ls finish-move`"
             ),

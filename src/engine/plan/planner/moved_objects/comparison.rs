@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use crate::engine::plan::model::{
-    Action, Arrival, Doubt, ImportRisks, MoveEvidence, MovedObject, OverlapUse, PendingImport,
-    PlacementMatch, Stack, overlap_uses_of_row,
+    Action, Arrival, Doubt, ImportRisks, Mismatch, MoveEvidence, MovedObject, OverlapUse,
+    PendingImport, PlacementMatch, Stack, overlap_uses_of_row,
 };
 use crate::engine::plan::move_signs::MoveSign;
 use crate::engine::plan::planner::Planner;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
+use crate::identity::replacement::ArgumentChange;
 use crate::identity::stand_in::has_stand_in;
 use crate::identity::template::{at_path, split_path, unknown};
 use crate::identity::{
@@ -109,6 +110,14 @@ impl MoveSearch<'_, '_, '_> {
                 planner.find_import_risks(address, record.map(|it| &it.row))
             }
         };
+        if object.arrival == Arrival::Imported
+            && self.new.plan.is_none()
+            && let Some(record) = self.old.record(object.old_row)
+            && let Some(path) = planner.find_replacing_argument(&record.row, address)
+        {
+            object.arrival = Arrival::Replaced(format!("{path} changes"));
+            object.mismatch = Some(Mismatch::OtherValues);
+        }
         if object.arrival == Arrival::Imported && !object.risks.unread.is_empty() {
             object.arrival = Arrival::ImportedInPart;
         }
@@ -151,7 +160,8 @@ impl MoveSearch<'_, '_, '_> {
             return false;
         }
         if let Some((short_id, record)) = new.extras.short_id.zip(self.old.record(row)) {
-            return record.row.own_ids().all(|id| id != short_id);
+            // An assumed row has no generated id.
+            return self.old.assumed.is_none() && record.row.own_ids().all(|id| id != short_id);
         }
         let claims = self.old.rows[row]
             .recorded_claim()
@@ -299,6 +309,17 @@ impl Planner<'_> {
                 placement => placement,
             }
         })
+    }
+
+    /// An argument that the table of replacements shows as changed, against the old state.
+    fn find_replacing_argument(&self, row: &StateRow, address: &Address) -> Option<&'static str> {
+        let resource = self.without_defaults.resource_at(address)?;
+        let mut compared = self.without_defaults.compare_arguments(&resource, row);
+        Some(
+            compared
+                .find(|it| it.change == ArgumentChange::Replaces)?
+                .path,
+        )
     }
 
     fn find_import_id(&self, row: &StateRow, address: &Address) -> Result<String, ImportRefusal> {

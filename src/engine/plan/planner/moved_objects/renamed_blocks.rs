@@ -2,77 +2,80 @@
 
 use std::collections::BTreeMap;
 
-use rustc_hash::FxHashMap;
-
 use crate::engine::plan::model::{
-    Mismatch, MoveEvidence, MovedObject, PastedBlock, PlacementMatch, block_labels,
+    BlockLikeness, Mismatch, MoveEvidence, MovedObject, PastedBlock, PlacementMatch,
 };
 use crate::engine::plan::planner::likeness::{Likeness, Pairing, pair};
-use crate::identity::{Address, InstanceKey, PlacementPart};
+use crate::identity::{Address, PlacementPart};
 use crate::inputs::project::RowId;
 
 use super::MoveSearch;
 
-/// The keys of the module calls above a resource, and its own.
-fn list_keys(address: &Address) -> Vec<InstanceKey> {
-    let calls = address.module.steps().iter().map(|(_, key)| key);
-    calls.chain([&address.key]).flatten().cloned().collect()
-}
-
 impl MoveSearch<'_, '_, '_> {
     /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns the
-    /// rows whose block gives another object in the new stack.
+    /// rows whose block gives another object in the new stack. `pasted` has the likest blocks first.
     pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
         let mut refuted = Vec::new();
-        if pasted.is_empty() {
-            return refuted;
-        }
-        let free = Vec::from_iter(self.free.keys().cloned());
-        let free = free
-            .iter()
-            .map(|it| ((block_labels(it), list_keys(it)), it));
-        let free = FxHashMap::from_iter(free);
-        for row in self.unpaired_rows() {
-            let old = self.old.rows[row].planned_address();
-            for block in pasted {
-                let labels = block.find_new_labels(old);
-                let address = labels.and_then(|labels| free.get(&(labels, list_keys(old))));
-                let Some(address) = address.filter(|it| self.free.contains_key(it)) else {
-                    continue;
-                };
-                let Some(mut object) = self.compare_pasted(row, address) else {
-                    refuted.push(row);
-                    continue;
-                };
+        for block in pasted {
+            if block.likeness == BlockLikeness::OtherDescription {
+                self.doubt_addresses_in(block);
+                continue;
+            }
+            let targets = self.unpaired_rows().into_iter().filter_map(|row| {
+                let old = self.old.rows[row].planned_address();
+                Some((row, block.find_new_address(old)?))
+            });
+            let targets = Vec::from_iter(targets);
+            let compare = |search: &Self, row, address: &Address| {
+                let mut object = search.compare_pasted(row, address, block.likeness)?;
                 if block.is_ambiguous {
                     object.mismatch.get_or_insert(Mismatch::EqualBlocks);
                 }
-                self.add(object);
-                break;
-            }
+                Some(object)
+            };
+            refuted.extend(self.pair_instances(&targets, compare));
+            self.pair_unknown_instances(&targets, compare);
         }
         refuted
     }
 
-    fn compare_pasted(&self, row: RowId, address: &Address) -> Option<MovedObject> {
+    /// Labels such as `this` are too common to outweigh another description.
+    fn doubt_addresses_in(&mut self, block: &PastedBlock) {
+        for object in self.found.values_mut() {
+            if object.evidence == MoveEvidence::Address && block.declares(&object.new_address) {
+                object.evidence = MoveEvidence::Company;
+            }
+        }
+    }
+
+    fn compare_pasted(
+        &self,
+        row: RowId,
+        address: &Address,
+        likeness: BlockLikeness,
+    ) -> Option<MovedObject> {
+        let evidence = match likeness {
+            BlockLikeness::OtherDescription | BlockLikeness::Common => MoveEvidence::Company,
+            BlockLikeness::Imported => MoveEvidence::Import,
+            BlockLikeness::Likely | BlockLikeness::Same => MoveEvidence::Arguments,
+        };
         if let Some(object) = self.compare(row, address, None) {
-            return Some(MovedObject {
-                evidence: MoveEvidence::Arguments,
-                ..object
-            });
+            return Some(MovedObject { evidence, ..object });
         }
         // The same text gives another object, as beside another `local.prefix`. That is no move to
         // finish, but the user may not expect to lose the data.
+        if likeness != BlockLikeness::Same || self.new_planner.find_loss(address).is_none() {
+            return None;
+        }
         let recorded = &self.old.record(row)?.row;
         let scope = self.compare_placement(recorded, address, PlacementPart::Account);
-        self.new_planner.find_loss(address)?;
         if scope >= PlacementMatch::Unlikely {
             // One change can take a block from one environment, and add it to another.
             return None;
         }
         Some(MovedObject {
             mismatch: Some(Mismatch::OtherValues),
-            ..self.describe_pair(row, recorded, address, MoveEvidence::Arguments)
+            ..self.describe_pair(row, recorded, address, evidence)
         })
     }
 

@@ -1,5 +1,6 @@
 //! The words for an import whose apply harms the object, within a move or alone.
 
+use crate::base::text::secrets::is_secret_name;
 use crate::engine::checks::Severity;
 use crate::engine::checks::fixes::ignore_fix::{describe_paths, list_entries};
 use crate::engine::plan::UnreadUse;
@@ -27,11 +28,16 @@ impl ImportHarm<'_> {
         let Self::Unread([worst, ..]) = self else {
             return "then destroys it";
         };
+        // An unread argument can also restore a backup over the data.
+        let path = worst.argument.path;
+        let is_secret = path.ends_with("_wo_version") || is_secret_name(path);
         match (worst.argument.rule.effect, worst.is_certain) {
             (ImportEffect::Replaces, true) => "then destroys it",
             (ImportEffect::Replaces, false) => "may then destroy it",
-            (ImportEffect::Overwrites, true) => "then overwrites its secret",
-            (ImportEffect::Overwrites, false) => "may then overwrite its secret or content",
+            (ImportEffect::Overwrites, true) if is_secret => "then overwrites its secret",
+            (ImportEffect::Overwrites, false) if is_secret => "may then overwrite its secret",
+            (ImportEffect::Overwrites, true) => "then overwrites its data",
+            (ImportEffect::Overwrites, false) => "may then overwrite its data",
         }
     }
 

@@ -34,11 +34,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_note(format!(
             "this holds if {revision} was applied: no state of {from} is known"
         ))
-        .with_help(format!(
-            "the import ids need the state of {from}. Restore its directory with only the \
-             `terraform` and `provider` blocks, fetch its state, and run `gantrycd-ls finish-move \
-             --since {revision}`. Delete the directory after both applies"
-        ));
+        .with_help(merged.describe_remedy(revision));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),
         ..Victim::new(*to, true)

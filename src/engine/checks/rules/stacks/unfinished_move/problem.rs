@@ -92,7 +92,8 @@ impl<'a> MoveProblem<'a> {
     fn severity(&self) -> Severity {
         let (object, is_new) = (self.object, self.found.is_new);
         let is_harm = match self.outcome {
-            MoveOutcome::Adopted => false,
+            // The creation writes the values of the block, which `ignore_changes` does not prevent.
+            MoveOutcome::Adopted => self.found.seems_new() && self.has_outside_value(),
             // If the unknown state has the object already, the `removed` block ends a duplicate.
             MoveOutcome::Abandoned | MoveOutcome::Blocked => {
                 self.found.seems_new()
@@ -110,6 +111,10 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
+    fn has_outside_value(&self) -> bool {
+        matches!(self.object.loss, Some(Loss::OutsideValue(_)))
+    }
+
     fn is_proven(&self) -> bool {
         let object = self.object;
         match (self.outcome, self.import_harm()) {
@@ -117,11 +122,15 @@ impl<'a> MoveProblem<'a> {
             (MoveOutcome::Replaced, Some(harm @ ImportHarm::Unread(_))) => {
                 harm.severity() == Severity::Error
             }
+            // Only the table of replacements shows this one.
+            (MoveOutcome::Replaced, _) if object.mismatch == Some(Mismatch::OtherValues) => false,
             // In any account, an import by the old name is replaced by a block with another name.
             (MoveOutcome::Replaced, _) => object.evidence >= MoveEvidence::Name,
             _ if self.is_removal_open => false,
             // The object may have no credentials or messages, and no value may be set by hand.
-            (MoveOutcome::Recreated, _) => object.is_certain() && object.loss == Some(Loss::Data),
+            (MoveOutcome::Recreated | MoveOutcome::Adopted, _) => {
+                object.is_certain() && object.loss == Some(Loss::Data)
+            }
             _ => object.is_certain(),
         }
     }
@@ -137,9 +146,8 @@ impl<'a> MoveProblem<'a> {
     pub(super) fn harm(&self) -> Option<Harm> {
         match self.outcome {
             _ if self.severity() < Severity::Warning => None,
-            MoveOutcome::Adopted | MoveOutcome::Abandoned | MoveOutcome::Blocked => {
-                Some(Harm::Fails)
-            }
+            MoveOutcome::Adopted => Some(Harm::TakesOver),
+            MoveOutcome::Abandoned | MoveOutcome::Blocked => Some(Harm::Fails),
             MoveOutcome::Recreated | MoveOutcome::Destroyed | MoveOutcome::Replaced => {
                 Some(Harm::Destroys)
             }
@@ -204,7 +212,8 @@ impl<'a> MoveProblem<'a> {
 
     /// The reason why a new object is worse than the old one, unless the title shows it.
     pub(super) fn describe_harm(&self, snapshot: &Snapshot) -> Option<String> {
-        if self.outcome != MoveOutcome::Recreated {
+        let is_overwritten = self.outcome == MoveOutcome::Adopted && self.has_outside_value();
+        if self.outcome != MoveOutcome::Recreated && !is_overwritten {
             return None;
         }
         let noun = object_noun(&self.object.new_address.resource_type);
@@ -227,6 +236,7 @@ impl<'a> MoveProblem<'a> {
         let evidence = match self.object.evidence {
             MoveEvidence::Id => None,
             _ if self.object.mismatch == Some(Mismatch::OtherValues) => None,
+            MoveEvidence::Import => Some("imports an object of this type"),
             MoveEvidence::Arguments => Some("has the arguments of the old one"),
             MoveEvidence::Name => Some("has the name of the object"),
             MoveEvidence::Address => Some("has the old address"),
@@ -238,6 +248,9 @@ impl<'a> MoveProblem<'a> {
             notes.push(format!(
                 "this move is only likely: the new resource {evidence}, but its id is unknown"
             ));
+            if !self.object.has_import() && self.severity() == Severity::Warning {
+                notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".to_owned());
+            }
             if self.object.placement == PlacementMatch::Unknown {
                 notes.push("the stacks may use different accounts; set `scopes` in gantrycd.hcl to be sure".to_owned());
             }

@@ -212,7 +212,8 @@ fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
 
 #[test]
 fn a_real_plan_decides_whether_an_import_is_replaced() {
-    let fixture = Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop"));
+    let fixture =
+        Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop").replace("output.x", ""));
     let messages = |actions: &[&str], replacing: &[&str]| {
         let snapshot = fixture.snapshot_with_plan("b", &plan(actions, replacing));
         let findings = checks::run(&snapshot, &Default::default());
@@ -299,4 +300,21 @@ fn a_provider_that_cannot_import_the_type_is_refused() {
     for text in [lock("5.100.0"), format!("{text}{required}")] {
         assert_refused(&text, "only from version 6.");
     }
+}
+
+#[test]
+fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
+    let (address, id) = ("aws_efs_file_system.x", "fs-0123456789abcdef0");
+    let row = format!(
+        "{address} .id={id} .creation_token=shop \
+         arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/{id}"
+    );
+    let text = |token: &str| {
+        let block =
+            format!("resource \"aws_efs_file_system\" \"x\" {{ creation_token = \"{token}\" }}");
+        stack("a", &[&forget(address)], &[&row]) + &adopted(&block, address, id)
+    };
+    assert_findings(&text("shop"), &["information in a: Apply b first"]);
+    let messages = assert_findings(&text("orders"), &["information in a", "warning in b"]);
+    assert!(messages.contains("creation_token changes"), "{messages}");
 }

@@ -2,7 +2,7 @@
 
 use crate::views::report::ApplyOrder;
 
-use super::fix::finish;
+use super::fix::{assert_refused, finish};
 use super::*;
 
 const LOSS: [&str; 2] = ["warning in a: a destroys", "warning in b"];
@@ -123,4 +123,44 @@ fn a_removed_block_without_destroy_may_lose_the_data() {
     let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
     assert!(assert_findings(&text, &LOSS).contains("without `destroy = false`"));
     assert!(finish(&text).contains("destroy = false"));
+}
+
+#[test]
+fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
+    let text = |line: &str| {
+        let block = format!(
+            "resource \"aws_ssm_parameter\" \"p\" {{\nname = \"p\"\noverwrite = true\n{line}\n}}"
+        );
+        let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
+        stack("a", &[&forget("aws_ssm_parameter.p")], &[row]) + &stack("b", &[&block], &[])
+    };
+    assert_findings(&text(""), &["information in a", "information in b"]);
+    let ignoring = text("lifecycle { ignore_changes = [value] }");
+    assert_findings(
+        &ignoring,
+        &["information in a", "warning in b: b takes over"],
+    );
+}
+
+#[test]
+fn another_kind_of_repetition_hides_no_move() {
+    let text = |old_keys: &[&str], repetition: &str| {
+        let rows = old_keys.iter().enumerate().map(|(number, key)| {
+            let row = KEY_ROW.replace("1234abcd", &format!("{number}234abcd"));
+            row.replacen(".main", &format!(".main[{key}]"), 1)
+        });
+        let block = KEY.replace("{}", &format!("{{ {repetition} }}"));
+        pasted(&[&block], &[&Vec::from_iter(rows).join("\n")])
+    };
+    assert!(finish(&text(&["0"], "")).contains("to = aws_kms_key.main\n"));
+    let written = finish(&text(&["0", "1"], r#"for_each = toset(["1", "0"])"#));
+    assert!(
+        written.contains("main[\"1\"]\n  id = \"1234abcd"),
+        "{written}"
+    );
+    assert_refused(
+        &text(&["0", "1"], r#"for_each = toset(["x", "y"])"#),
+        "may be mixed up",
+    );
+    assert_findings(&text(&["\"x\""], r#"for_each = toset(["y"])"#), &[]);
 }
