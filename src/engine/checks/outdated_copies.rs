@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::engine::analysis::{Snapshot, UNFINISHED_MOVE};
 use crate::engine::claims::Harm;
-use crate::engine::plan::LazyStack;
+use crate::engine::plan::{Action, LazyStack};
 use crate::inputs::project::StackId;
 
 use super::{Finding, UnsoundState};
@@ -33,6 +33,9 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
              delete its cached state with `gantrycd-ls refresh --force {name}`"
         ));
     }
+    if let Some(help) = describe_merge(snapshot, finding) {
+        finding.help = Some(help);
+    }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = format!(
             "if {0} has already given it up, run `gantrycd-ls refresh {0}`: its cached state is \
@@ -44,6 +47,38 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             None => advice,
         });
     }
+}
+
+/// The help for a new resource whose object belongs to a stack without a configuration. That stack
+/// takes no `removed` block, and another name would leave its data behind.
+fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
+    let conflict = finding.conflict.as_ref()?;
+    if !conflict.is_about_managed_object() || conflict.harm.is_none() {
+        return None;
+    }
+    let old = snapshot
+        .stacks
+        .get_lazy(conflict.victims.first().party.stack)?;
+    let cause = conflict
+        .causing_row()
+        .filter(|it| !it.stack.is_elsewhere())?;
+    if !old.has_only_state() {
+        return None;
+    }
+    let name = old.id;
+    let step = match (snapshot.row(cause).change.action, old.orphaned_copy()) {
+        (Action::Create, _) => "write the imports with `gantrycd-ls finish-move --since REV`; \
+                                otherwise give the new resource another name"
+            .to_owned(),
+        (Action::Import, Some(_)) => format!(
+            "drop the copy of its state with `gantrycd-ls refresh --force {name}`, and never destroy {name}"
+        ),
+        (Action::Import, None) => {
+            format!("move its state file out of the repository, and never destroy {name}")
+        }
+        _ => return None,
+    };
+    Some(format!("if {name} is merged into {}, {step}", cause.stack))
 }
 
 /// The stack that destroys an object of another stack, if its state was cached first. The object

@@ -10,7 +10,7 @@ use crate::engine::checks::rules::stacks::harm_wording::{
 use crate::engine::checks::{Check, Finding, Severity};
 use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{
-    Action, ChangeEvidence, LazyStack, OnConflict, PlanReason, ResolvedRow, object_noun,
+    Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
 };
 use crate::identity::Server;
 use crate::identity::stand_in::readable_id;
@@ -77,22 +77,6 @@ pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef>
     owners
 }
 
-/// The help if the stack that has the object has no configuration, and so takes no `removed` block.
-fn describe_merge(old: &LazyStack, action: Action) -> String {
-    let name = old.id;
-    if action != Action::Import {
-        return format!(
-            "if {name} is merged into this stack, write the imports with `gantrycd-ls finish-move \
-             --since REV`; otherwise give the new resource another name"
-        );
-    }
-    let step = match old.orphaned_copy() {
-        Some(_) => format!("drop the copy of its state with `gantrycd-ls refresh --force {name}`"),
-        None => "move its state file out of the repository".to_owned(),
-    };
-    format!("if {name} is merged into this stack, {step}. Never run a destroy for {name}")
-}
-
 impl DuplicateWording<'_> {
     pub(super) fn finding(&self) -> Finding {
         let own = self.group.caused_by(self.row).map(|_| self.row);
@@ -145,10 +129,7 @@ impl DuplicateWording<'_> {
             self.titled(title).with_notes(needs_equal_settings.then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }));
-        let owning_stack = owner.and_then(|it| self.snapshot.stacks.get_lazy(it.stack));
-        if let Some(old) = owning_stack.filter(|it| it.has_only_state()) {
-            finding.with_help(describe_merge(old, change.action))
-        } else if change.action == Action::Import {
+        if change.action == Action::Import {
             finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
         } else if owner.is_some_and(|it| {
             it.stack != cause.stack
