@@ -1,0 +1,47 @@
+"""Starts moto with three corrections, without which it cannot serve common arguments.
+
+Each correction follows the API reference of AWS. The options are those of `moto_server`.
+"""
+
+import uuid
+from typing import Any
+
+from moto.core.responses import ActionResult
+from moto.eks.responses import EKSResponse
+from moto.rds.models import DBInstance
+from moto.rds.responses import RDSResponse
+from moto.server import main
+
+initialize_instance = DBInstance.__init__
+create_cluster = EKSResponse.create_cluster
+
+
+def initialize_unique_instance(self: DBInstance, *values: Any, **options: Any) -> None:
+    """moto gives all database instances one id, so the provider finds none of them."""
+    initialize_instance(self, *values, **options)
+    self.dbi_resource_id = f"db-{uuid.uuid4().hex[:26].upper()}"
+
+
+def describe_named_global_clusters(self: RDSResponse) -> ActionResult:
+    """moto ignores the name in the request."""
+    name = self.params.get("GlobalClusterIdentifier")
+    clusters = self.global_backend.describe_global_clusters()
+    named = [it for it in clusters if name in (None, it.global_cluster_identifier)]
+    return ActionResult({"GlobalClusters": named})
+
+
+def create_cluster_with_access(self: EKSResponse) -> ActionResult:
+    """AWS returns the mode of authentication, but not the permissions of the creator."""
+    result = create_cluster(self)
+    access = self._get_param("accessConfig") or {}
+    mode = access.get("authenticationMode", "CONFIG_MAP")
+    cluster = self.eks_backend.describe_cluster(name=self._get_param("name"))
+    cluster.access_config = {"authenticationMode": mode}
+    return result
+
+
+if __name__ == "__main__":
+    DBInstance.__init__ = initialize_unique_instance
+    RDSResponse.describe_global_clusters = describe_named_global_clusters
+    EKSResponse.create_cluster = create_cluster_with_access
+    main()
