@@ -3,8 +3,7 @@
 Each correction follows the API reference of AWS. The options are those of `moto_server`.
 """
 
-import uuid
-from typing import Any
+import hashlib
 
 from moto.core.responses import ActionResult
 from moto.eks.responses import EKSResponse
@@ -12,14 +11,13 @@ from moto.rds.models import DBInstance
 from moto.rds.responses import RDSResponse
 from moto.server import main
 
-initialize_instance = DBInstance.__init__
 create_cluster = EKSResponse.create_cluster
 
 
-def initialize_unique_instance(self: DBInstance, *values: Any, **options: Any) -> None:
+def get_instance_id(instance: DBInstance) -> str:
     """moto gives all database instances one id, so the provider finds none of them."""
-    initialize_instance(self, *values, **options)
-    self.dbi_resource_id = f"db-{uuid.uuid4().hex[:26].upper()}"
+    digest = hashlib.sha256(instance.db_instance_identifier.encode()).hexdigest()
+    return f"db-{digest[:26].upper()}"
 
 
 def describe_named_global_clusters(self: RDSResponse) -> ActionResult:
@@ -41,7 +39,7 @@ def create_cluster_with_access(self: EKSResponse) -> ActionResult:
 
 
 if __name__ == "__main__":
-    DBInstance.__init__ = initialize_unique_instance
+    DBInstance.dbi_resource_id = property(get_instance_id, lambda _instance, _id: None)
     RDSResponse.describe_global_clusters = describe_named_global_clusters
     EKSResponse.create_cluster = create_cluster_with_access
     main()

@@ -429,20 +429,6 @@ resource "aws_ecs_service" "role_name" {
   }
 }
 
-resource "aws_ecs_cluster" "default" {
-  name = "default"
-}
-
-resource "aws_ecs_service" "default_cluster" {
-  name            = "default-cluster"
-  task_definition = aws_ecs_task_definition.fargate.arn
-  network_configuration {
-    subnets         = local.subnets
-    security_groups = [aws_security_group.base.id]
-  }
-  depends_on = [aws_ecs_cluster.default]
-}
-
 resource "aws_ecr_repository" "encrypted" {
   name = "encrypted"
   encryption_configuration {
@@ -507,8 +493,13 @@ resource "aws_lambda_layer_version" "kept" {
 resource "aws_lambda_layer_version" "from_file" {
   layer_name       = "from-file"
   filename         = abspath("../certificate.pem")
-  source_code_hash = "c2hvcA=="
   skip_destroy     = false
+}
+
+resource "aws_lambda_layer_version" "hashed" {
+  layer_name       = "hashed"
+  filename         = abspath("../certificate.pem")
+  source_code_hash = "c2hvcA=="
 }
 
 resource "aws_lambda_alias" "live" {

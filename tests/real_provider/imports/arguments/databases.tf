@@ -173,7 +173,6 @@ resource "aws_rds_cluster" "password" {
   db_subnet_group_name = aws_db_subnet_group.named.name
   kms_key_id           = aws_kms_key.base.arn
   storage_encrypted    = true
-  storage_type         = "aurora"
   master_username      = "shop"
   master_password      = "not-a-real-secret"
 }
