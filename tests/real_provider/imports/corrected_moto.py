@@ -1,15 +1,20 @@
-"""Starts moto with three corrections, without which it cannot serve common arguments.
+"""Starts moto with a few corrections, without which it cannot serve common arguments.
 
 Each correction follows the API reference of AWS. The options are those of `moto_server`.
 """
 
 import hashlib
+from collections.abc import Callable
 
-from moto.core.responses import ActionResult
+from moto.core.responses import ActionResult, BaseResponse
+from moto.ec2.responses.subnets import Subnets
+from moto.ec2.responses.vpcs import VPCs
 from moto.eks.responses import EKSResponse
 from moto.rds.models import DBInstance
 from moto.rds.responses import RDSResponse
 from moto.server import main
+
+Action = Callable[[BaseResponse], ActionResult]
 
 create_cluster = EKSResponse.create_cluster
 
@@ -38,8 +43,22 @@ def create_cluster_with_access(self: EKSResponse) -> ActionResult:
     return result
 
 
+def with_address_pool(action: Action) -> Action:
+    """moto has no IPAM pool that chooses a range of addresses."""
+
+    def run_with_range(self: BaseResponse) -> ActionResult:
+        if length := self._get_param("Ipv4NetmaskLength"):
+            self.params["CidrBlock"] = f"10.0.128.0/{length}"
+        return action(self)
+
+    return run_with_range
+
+
 if __name__ == "__main__":
     DBInstance.dbi_resource_id = property(get_instance_id, lambda _instance, _id: None)
     RDSResponse.describe_global_clusters = describe_named_global_clusters
     EKSResponse.create_cluster = create_cluster_with_access
+    VPCs.create_vpc = with_address_pool(VPCs.create_vpc)
+    VPCs.associate_vpc_cidr_block = with_address_pool(VPCs.associate_vpc_cidr_block)
+    Subnets.create_subnet = with_address_pool(Subnets.create_subnet)
     main()

@@ -491,9 +491,9 @@ resource "aws_lambda_layer_version" "kept" {
 
 # moto takes any file.
 resource "aws_lambda_layer_version" "from_file" {
-  layer_name       = "from-file"
-  filename         = abspath("../certificate.pem")
-  skip_destroy     = false
+  layer_name   = "from-file"
+  filename     = abspath("../certificate.pem")
+  skip_destroy = false
 }
 
 resource "aws_lambda_layer_version" "hashed" {
