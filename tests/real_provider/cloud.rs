@@ -34,7 +34,16 @@ pub struct Cloud {
 
 impl Cloud {
     pub fn start(tool: Tool) -> Self {
-        let moto = start_moto();
+        Self::start_with_moto(tool, "moto_server", &[])
+    }
+
+    /// Starts moto through a Python script, which takes the options of `moto_server`.
+    pub fn start_with_moto_script(tool: Tool, script: &str) -> Self {
+        Self::start_with_moto(tool, "python", &["-c", script])
+    }
+
+    fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
+        let moto = start_moto(program, arguments);
         Self {
             tool,
             provider: start_provider(&moto.address),
@@ -129,9 +138,10 @@ pub fn errors(events: &[Json]) -> impl Iterator<Item = &Json> {
     diagnostics.filter(|diagnostic| diagnostic["severity"] == "error")
 }
 
-fn start_moto() -> Server {
-    let mut command = Command::new(programs::directory("moto").join("bin/moto_server"));
-    command.env_clear().args(["-H", "127.0.0.1", "-p", "0"]);
+fn start_moto(program: &str, arguments: &[&str]) -> Server {
+    let mut command = Command::new(programs::directory("moto").join("bin").join(program));
+    command.env_clear().args(arguments);
+    command.args(["-H", "127.0.0.1", "-p", "0"]);
     Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s")
 }
 
