@@ -152,7 +152,8 @@ impl Snapshot {
     /// By the old and the new stack.
     fn find_common_signs(&self) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
         let mut leaving = FxHashMap::<_, Vec<_>>::default();
-        for stack in self.stacks.iter_lazy() {
+        let stacks = self.stacks.iter_lazy();
+        for stack in stacks.filter(|it| !it.has_only_state() || self.is_deleted(it)) {
             for sign in &stack.outline.move_signs.leaving {
                 leaving.entry(sign).or_default().push(stack.id);
             }
@@ -248,16 +249,19 @@ impl Snapshot {
 
     /// Whether a stack is deleted, and the other one has a state of its own.
     fn is_merged_into(&self, old: &LazyStack, new: &LazyStack) -> bool {
-        // Without a revision, a state beside no configuration may belong to another tool or checkout.
-        let is_deleted = match &self.revision {
-            Some(revision) if revision.successor(old.id).is_none() => true,
-            _ => old.orphaned_copy().is_some() && !self.missing_content.is_sparse,
-        };
-        let is_older_stack = self
-            .revision
-            .as_ref()
-            .is_some_and(|it| it.edited.contains_key(&new.id));
-        old.has_only_state() && is_deleted && (new.local_state().is_some() || is_older_stack)
+        let revision = self.revision.as_ref();
+        let is_older_stack = revision.is_some_and(|it| it.edited.contains_key(&new.id));
+        old.has_only_state()
+            && self.is_deleted(old)
+            && (new.local_state().is_some() || is_older_stack)
+    }
+
+    /// Without a revision, a state beside no configuration may belong to another tool or checkout.
+    fn is_deleted(&self, stack: &LazyStack) -> bool {
+        match &self.revision {
+            Some(revision) if revision.successor(stack.id).is_none() => true,
+            _ => stack.orphaned_copy().is_some() && !self.missing_content.is_sparse,
+        }
     }
 
     fn find_moved_objects(

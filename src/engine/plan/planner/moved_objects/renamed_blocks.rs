@@ -15,17 +15,21 @@ impl MoveSearch<'_, '_, '_> {
     /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns the
     /// rows whose block gives another object in the new stack. `pasted` has the likest blocks first.
     pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
-        let mut refuted = Vec::new();
+        // Most rows are paired by now, and a split can have thousands of blocks.
+        let (unpaired, mut refuted) = (self.unpaired_rows(), Vec::new());
         for block in pasted {
             if block.likeness == BlockLikeness::OtherDescription {
                 self.doubt_addresses_in(block);
                 continue;
             }
-            let targets = self.unpaired_rows().into_iter().filter_map(|row| {
+            let mut targets = Vec::new();
+            for &row in unpaired.iter().filter(|row| !self.found.contains_key(row)) {
                 let old = self.old.rows[row].planned_address();
-                Some((row, block.find_new_address(old)?))
-            });
-            let targets = Vec::from_iter(targets);
+                targets.extend(block.find_new_address(old).map(|new| (row, new)));
+            }
+            if targets.is_empty() {
+                continue;
+            }
             let compare = |search: &Self, row, address: &Address| {
                 let mut object = search.compare_pasted(row, address, block.likeness)?;
                 if block.is_ambiguous {
