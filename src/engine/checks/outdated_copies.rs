@@ -67,9 +67,11 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
     }
     let name = old.id;
     let step = match (snapshot.row(cause).change.action, old.orphaned_copy()) {
-        (Action::Create, _) => "write the imports with `gantrycd-ls finish-move --since REV`; \
-                                otherwise give the new resource another name"
-            .to_owned(),
+        (Action::Create, _) => format!(
+            "write the imports with `gantrycd-ls finish-move --since {}`; otherwise give the new \
+             resource another name",
+            snapshot.revision_name().unwrap_or("HEAD")
+        ),
         (Action::Import, Some(_)) => format!(
             "drop the copy of its state with `gantrycd-ls refresh --force {name}`, and never destroy {name}"
         ),

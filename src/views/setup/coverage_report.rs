@@ -193,7 +193,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnconfirmedImport => {
             let stacks = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "An import of {stacks} may not read {}, so the apply may replace its object",
+                "An import of {stacks} may not read {}, so the apply may replace or change its object",
                 causes("argument")
             );
         }

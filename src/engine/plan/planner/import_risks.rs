@@ -6,6 +6,7 @@ use crate::engine::plan::evaluation::Evaluation;
 use crate::engine::plan::model::{ImportRisks, PendingImport, UnreadUse};
 use crate::identity::template::{at_path, split_path};
 use crate::identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
+use crate::inputs::project::ResourceId;
 use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use crate::language::eval::{KeyLookup, Type, Value, ValueData};
 
@@ -35,6 +36,10 @@ impl Planner<'_> {
         let block = self.resource(id);
         for argument in effects.unread() {
             if argument.ignored_paths().all(|it| block.may_ignore_path(it)) {
+                continue;
+            }
+            if self.is_password_of_resource(id, argument) {
+                risks.unconfirmed.push(argument.path);
                 continue;
             }
             let judge = |evaluation: &Evaluation| judge_argument(evaluation, address, argument);
@@ -77,6 +82,16 @@ impl Planner<'_> {
             }
         }
         risks
+    }
+
+    /// Terraform owns a password such as `random_password.db.result`, and writes the same one again.
+    /// `ignore_changes` would keep its next rotation from the object.
+    fn is_password_of_resource(&self, id: ResourceId, argument: UnreadArgument) -> bool {
+        let (rule, module) = (argument.rule, self.stack.node_module(id.module_node));
+        let written = self.resource(id).attribute(argument.path);
+        rule.effect == ImportEffect::Overwrites
+            && rule.may
+            && written.is_some_and(|it| module.refers_to_resource(&it.value))
     }
 
     /// A real plan shows each replacement, so it refutes or confirms the table. It does not show

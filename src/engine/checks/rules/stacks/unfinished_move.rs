@@ -219,12 +219,17 @@ impl MoveReport<'_> {
         }
         match &self.refusal {
             None => finding.with_help(self.describe_fix()),
+            Some(refusal) if self.found.is_merge => finding
+                .with_note("no fix can finish the move yet")
+                .with_help(format!(
+                    "{refusal}. For a step in {}, first restore its directory",
+                    self.found.from
+                )),
             // An import that the user writes could do the harm that the fix refuses.
             Some(refusal) => finding
                 .with_note("no fix can finish the move yet")
                 .with_help(format!(
-                    "{refusal}. Otherwise, put the block back into {} before any apply",
-                    self.found.from
+                    "{refusal}. Otherwise, undo the move before any apply"
                 )),
         }
     }

@@ -318,3 +318,14 @@ fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
     let messages = assert_findings(&text("orders"), &["information in a", "warning in b"]);
     assert!(messages.contains("creation_token changes"), "{messages}");
 }
+
+#[test]
+fn a_password_is_ignored_unless_another_resource_owns_it() {
+    let written = |value: &str| {
+        let block = database(&format!("  master_password = {value}\n"));
+        let owner = r#"resource "random_password" "db" {}"#;
+        finish(&pasted(&[&block, owner], &[DATABASE_ROW]))
+    };
+    assert!(written("\"initial\"").contains("ignore_changes = [master_password]"));
+    assert!(!written("random_password.db.result").contains("ignore_changes"));
+}
