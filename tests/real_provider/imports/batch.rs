@@ -64,12 +64,14 @@ const SHARED_BATCHES: [(&str, &[&str]); 3] = [
     ),
 ];
 
-/// Their shared blocks are refused, or moto returns other arguments than they have.
-const ONLY_IN_OWN_BATCHES: [&str; 4] = [
+/// Their shared blocks add no trial, or moto returns other arguments than they have.
+const ONLY_IN_OWN_BATCHES: [&str; 6] = [
     "aws_acm_certificate",
     "aws_backup_vault_lock_configuration",
     "aws_ecs_service",
     "aws_eks_node_group",
+    "aws_iam_server_certificate",
+    "aws_key_pair",
 ];
 
 struct Batch {

@@ -15,6 +15,12 @@ const UNMARKED_SECRETS: [&str; 2] = [
     "aws_acm_certificate.certificate_chain",
 ];
 
+/// These are sensitive, but only permit a request. AWS does not store them.
+const REQUEST_TOKENS: [&str; 2] = [
+    "aws_s3_bucket_object_lock_configuration.token",
+    "aws_s3_bucket_replication_configuration.token",
+];
+
 /// The output of `providers schema -json`.
 #[derive(Deserialize)]
 pub struct Schemas {
@@ -78,6 +84,7 @@ impl Schemas {
         for argument in &mut arguments {
             let name = format!("{resource_type}.{}", argument.path);
             argument.is_secret |= UNMARKED_SECRETS.contains(&&*name);
+            argument.is_secret &= !REQUEST_TOKENS.contains(&&*name);
         }
         arguments
     }
