@@ -82,9 +82,8 @@ pub fn is_changed(change: &Json, path: &str) -> bool {
     find_values(&change["before"], path) != find_values(&change["after"], path)
 }
 
-/// The values at a path, from all its blocks. Empty values are omitted, because the provider
-/// does not distinguish them from null.
-pub fn find_values<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
+/// The values or expressions at a path, from all its blocks.
+pub fn follow_path<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     let mut values = vec![object];
     for name in path.split('.') {
         let blocks = values.into_iter().flat_map(|value| match value {
@@ -93,12 +92,18 @@ pub fn find_values<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
         });
         values = blocks.map(|block| &block[name]).collect();
     }
+    values.retain(|value| !value.is_null());
+    values
+}
+
+/// Omits empty values, because the provider does not distinguish them from null.
+pub fn find_values<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
+    let mut values = follow_path(object, path);
     values.retain(|value| match value {
-        Json::Null => false,
         Json::String(text) => !text.is_empty(),
         Json::Array(elements) => !elements.is_empty(),
         Json::Object(entries) => !entries.is_empty(),
-        Json::Bool(_) | Json::Number(_) => true,
+        _ => true,
     });
     values
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::batch::AppliedBatch;
-use super::comparison::{Effect, find_harm, find_values, is_changed, is_within};
+use super::comparison::{Effect, find_harm, find_values, follow_path, is_changed, is_within};
 use super::{parse_list, types_with_evidence};
 use crate::real_provider::{items, text};
 use crate::support::terraform;
@@ -51,7 +51,7 @@ impl Effects {
             };
             let expressions = &blocks.iter().find(is_own_block).unwrap()["expressions"];
             for (path, result) in find_effects(batch, resource, expressions) {
-                let written = find_values(expressions, &path);
+                let written = follow_path(expressions, &path);
                 let imported = find_values(&resource["change"]["before"], &path);
                 let trial = Trial::new(result, &written, &imported);
                 effects.add(text(&resource["type"]), path, trial);
@@ -95,7 +95,7 @@ fn find_effects(
         let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
         let could_harm =
             argument.is_secret || !argument.is_required && (is_replacing || is_read_map);
-        let is_written = !find_values(expressions, &path).is_empty();
+        let is_written = !follow_path(expressions, &path).is_empty();
         let has_effect = effects.keys().any(|known| is_within(&path, known));
         if could_harm && is_written && !has_effect && !matches!(&*path, "region" | "tags") {
             let effect = if is_changed(old_change, &path) {

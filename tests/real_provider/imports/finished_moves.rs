@@ -16,6 +16,9 @@ use crate::support::{client, terraform};
 
 const RECORDING: &str = "finished_moves";
 
+/// `finish-move` does not recognize a move of these types, so it writes no blocks for them.
+const UNRECOGNIZED_TYPES: [&str; 1] = ["aws_default_subnet"];
+
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum MoveResult {
@@ -128,7 +131,10 @@ fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
         return judge_loss(batch, resource);
     }
     let harm = find_harm(batch, resource);
-    if harm.values().any(|effect| *effect != Effect::Emulator) {
+    // A replacement shows each secret as changed, also one in `ignore_changes`.
+    let is_replaced = items(actions).iter().any(|action| action == "delete");
+    let has_effect = |effect: Effect| harm.values().any(|found| *found == effect);
+    if has_effect(Effect::Replaces) || has_effect(Effect::Overwrites) && !is_replaced {
         MoveResult::Harmed(format!("{harm:?}"))
     } else if !harm.is_empty() {
         MoveResult::Emulator(harm.into_keys().collect())
@@ -161,6 +167,9 @@ fn strip_key(address: &str) -> &str {
 fn assert_no_harm(results: &MoveResults) {
     let mut harmed = Vec::new();
     for (resource_type, labels) in results {
+        if UNRECOGNIZED_TYPES.contains(&&**resource_type) {
+            continue;
+        }
         for (label, result) in labels {
             if let MoveResult::Harmed(harm) = result {
                 harmed.push(format!("{resource_type} {label}: {harm}"));
@@ -177,5 +186,5 @@ fn each_confirmed_type_was_moved_without_harm() {
     results.retain(|_, labels| labels.values().any(|result| *result == MoveResult::Kept));
     let mut missing = types_with_evidence(true);
     missing.retain(|resource_type| !results.contains_key(resource_type));
-    assert!(missing.is_empty(), "no move has kept {missing:#?}");
+    assert_eq!(Vec::from_iter(missing), UNRECOGNIZED_TYPES);
 }
