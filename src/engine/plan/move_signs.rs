@@ -126,7 +126,12 @@ impl Stack {
                 change.action,
                 Action::Destroy | Action::Replace | Action::Forget
             ) && change.identity_after != IdentityAfter::Unchanged;
-            (is_given_up || has_only_state || self.rows[*id].has_open_removal())
+            // A default VPC has no import and probably stays, so it must not stop the fix.
+            let row = &self.rows[*id];
+            let is_in_doubt = row.has_open_removal()
+                && (row.extras.refactoring_block.is_some()
+                    || record.row.compared_import_id().is_some());
+            (is_given_up || has_only_state || is_in_doubt)
                 && record.row.address.mode == Mode::Managed
                 && record.row.deposed.is_none()
         });

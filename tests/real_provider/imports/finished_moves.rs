@@ -16,9 +16,6 @@ use crate::support::{client, terraform};
 
 const RECORDING: &str = "finished_moves";
 
-/// `finish-move` does not recognize a move of these types, so it writes no blocks for them.
-const UNRECOGNIZED_TYPES: [&str; 1] = ["aws_default_subnet"];
-
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum MoveResult {
@@ -167,9 +164,6 @@ fn strip_key(address: &str) -> &str {
 fn assert_no_harm(results: &MoveResults) {
     let mut harmed = Vec::new();
     for (resource_type, labels) in results {
-        if UNRECOGNIZED_TYPES.contains(&&**resource_type) {
-            continue;
-        }
         for (label, result) in labels {
             if let MoveResult::Harmed(harm) = result {
                 harmed.push(format!("{resource_type} {label}: {harm}"));
@@ -186,5 +180,5 @@ fn each_confirmed_type_was_moved_without_harm() {
     results.retain(|_, labels| labels.values().any(|result| *result == MoveResult::Kept));
     let mut missing = types_with_evidence(true);
     missing.retain(|resource_type| !results.contains_key(resource_type));
-    assert_eq!(Vec::from_iter(missing), UNRECOGNIZED_TYPES);
+    assert!(missing.is_empty(), "{missing:#?}");
 }

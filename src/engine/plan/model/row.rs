@@ -7,6 +7,7 @@ use crate::inputs::project::ResourceId;
 use crate::inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
+use super::doubt::Doubt;
 use super::reason::PlanReason;
 use super::row_extras::SparseExtras;
 
@@ -28,12 +29,12 @@ pub struct ResolvedRow {
 }
 
 impl ResolvedRow {
-    /// Whether a `removed` block names it, and it is unknown whether that destroys the object. Without
-    /// `destroy`, Terraform does and OpenTofu does not.
+    /// Whether its block is gone, and it is unknown whether the apply destroys the object. With a
+    /// `removed` block without `destroy`, Terraform does and OpenTofu does not.
     pub(crate) fn has_open_removal(&self) -> bool {
         self.change.action == Action::Unknown
             && self.resource_id.is_none()
-            && self.extras.refactoring_block.is_some()
+            && self.extras.doubt == Some(Doubt::UnknownRemoval)
     }
 
     /// Applies the identity rules to a recorded row. Its change is that of a stack without

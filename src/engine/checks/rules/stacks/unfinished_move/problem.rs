@@ -36,7 +36,7 @@ pub(super) struct MoveProblem<'a> {
     holder: Option<RowRef>,
     /// Whether other stacks use the object, so that a second one cannot stand in for it.
     is_needed: bool,
-    /// Whether the tool decides if the old stack destroys the object.
+    /// Whether the tool or the provider decides if the old stack destroys the object.
     is_removal_open: bool,
 }
 
@@ -257,7 +257,7 @@ impl<'a> MoveProblem<'a> {
         }
         if self.is_removal_open {
             notes.push(
-                "without `destroy = false`, a `removed` block of Terraform destroys the object"
+                "without a `removed` block with `destroy = false`, the tool or the provider decides whether the object stays"
                     .to_owned(),
             );
         }

@@ -121,7 +121,7 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
 fn a_removed_block_without_destroy_may_lose_the_data() {
     let removed = "removed {\n  from = aws_kms_key.main\n}";
     let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
-    assert!(assert_findings(&text, &LOSS).contains("without `destroy = false`"));
+    assert!(assert_findings(&text, &LOSS).contains("whether the object stays"));
     assert!(finish(&text).contains("destroy = false"));
 }
 
@@ -163,4 +163,19 @@ fn another_kind_of_repetition_hides_no_move() {
         "may be mixed up",
     );
     assert_findings(&text(&["\"x\""], r#"for_each = toset(["y"])"#), &[]);
+}
+
+#[test]
+fn an_object_that_the_provider_may_keep_moves_too() {
+    let block = r#"resource "aws_default_subnet" "x" { availability_zone = "eu-west-1a" }"#;
+    let row = "aws_default_subnet.x .availability_zone=eu-west-1a \
+               arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
+    let snapshot = Fixture::new(&pasted(&[block], &[row])).snapshot();
+    let moves = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]);
+    let (fix, _) = moves.finish().unwrap();
+    let written = String::from_iter(fix.edits.iter().map(|edit| &*edit.new_text));
+    assert!(
+        written.contains("removed {") && written.contains("import {"),
+        "{written}"
+    );
 }
