@@ -161,6 +161,15 @@ pub(crate) fn new_resources(
     resources.unwrap_or_default().into_keys()
 }
 
+/// The new resources without an import, except for those whose creation takes an object over intact.
+pub(crate) fn resources_lacking_import(stack: &Stack, registry: &IdentityRegistry) -> Vec<Address> {
+    let resources = with_planner(stack, registry, |planner| {
+        let new = planner.list_new_resources(stack).into_keys();
+        Vec::from_iter(new.filter(|it| stack.imports_of(it).is_empty() && planner.needs_import(it)))
+    });
+    resources.unwrap_or_default()
+}
+
 /// The objects that `old` gives up, and that new resources of `new` may stand for.
 pub(crate) fn moved_objects(
     old: &Stack,

@@ -36,11 +36,10 @@ impl Snapshot {
             if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
                 continue;
             }
-            let mut created = Vec::from_iter(rows::new_resources(stack, &self.registry));
+            let mut created = rows::resources_lacking_import(stack, &self.registry);
             created.retain(|address| {
                 (blocks.iter())
                     .any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))
-                    && stack.imports_of(address).is_empty()
                     && !self.allows_new_object(to, address)
             });
             created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());

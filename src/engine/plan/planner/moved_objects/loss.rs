@@ -2,7 +2,7 @@
 
 use crate::engine::plan::model::Loss;
 use crate::engine::plan::planner::Planner;
-use crate::identity::{Address, ImportEffects, ResourceType, TagScheme};
+use crate::identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
 
 /// The ending of the arguments whose value is in no state.
 const WRITE_ONLY_ENDING: &str = "_wo";
@@ -21,6 +21,15 @@ impl Planner<'_> {
             return Some(Loss::Content("its credentials"));
         }
         self.find_outside_value(address).map(Loss::OutsideValue)
+    }
+
+    /// Whether a new resource gets an existing object intact only through an import. The creation of a
+    /// topic takes it over.
+    pub(crate) fn needs_import(&self, address: &Address) -> bool {
+        let adopts = self
+            .on_conflict(address)
+            .is_some_and(|it| it != OnConflict::Fails);
+        !adopts || self.find_outside_value(address).is_some()
     }
 
     /// An argument whose value a person or another program may set, because Terraform does not
