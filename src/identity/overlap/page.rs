@@ -175,9 +175,10 @@ const IMPORT_EFFECTS: &str = "
 After an import, these arguments replace the object or overwrite its secret, unless \
 [`ignore_changes` has them](moves.md#an-import-is-not-a-copy). A ? marks those that only may.
 
-A ✓ means that the type is confirmed: the real provider imported it from moto with its optional replacing \
-and write-only arguments. The last column has the arguments that this run could not confirm. The other \
-rows come from the sources and the offline plans of the providers.
+Each AWS type with a ✓ after its import id is confirmed: the fix has moved it with the real provider and \
+moto, and the plans kept the object and its secrets. A ✓ in this table means that the run also had optional \
+replacing or write-only arguments, and the last column has those that it could not confirm. Everything else \
+comes from the sources and the offline plans of the providers.
 
 | type | replaces | overwrites | not confirmed |
 |---|---|---|---|
