@@ -1,4 +1,4 @@
--- One fix finishes the move of a table in both stacks. The move of a key pair is refused.
+-- One fix finishes the move of a table in both stacks. The move of an access key is refused.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local OLD, NEW = 'split/old/main.tf', 'split/new/main.tf'
@@ -42,10 +42,10 @@ editor.run(function()
   assert(text(OLD):find('from = aws_dynamodb_table.carts%s+lifecycle {%s+destroy = false'), text(OLD))
   assert(text(NEW):find('to = aws_dynamodb_table.carts%s+id = "carts"'), text(NEW))
 
-  cut_and_paste('aws_key_pair')
+  cut_and_paste('aws_iam_access_key')
   for _, file in ipairs({ OLD, NEW }) do
     local message, fixes = visit(file)
-    assert(message:find('aws_key_pair.deploy.*replace'), message)
+    assert(message:find('aws_iam_access_key.deploy.*secret'), message)
     editor.equal(fixes, 0, 'the fixes in ' .. file)
   end
 end)

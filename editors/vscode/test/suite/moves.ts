@@ -43,11 +43,11 @@ export const moves: Test[] = [
     },
   ],
   [
-    'the move of a key pair has no fix, and says why',
+    'the move of an access key has no fix, and says why',
     async () => {
-      await cutAndPaste('aws_key_pair');
+      await cutAndPaste('aws_iam_access_key');
       for (const file of [OLD, NEW]) {
-        await eventually(() => assert.match(find(file)?.message ?? '', /aws_key_pair.deploy.*replace/));
+        await eventually(() => assert.match(find(file)?.message ?? '', /aws_iam_access_key.deploy.*secret/));
         assert.equal(await findFix(file), undefined);
       }
     },
