@@ -100,7 +100,7 @@ impl Snapshot {
             return &[];
         }
         let find = || {
-            let arguments = rows::all_id_arguments(stack.force(), &self.registry);
+            let arguments = rows::all_id_arguments(stack.force());
             let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
             ids.dedup();
             stack.drop_inactive_bodies();
@@ -140,7 +140,7 @@ impl Snapshot {
         if losses.is_empty() {
             return Vec::new();
         }
-        let find = || rows::unknown_ids(stack.force(), &self.registry);
+        let find = || rows::unknown_ids(stack.force());
         let all =
             (stack.answers.unknown_ids).get_or_init(|| self.query("unknown ids", stack, find));
         Vec::from_iter(all.iter().filter(|unknown| {

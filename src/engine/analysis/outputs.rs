@@ -164,12 +164,7 @@ impl Snapshot {
                 );
                 Some((
                     state.clone(),
-                    NextOutputs::new(
-                        self.stacks.lazy(owner),
-                        &self.registry,
-                        self.output_changes(owner),
-                        &names,
-                    ),
+                    NextOutputs::new(self.stacks.lazy(owner), self.output_changes(owner), &names),
                 ))
             });
         let rehearsal = Rehearsal {
@@ -180,7 +175,7 @@ impl Snapshot {
                 .addresses()
                 .any(|it| !self.claims.states.readers(it).is_empty()),
         };
-        self.stacks.lazy(reader).rehearse(rehearsal, &self.registry)
+        self.stacks.lazy(reader).rehearse(rehearsal)
     }
 
     /// An edited owner may be applied already, and an edited reader needs no change of its owner to
@@ -271,7 +266,7 @@ impl Snapshot {
 
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
-        let compute = || stack.predict_output_changes(&self.registry);
+        let compute = || stack.predict_output_changes();
         stack
             .answers
             .output_changes

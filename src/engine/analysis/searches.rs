@@ -41,7 +41,7 @@ impl Snapshot {
     fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
         let stack = self.stacks.lazy(stack);
         self.query("searched resources", stack, || {
-            let objects = stack.force().searchable_objects(&self.registry);
+            let objects = stack.force().searchable_objects();
             objects.changed_rows.clone()
         })
     }
@@ -60,7 +60,7 @@ impl Snapshot {
             if is_removed && self.row(reader).extras.lookup_name.is_some() {
                 continue;
             }
-            let Some(search) = self.stack(reader).find_search(&self.registry, reader.row) else {
+            let Some(search) = self.stack(reader).find_search(reader.row) else {
                 continue;
             };
             let question = SearchQuestion {
@@ -120,7 +120,7 @@ impl Snapshot {
         if criteria.iter().any(|it| it.is_contradicted_by(&before)) {
             return None;
         }
-        let objects = &stack.searchable_objects(&self.registry).all;
+        let objects = &stack.searchable_objects().all;
         let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
             return Some(None);
         };
@@ -139,7 +139,7 @@ impl Snapshot {
         let record = self.stack(first).record(first.row);
         let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
         let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
-            let mut objects = stack.force().searchable_objects(&self.registry).all.iter();
+            let mut objects = stack.force().searchable_objects().all.iter();
             objects.any(|object| object.object_type == question.object_type && is_found(object))
         };
         let criteria = || question.criteria.iter();

@@ -188,7 +188,7 @@ impl Snapshot {
         are_blocks_new: bool,
     ) -> Vec<MovedObject> {
         let mut objects = rows::moved_objects(old.force(), new.force(), pasted, &self.registry);
-        let renamed = rows::new_addresses(old.force(), &self.registry);
+        let renamed = rows::new_addresses(old.force());
         objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
         objects.retain(|it| {
             !self.stays_in_third_stack(

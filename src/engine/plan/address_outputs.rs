@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use crate::identity::IdentityRegistry;
 use crate::inputs::project::{AddressOutputs, ModuleTree, StackInput};
 use crate::language::eval::{Value, ValueEntry};
 
@@ -12,7 +11,7 @@ use super::evaluation::{AddressTime, Evaluation};
 use super::model::StackContext;
 use super::planner::with_evaluations;
 
-pub(crate) fn with_address_outputs(input: StackInput, registry: &IdentityRegistry) -> StackInput {
+pub(crate) fn with_address_outputs(input: StackInput) -> StackInput {
     let Some(tree) = input.tree.clone().filter(|tree| may_offer_address(tree)) else {
         return input;
     };
@@ -22,7 +21,7 @@ pub(crate) fn with_address_outputs(input: StackInput, registry: &IdentityRegistr
         AddressOutputs::find(&Value::object(outputs.collect()))
     };
     let stack = StackContext::without_observed_types(input);
-    let found = with_evaluations(&stack, registry, |evaluations| {
+    let found = with_evaluations(&stack, |evaluations| {
         let following = evaluations.with_addresses(AddressTime::Lasting);
         evaluations.prove_in(following.each_ref(), |_| false, find)
     });

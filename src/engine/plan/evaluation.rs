@@ -8,6 +8,7 @@ mod blocks;
 mod change_sources;
 mod compared_arguments;
 mod computed;
+mod declarations;
 mod defaults;
 mod endpoint_objects;
 mod endpoints;
@@ -65,6 +66,7 @@ pub(super) use addresses::AddressTime;
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(crate) use change_sources::Likelihood;
 pub(super) use compared_arguments::ArgumentReading;
+pub(super) use declarations::has_instance;
 pub(super) use defaults::Evaluations;
 pub(crate) use inspection::{InspectedExpression, InspectedValue};
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
@@ -89,11 +91,11 @@ fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
 
 /// The evaluator of one stack.
 pub(crate) struct Evaluation<'a> {
-    tree: &'a ModuleTree,
+    pub(in crate::engine::plan) tree: &'a ModuleTree,
     /// The values of the root module's variables.
-    inputs: &'a InputVariables,
+    pub(in crate::engine::plan) inputs: &'a InputVariables,
     /// Has the Terraform workspace, the tool and the state.
-    stack: &'a StackContext,
+    pub(in crate::engine::plan) stack: &'a StackContext,
     placements: PlacementCache,
     /// Shared by the evaluations of a stack, because no value decides them.
     provider_blocks: Rc<ProviderBlocks>,

@@ -2,7 +2,6 @@
 
 mod argument_contents;
 mod assumptions;
-mod declarations;
 mod existing_resources;
 mod future_uses;
 mod gaps;
@@ -33,14 +32,9 @@ mod short_ids;
 mod successors;
 mod unknown_ids;
 
-use std::cell::RefCell;
-use std::rc::Rc;
-
-use crate::identity::{IdentityRegistry, ModulePath};
-use crate::inputs::config::{MergedBlock, mentions_gantrycd_tag};
-use crate::inputs::project::{
-    InputVariables, ModuleTree, ResourceId, StackInput, StackOrigin, StateAddress,
-};
+use crate::identity::IdentityRegistry;
+use crate::inputs::config::mentions_gantrycd_tag;
+use crate::inputs::project::{InputVariables, ModuleTree, StackInput, StackOrigin, StateAddress};
 use crate::language::eval::Value;
 
 use super::config_reader::StackConfigReader;
@@ -53,8 +47,27 @@ use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
 use super::servers::find_servers;
 
-use declarations::ModuleContext;
+use new_reads::find_new_reads;
+use remote_states::plan_remote_states;
+
+pub(super) use assumptions::assume_rows;
+pub(super) use assumptions::find_deciding_variables;
+pub(super) use assumptions::is_default_in_use;
+pub(super) use assumptions::is_value_shown;
+pub(super) use assumptions::unscoped_id;
+pub(super) use future_uses::find_future_uses;
+pub(super) use id_arguments::find_id_arguments;
 pub(super) use id_arguments::find_ids_in;
+pub(super) use moved_objects::find_moved_objects;
+pub(super) use moved_objects::list_new_resources;
+pub(super) use moved_objects::loss::needs_import;
+pub(super) use new_addresses::find_new_addresses;
+pub(super) use overlap_uses::explain_endpoint;
+pub(super) use read_targets::read_targets;
+pub(super) use searchable_objects::new_searchable_objects;
+pub(super) use searchable_objects::updated_properties;
+pub(super) use searches::find_search;
+pub(super) use unknown_ids::find_unknown_ids;
 
 /// Plans a stack. `before` is the same stack before an edit.
 pub(crate) fn plan_stack(
@@ -133,6 +146,27 @@ pub(super) fn with_planner<T>(
     registry: &IdentityRegistry,
     action: impl FnOnce(Planner) -> T,
 ) -> Option<T> {
+    with_evaluations(stack, |evaluations| {
+        let (tree, evaluation) = (evaluations.tree, evaluations.with_defaults);
+        action(Planner {
+            stack: evaluations.stack,
+            tree,
+            registry,
+            evaluations,
+            evaluation,
+            reader: StackConfigReader::new(tree, evaluation),
+            without_defaults: evaluations.without_defaults,
+            reader_without_defaults: StackConfigReader::new(tree, evaluations.without_defaults),
+            tag_mention: find_tag_mention(tree, evaluation.inputs),
+        })
+    })
+}
+
+/// Runs `action` with the evaluations of a stack. `None` for a stack without configuration.
+pub(super) fn with_evaluations<T>(
+    stack: &StackContext,
+    action: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
+) -> Option<T> {
     let tree = stack.tree.as_ref()?;
     // A real plan has the variables of the pipeline. In a unit, they may be outputs that change.
     let plan = stack.saved_plan().filter(|_| stack.unit.is_none());
@@ -141,29 +175,8 @@ pub(super) fn with_planner<T>(
     let known_inputs = inputs.without_defaults(tree.root_module());
     let evaluation = &Evaluation::new(tree, inputs, stack);
     let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));
-    let without_defaults = other.as_ref().unwrap_or(evaluation);
-
-    Some(action(Planner {
-        stack,
-        tree,
-        registry,
-        evaluations: &Evaluations::new([evaluation, without_defaults], ids::has_other_id),
-        evaluation,
-        reader: StackConfigReader::new(tree, evaluation),
-        without_defaults,
-        reader_without_defaults: StackConfigReader::new(tree, without_defaults),
-        tag_mention: find_tag_mention(tree, inputs),
-        last_module: RefCell::default(),
-    }))
-}
-
-/// Runs `action` with the evaluations of a planner. `None` for a stack without configuration.
-pub(super) fn with_evaluations<T>(
-    stack: &StackContext,
-    registry: &IdentityRegistry,
-    action: impl FnOnce(&Evaluations) -> T,
-) -> Option<T> {
-    with_planner(stack, registry, |planner| action(planner.evaluations))
+    let both = [evaluation, other.as_ref().unwrap_or(evaluation)];
+    Some(action(&Evaluations::new(both, ids::has_other_id)))
 }
 
 /// Plans one stack that has a configuration.
@@ -179,15 +192,9 @@ pub(super) struct Planner<'a> {
     without_defaults: &'a Evaluation<'a>,
     reader_without_defaults: StackConfigReader<'a>,
     tag_mention: TagMention,
-    /// The module of the last row. Neighbouring rows usually belong to the same module.
-    last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
 }
 
 impl<'a> Planner<'a> {
-    fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
-        self.stack.resource(resource_id)
-    }
-
     /// Whether the checks need the tags of all resources.
     fn needs_tags(&self) -> bool {
         self.tag_mention != TagMention::None
@@ -199,8 +206,9 @@ impl<'a> Planner<'a> {
             Some(saved) => self.follow_plan(saved),
             None => self.predict_rows(),
         };
-        (plan.new_reads, plan.unnamed_reads) = self.find_new_reads(&plan);
-        self.plan_remote_states(&mut plan);
+        (plan.new_reads, plan.unnamed_reads) =
+            find_new_reads(self.evaluations, self.registry, &plan);
+        plan_remote_states(self.evaluations, &mut plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs
                 .extend(self.reader.provider_configs(node));
@@ -216,7 +224,7 @@ impl<'a> Planner<'a> {
         let without_identity = self.plan_new_instances(&mut plan);
         self.plan_overlaps(without_identity, &mut plan);
         for row in plan.rows.iter_mut().skip(self.stack.record_count()) {
-            let doubt = self.find_unread_block(row);
+            let doubt = self.evaluations.find_unread_block(row);
             row.extras.update(|it| it.doubt = doubt);
         }
         self.drop_unassumed_removals(&mut plan);

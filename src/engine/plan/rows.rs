@@ -14,7 +14,7 @@ use super::model::{
     ResourceConfig, ResourceEndpoint, RowMention, ScopeKey, Stack, StackContext, UnknownId,
 };
 use super::overlaps::StackConfiguration;
-use super::planner::{find_ids_in, with_planner};
+use super::planner::{self, find_ids_in, with_evaluations, with_planner};
 use super::real_plan::inputs_of_plan;
 
 pub(crate) use super::model::rule_input;
@@ -41,14 +41,10 @@ pub(crate) fn declared_config(
 }
 
 /// `None` unless the scope of the resource is a cluster or a server.
-pub(crate) fn find_endpoint(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    address: &Address,
-) -> Option<ResourceEndpoint> {
+pub(crate) fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
     ProviderRules::for_type(&address.resource_type).endpoint()?;
     let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {
-        return with_planner(stack, registry, |it| it.explain_endpoint(address))?;
+        return with_evaluations(stack, |it| planner::explain_endpoint(it, address))?;
     };
     let inputs = inputs_of_plan(stack, plan);
     let evaluation = Evaluation::new(tree, &inputs, stack);
@@ -62,7 +58,10 @@ pub(crate) fn assume_rows(
     registry: &IdentityRegistry,
     addresses: &BTreeSet<Address>,
 ) -> Vec<StateRow> {
-    with_planner(stack, registry, |mut it| it.assume_rows(stack, addresses)).unwrap_or_default()
+    with_evaluations(stack, |it| {
+        planner::assume_rows(it, registry, stack, addresses)
+    })
+    .unwrap_or_default()
 }
 
 /// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
@@ -71,39 +70,31 @@ pub(crate) fn unscoped_id(
     registry: &IdentityRegistry,
     address: &Address,
 ) -> Option<(ArcStr, ScopeKey)> {
-    with_planner(stack, registry, |it| it.unscoped_id(address))?
+    with_evaluations(stack, |it| planner::unscoped_id(it, registry, address))?
 }
 
 /// The root variables that decide whether some recorded rows exist, and which names they have.
-pub(crate) fn deciding_variables(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    rows: &[RowId],
-) -> Vec<Box<str>> {
-    with_planner(stack, registry, |it| {
-        it.find_deciding_variables(stack, rows)
+pub(crate) fn deciding_variables(stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
+    with_evaluations(stack, |it| {
+        planner::find_deciding_variables(it, stack, rows)
     })
     .unwrap_or_default()
 }
 
 /// Whether the state would differ with a slightly different value of a root variable.
-pub(crate) fn is_value_shown(stack: &Stack, registry: &IdentityRegistry, name: &str) -> bool {
-    with_planner(stack, registry, |it| it.is_value_shown(stack, name)) == Some(true)
+pub(crate) fn is_value_shown(stack: &Stack, name: &str) -> bool {
+    with_evaluations(stack, |it| planner::is_value_shown(it, stack, name)) == Some(true)
 }
 
 /// Whether the state shows that a root variable has its default.
-pub(crate) fn is_default_in_use(stack: &Stack, registry: &IdentityRegistry, name: &str) -> bool {
-    with_planner(stack, registry, |it| it.is_default_in_use(stack, name)) == Some(true)
+pub(crate) fn is_default_in_use(stack: &Stack, name: &str) -> bool {
+    with_evaluations(stack, |it| planner::is_default_in_use(it, stack, name)) == Some(true)
 }
 
 /// The state that each instance of a data source reads. The address is `None` for unknown instances.
-pub(crate) fn read_targets(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    block: ResourceId,
-) -> Vec<(Option<Address>, ReadTarget)> {
+pub(crate) fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
     let has_rows = stack.rows_of_resource(block).next().is_some();
-    with_planner(stack, registry, |it| it.read_targets(block, has_rows)).unwrap_or_default()
+    with_evaluations(stack, |it| planner::read_targets(it, block, has_rows)).unwrap_or_default()
 }
 
 /// The value of an argument at each address. `None` where the stack does not have it.
@@ -144,28 +135,26 @@ pub(crate) fn literal_edits(
 }
 
 /// The addresses at which the next apply recreates destroyed objects.
-pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -> &'a NewAddresses {
+pub(crate) fn new_addresses<'a>(stack: &'a Stack) -> &'a NewAddresses {
     stack.indexes.new_addresses.get_or_init(|| {
         let stack = &stack.temporary();
-        with_planner(stack, registry, |planner| planner.find_new_addresses(stack))
-            .unwrap_or_default()
+        with_evaluations(stack, |it| planner::find_new_addresses(it, stack)).unwrap_or_default()
     })
 }
 
 /// The addresses of the resources that the next apply creates or imports.
-pub(crate) fn new_resources(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-) -> impl Iterator<Item = Address> {
-    let resources = with_planner(stack, registry, |it| it.list_new_resources(stack));
+pub(crate) fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
+    let resources = with_evaluations(stack, |it| planner::list_new_resources(it, stack));
     resources.unwrap_or_default().into_keys()
 }
 
 /// The new resources without an import, except for those whose creation takes an object over intact.
-pub(crate) fn resources_lacking_import(stack: &Stack, registry: &IdentityRegistry) -> Vec<Address> {
-    let resources = with_planner(stack, registry, |planner| {
-        let new = planner.list_new_resources(stack).into_keys();
-        Vec::from_iter(new.filter(|it| stack.imports_of(it).is_empty() && planner.needs_import(it)))
+pub(crate) fn resources_lacking_import(stack: &Stack) -> Vec<Address> {
+    let resources = with_evaluations(stack, |it| {
+        let new = planner::list_new_resources(it, stack).into_keys();
+        Vec::from_iter(
+            new.filter(|new| stack.imports_of(new).is_empty() && planner::needs_import(it, new)),
+        )
     });
     resources.unwrap_or_default()
 }
@@ -177,32 +166,25 @@ pub(crate) fn moved_objects(
     pasted: &[PastedBlock],
     registry: &IdentityRegistry,
 ) -> Vec<MovedObject> {
-    let objects = with_planner(new, registry, |planner| {
-        with_planner(old, registry, |it| {
-            planner.find_moved_objects(new, old, Some(&it), pasted)
-        })
-        .unwrap_or_else(|| planner.find_moved_objects(new, old, None, pasted))
+    let objects = with_evaluations(new, |own| {
+        let find = |other: Option<&Evaluations>| {
+            planner::find_moved_objects(own, registry, new, old, other, pasted)
+        };
+        with_evaluations(old, |other| find(Some(other))).unwrap_or_else(|| find(None))
     });
     objects.unwrap_or_default()
 }
 
 /// The arguments of a stack that evaluate to a value with this id.
-pub(crate) fn id_arguments<'a>(
-    stack: &'a Stack,
-    registry: &IdentityRegistry,
-    id: IdHash,
-) -> &'a [IdArgument] {
-    let arguments = all_id_arguments(stack, registry);
+pub(crate) fn id_arguments<'a>(stack: &'a Stack, id: IdHash) -> &'a [IdArgument] {
+    let arguments = all_id_arguments(stack);
     let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
     &rest[..rest.partition_point(|it| it.mention.id == id)]
 }
 
 /// The arguments with any id, sorted by id. An id from an output does not
 /// count: the apply that removes the object changes the output too.
-pub(crate) fn all_id_arguments<'a>(
-    stack: &'a Stack,
-    registry: &IdentityRegistry,
-) -> &'a [IdArgument] {
+pub(crate) fn all_id_arguments<'a>(stack: &'a Stack) -> &'a [IdArgument] {
     stack.indexes.id_arguments.get_or_init(|| {
         let stack = &stack.temporary();
         let without_outputs = (!stack.readable_states.is_empty()).then(|| {
@@ -210,28 +192,27 @@ pub(crate) fn all_id_arguments<'a>(
             input.readable_states = ReadableStates::default();
             StackContext::new(input, Some(stack)).with_toolchain(stack.toolchain())
         });
-        with_planner(without_outputs.as_ref().unwrap_or(stack), registry, |it| {
-            it.find_id_arguments(stack)
+        with_evaluations(without_outputs.as_ref().unwrap_or(stack), |it| {
+            planner::find_id_arguments(it, stack)
         })
         .unwrap_or_default()
     })
 }
 
 /// The arguments of new blocks that may have the id of any object.
-pub(crate) fn unknown_ids(stack: &Stack, registry: &IdentityRegistry) -> Vec<UnknownId> {
+pub(crate) fn unknown_ids(stack: &Stack) -> Vec<UnknownId> {
     let stack = &stack.temporary();
-    with_planner(stack, registry, |planner| planner.find_unknown_ids(stack)).unwrap_or_default()
+    with_evaluations(stack, |it| planner::find_unknown_ids(it, stack)).unwrap_or_default()
 }
 
 /// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.
 pub(crate) fn future_use<'a>(
     stack: &'a Stack,
-    registry: &IdentityRegistry,
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {
     let uses = stack.indexes.future_uses.get_or_init(|| {
         let stack = &stack.temporary();
-        with_planner(stack, registry, |it| it.find_future_uses(stack)).unwrap_or_default()
+        with_evaluations(stack, |it| planner::find_future_uses(it, stack)).unwrap_or_default()
     });
     uses.get(&(used.row, used.mention.clone()))
 }

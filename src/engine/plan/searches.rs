@@ -3,40 +3,39 @@
 
 use rustc_hash::FxHashMap;
 
+use crate::identity::Mode;
 use crate::identity::search::SearchType;
-use crate::identity::{IdentityRegistry, Mode};
 use crate::inputs::project::RowId;
 
 use super::model::{
     Doubt, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects, Stack,
     recorded_scope,
 };
-use super::planner::with_planner;
+use super::planner::{self, with_evaluations};
 
 impl Stack {
     /// The search of a recorded data source. `None` if it no longer counts.
-    pub(crate) fn find_search(&self, registry: &IdentityRegistry, row: RowId) -> Option<Search> {
+    pub(crate) fn find_search(&self, row: RowId) -> Option<Search> {
         let record = self.record(row)?;
         let properties = record.row.attributes.properties.as_deref();
-        with_planner(self, registry, |it| it.find_search(&self.rows[row], record)).unwrap_or_else(
-            || {
+        with_evaluations(self, |it| planner::find_search(it, &self.rows[row], record))
+            .unwrap_or_else(|| {
                 Some(Search::recorded(
                     properties.unwrap_or_default(),
                     Doubt::NoConfiguration,
                 ))
-            },
-        )
+            })
     }
 
-    pub(crate) fn searchable_objects(&self, registry: &IdentityRegistry) -> &SearchableObjects {
+    pub(crate) fn searchable_objects(&self) -> &SearchableObjects {
         let objects = &self.indexes.searchable_objects;
-        objects.get_or_init(|| self.temporary().find_searchable_objects(registry))
+        objects.get_or_init(|| self.temporary().find_searchable_objects())
     }
 
-    fn find_searchable_objects(&self, registry: &IdentityRegistry) -> SearchableObjects {
+    fn find_searchable_objects(&self) -> SearchableObjects {
         let changes = match self.saved_plan() {
             Some(_) => self.changes_in_plan(),
-            None => self.predict_changes(registry),
+            None => self.predict_changes(),
         };
         let ObjectChanges {
             mut updated,
@@ -61,13 +60,16 @@ impl Stack {
         }
     }
 
-    fn predict_changes(&self, registry: &IdentityRegistry) -> ObjectChanges {
-        let changes = with_planner(self, registry, |planner| {
+    fn predict_changes(&self) -> ObjectChanges {
+        let changes = with_evaluations(self, |evaluations| {
             let updated = self.records_enumerated().filter_map(|(id, record)| {
-                Some((id, planner.updated_properties(&self.rows[id], record)?))
+                Some((
+                    id,
+                    planner::updated_properties(evaluations, &self.rows[id], record)?,
+                ))
             });
             let mut changes = ObjectChanges::new(self, updated.collect());
-            changes.new = planner.new_searchable_objects(self, &changes.changed_rows);
+            changes.new = planner::new_searchable_objects(evaluations, self, &changes.changed_rows);
             changes
         });
         changes.unwrap_or_default()

@@ -113,7 +113,7 @@ fn rows_to_publish(
     let ids = facts.recorded_ids().into_iter().filter_map(|recorded| {
         let used = RecordedUse {
             subject: recorded.subject(),
-            usage: id_usage(snapshot, stack, &recorded)?,
+            usage: id_usage(stack, &recorded)?,
             row: Some(recorded.row),
         };
         Some((used, recorded.mention))
@@ -159,12 +159,12 @@ fn hide_caller(mut object: PublishedObject) -> PublishedObject {
 }
 
 /// `None` for an attribute that only repeats other resources.
-fn id_usage(snapshot: &Snapshot, stack: &Stack, recorded: &RecordedId) -> Option<IndexUsage> {
+fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<IndexUsage> {
     let id = recorded.id.hash();
     let Some(used) = recorded.mention else {
         return Some(IndexUsage::OwnsId { id });
     };
-    let future = rows::future_use(stack, &snapshot.registry, used).map(|(future, _)| future);
+    let future = rows::future_use(stack, used).map(|(future, _)| future);
     (future != Some(&FutureUse::Echo)).then(|| IndexUsage::MentionsId {
         id,
         is_permission: used.mention.kind == MentionKind::Permission,

@@ -18,7 +18,7 @@ impl EndpointReport {
     pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
         Some(Self {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
-            found: rows::find_endpoint(&snapshot.stacks[stack], &snapshot.registry, address)?,
+            found: rows::find_endpoint(&snapshot.stacks[stack], address)?,
         })
     }
 

@@ -33,7 +33,7 @@ impl MissingOwner {
         block: ResourceId,
         address: Option<&Address>,
     ) -> BTreeSet<Self> {
-        let mut targets = rows::read_targets(stack, &snapshot.registry, block);
+        let mut targets = rows::read_targets(stack, block);
         if address.is_some() && targets.iter().any(|(own, _)| own.as_ref() == address) {
             targets.retain(|(own, _)| own.as_ref() == address);
         }

@@ -14,8 +14,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ObjectKey, RowRef};
 use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row, rows};
 use crate::identity::{
-    Address, IdOrigin, Identity, IdentityRegistry, ProviderRules, ResourceType, RowAttributes,
-    StateRow, find_ids,
+    Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow, find_ids,
 };
 use crate::inputs::config::{Module, WantedIds};
 use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
@@ -162,8 +161,8 @@ impl<'a> ConcernSearch<'a> {
         let is_predicted = new.plan.is_none() && old.has_same_state(new);
         let mut defaults = BTreeSet::new();
         if is_predicted {
-            defaults = find_defaults_in_question(old, new, &current.registry);
-            defaults.retain(|name| rows::is_default_in_use(old, &current.registry, name));
+            defaults = find_defaults_in_question(old, new);
+            defaults.retain(|name| rows::is_default_in_use(old, name));
         }
         for (id, _) in new.records_enumerated() {
             let is_removed = |stack: &Stack| stack.rows[id].change.action.removes_object();
@@ -305,11 +304,7 @@ fn list_outputs(outputs: &StackOutputs) -> Option<Box<[ArcStr]>> {
 
 /// The variables with an edited default, and those that keep an edited block from being compared.
 /// Both stacks have the same state.
-fn find_defaults_in_question(
-    old: &Stack,
-    new: &Stack,
-    registry: &IdentityRegistry,
-) -> BTreeSet<Box<str>> {
+fn find_defaults_in_question(old: &Stack, new: &Stack) -> BTreeSet<Box<str>> {
     let recorded = new.records_enumerated().map(|(id, _)| id);
     let doubtful = Vec::from_iter(recorded.filter(|id| {
         let (before, after) = (&old.rows[*id].extras, &new.rows[*id].extras);
@@ -317,9 +312,9 @@ fn find_defaults_in_question(
             || after.replacement_doubt.is_some()
                 && after.replacement_doubt != before.replacement_doubt
     }));
-    let mut names = BTreeSet::from_iter(rows::deciding_variables(new, registry, &doubtful));
+    let mut names = BTreeSet::from_iter(rows::deciding_variables(new, &doubtful));
     // The edited block may tell values apart that gave the same state before.
-    names.retain(|name| rows::is_value_shown(old, registry, name));
+    names.retain(|name| rows::is_value_shown(old, name));
     if let Some((before, after)) = old.module().zip(new.module()) {
         names.extend(find_edited_defaults(before, after).map(Box::from));
     }

@@ -36,7 +36,7 @@ impl Snapshot {
             if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
                 continue;
             }
-            let mut created = rows::resources_lacking_import(stack, &self.registry);
+            let mut created = rows::resources_lacking_import(stack);
             created.retain(|address| {
                 (blocks.iter())
                     .any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))

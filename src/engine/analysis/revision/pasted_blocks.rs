@@ -68,8 +68,8 @@ impl OlderSnapshot {
         if pasted.is_empty() && equal.is_empty() {
             return Vec::new();
         }
-        let blocks = rows::new_resources(old, &self.snapshot.registry)
-            .map(|address| (MoveSign::for_block(&address), address));
+        let blocks =
+            rows::new_resources(old).map(|address| (MoveSign::for_block(&address), address));
         let names = old
             .arriving_signs()
             .into_iter()

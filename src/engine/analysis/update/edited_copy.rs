@@ -42,9 +42,7 @@ impl Snapshot {
             let input = copy
                 .edit_input(self.stacks.lazy(id), files, &mut modules)
                 .ok_or(id)?;
-            updates
-                .stacks
-                .push(with_address_outputs(input, &self.registry));
+            updates.stacks.push(with_address_outputs(input));
         }
         copy.update_readable_states(&mut updates);
 

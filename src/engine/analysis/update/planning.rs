@@ -38,7 +38,7 @@ impl AnalysisCache {
         stacks: StackUpdates<DiscoveredStack>,
     ) -> Vec<Arc<StackFacts>> {
         let stacks = self.resolve_inputs(workspace, stacks);
-        let mut stacks = stacks.map(|input| with_address_outputs(input, &self.snapshot.registry));
+        let mut stacks = stacks.map(|input| with_address_outputs(input));
         self.snapshot.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);

@@ -86,7 +86,7 @@ impl<'a> KeptObjects<'a> {
         if !is_destroyed(&at.row) || UnsoundState::find(snapshot, at.stack).is_some() {
             return None;
         }
-        let new = new_addresses(stack, &snapshot.registry);
+        let new = new_addresses(stack);
         let related = stack.related_removals().group(at.row);
         if related.len() > MAX_RELATED_ROWS {
             return None;

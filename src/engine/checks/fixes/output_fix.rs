@@ -56,7 +56,7 @@ pub(in crate::engine::checks) fn find_new_name<'a>(
     if !output.is_recorded {
         return None;
     }
-    let has_value = |name: &str| owner.has_output_value(&snapshot.registry, [&output.name, name]);
+    let has_value = |name: &str| owner.has_output_value([&output.name, name]);
     let equal = Vec::from_iter(
         names
             .iter()
@@ -109,8 +109,7 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
     find_new_name(snapshot, output).or_else(|| {
         let name = nearest(&output.name, owner.outputs.planned())?.word;
         // The deleted `subnet_a` is no misspelling of `subnet_b`.
-        let is_replacement =
-            || owner.has_output_value(&snapshot.registry, [&output.name, name]) == Some(true);
+        let is_replacement = || owner.has_output_value([&output.name, name]) == Some(true);
         (!output.is_recorded || is_replacement()).then_some(name)
     })
 }

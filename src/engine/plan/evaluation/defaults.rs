@@ -5,27 +5,34 @@
 //! its state is stronger evidence than any default.
 
 use std::cell::{OnceCell, RefCell};
+use std::rc::Rc;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::model::Footprint;
-use crate::identity::StateRow;
-use crate::inputs::project::RowId;
+use crate::engine::plan::model::{Footprint, StackContext};
+use crate::identity::{ModulePath, StateRow};
+use crate::inputs::project::{ModuleTree, RowId};
 
 use super::Evaluation;
+use super::declarations::ModuleContext;
 
 /// Whether an evaluation certainly gives a row another id than the recorded one.
 type IdTest = fn(&Evaluation, &StateRow, are_names_confirmed: bool) -> bool;
 
 /// The two evaluations of a stack. They are the same one if no variable needs its default.
 pub(in crate::engine::plan) struct Evaluations<'a> {
+    pub stack: &'a StackContext,
+    pub tree: &'a ModuleTree,
     pub with_defaults: &'a Evaluation<'a>,
+    /// For an existing object, the state is stronger evidence than a default.
     pub without_defaults: &'a Evaluation<'a>,
     has_other_id: IdTest,
     /// The rows whose names, evaluated without defaults, equal the recorded names.
     confirmed_rows: RefCell<FxHashSet<RowId>>,
     /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is slow.
     are_contradicted: OnceCell<bool>,
+    /// The module of the last address. Neighbouring rows usually belong to the same module.
+    pub(super) last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
 }
 
 impl<'a> Evaluations<'a> {
@@ -34,11 +41,14 @@ impl<'a> Evaluations<'a> {
         has_other_id: IdTest,
     ) -> Self {
         Self {
+            stack: with_defaults.stack,
+            tree: with_defaults.tree,
             with_defaults,
             without_defaults,
             has_other_id,
             confirmed_rows: RefCell::default(),
             are_contradicted: OnceCell::new(),
+            last_module: RefCell::default(),
         }
     }
 
@@ -55,7 +65,7 @@ impl<'a> Evaluations<'a> {
     /// Whether a result counts. One that may need a default does not if the inputs of the stack are
     /// partial, or if its recorded ids contradict the defaults.
     pub(crate) fn accepts(&self, needs_no_default: bool) -> bool {
-        let stack = self.with_defaults.stack;
+        let stack = self.stack;
         let contradicts = |id, row| {
             let is_confirmed = self.confirmed_rows.borrow().contains(&id);
             (self.has_other_id)(self.with_defaults, row, is_confirmed)

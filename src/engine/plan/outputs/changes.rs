@@ -11,7 +11,6 @@ use crate::engine::plan::evaluation::{Evaluation, Evaluations};
 use crate::engine::plan::model::{Action, Stack, StackContext};
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
-use crate::identity::IdentityRegistry;
 use crate::inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
 use crate::language::eval::{Type, Value, ValueData};
 
@@ -72,14 +71,12 @@ impl OutputChanges {
 }
 
 impl OutputPrediction {
-    pub(super) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+    pub(super) fn new(stack: &Stack) -> Self {
         let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
             return Self::default();
         };
-        let predict = || {
-            with_evaluations(stack, registry, |it| Self::predict(stack, state, it))
-                .unwrap_or_default()
-        };
+        let predict =
+            || with_evaluations(stack, |it| Self::predict(stack, state, it)).unwrap_or_default();
         let mut prediction = match stack.saved_plan() {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
@@ -94,7 +91,7 @@ impl OutputPrediction {
             None => predict(),
         };
         prediction.add_documents(state);
-        prediction.add_sensitive_outputs(stack, state, registry);
+        prediction.add_sensitive_outputs(stack, state);
         prediction
     }
 
@@ -114,7 +111,7 @@ impl OutputPrediction {
     }
 
     /// Neither a state nor a plan gives their shapes, but the configuration does.
-    fn add_sensitive_outputs(&mut self, stack: &Stack, state: &State, registry: &IdentityRegistry) {
+    fn add_sensitive_outputs(&mut self, stack: &Stack, state: &State) {
         let shapes = &state.output_shapes;
         let sensitive = stack.outputs.actions.iter().filter(|(name, action)| {
             // An older inventory has no shapes at all.
@@ -127,7 +124,7 @@ impl OutputPrediction {
         if names.is_empty() {
             return;
         }
-        with_evaluations(stack, registry, |evaluations| {
+        with_evaluations(stack, |evaluations| {
             for name in names {
                 let evaluations = [
                     (evaluations.without_defaults, false),

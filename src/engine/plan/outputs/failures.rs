@@ -10,7 +10,6 @@ use crate::base::text::Span;
 use crate::engine::plan::evaluation::InstanceId;
 use crate::engine::plan::model::{Doubt, PossibleRead, StackContext};
 use crate::engine::plan::planner::with_evaluations;
-use crate::identity::IdentityRegistry;
 use crate::inputs::project::StateAddress;
 use crate::inputs::terragrunt::{OutputNeed, Unit};
 use crate::language::eval::{EvalResult, KeyLookup, Location, Value};
@@ -95,10 +94,9 @@ pub(super) enum Defaults {
 pub(super) fn find_failures(
     stack: &StackContext,
     rehearsal: &Rehearsal,
-    registry: &IdentityRegistry,
     defaults: Defaults,
 ) -> Failures {
-    let failures = with_evaluations(stack, registry, |evaluations| {
+    let failures = with_evaluations(stack, |evaluations| {
         let evaluation = if defaults == Defaults::Assumed
             && evaluations.have_defaults()
             && evaluations.accepts(false)

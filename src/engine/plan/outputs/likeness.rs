@@ -3,8 +3,8 @@
 use crate::engine::plan::model::Stack;
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::planner::with_evaluations;
+use crate::identity::Mode;
 use crate::identity::overlap::OverlapType;
-use crate::identity::{IdentityRegistry, Mode};
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
 use crate::inputs::state::{OutputShape, RecordedRows};
 use crate::language::eval::{Value, ValueEntry};
@@ -15,12 +15,8 @@ use super::changes::{ShapeComparison, to_visible_part};
 impl Stack {
     /// Whether the output `new` gets the value that the state has for `old`. `None` if that is unknown:
     /// of a recorded value, only its shape and the resources that it names are kept.
-    pub(crate) fn has_output_value(
-        &self,
-        registry: &IdentityRegistry,
-        [old, new]: [&str; 2],
-    ) -> Option<bool> {
-        let value = self.planned_output(registry, new)?;
+    pub(crate) fn has_output_value(&self, [old, new]: [&str; 2]) -> Option<bool> {
+        let value = self.planned_output(new)?;
         if value.is_null() {
             return Some(false);
         }
@@ -58,9 +54,9 @@ impl Stack {
         is_generated.then_some(attribute == "id")
     }
 
-    fn planned_output(&self, registry: &IdentityRegistry, name: &str) -> Option<&Value> {
+    fn planned_output(&self, name: &str) -> Option<&Value> {
         let outputs = self.indexes.planned_outputs.get_or_init(|| {
-            with_evaluations(self, registry, |evaluations| {
+            with_evaluations(self, |evaluations| {
                 let objects = StackConfiguration::new(self, &self.rows, evaluations, false);
                 let evaluation = evaluations
                     .with_defaults

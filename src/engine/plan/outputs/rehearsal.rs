@@ -7,7 +7,6 @@ use arcstr::ArcStr;
 
 use crate::engine::plan::LazyStack;
 use crate::engine::plan::model::{Doubt, StackContext};
-use crate::identity::IdentityRegistry;
 use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use crate::language::eval::{Location, Value, ValueEntry};
 
@@ -72,7 +71,6 @@ impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
     pub(crate) fn new(
         owner: &LazyStack,
-        registry: &IdentityRegistry,
         changes: &OutputChanges,
         names: &BTreeSet<&ArcStr>,
     ) -> Self {
@@ -80,7 +78,7 @@ impl NextOutputs {
         let planned = owner
             .answers
             .planned_outputs
-            .get_or_init(|| OutputPrediction::new(stack, registry).planned);
+            .get_or_init(|| OutputPrediction::new(stack).planned);
         let recorded = |name: &str| {
             let state = &owner.state.as_ref()?.file;
             Some(state.output_shapes.get(name)?.to_value(&state.rows, true))
@@ -137,25 +135,21 @@ impl NextOutputs {
 
 impl LazyStack {
     /// Keeps the planned outputs if any of them changes, because its readers then need them.
-    pub(crate) fn predict_output_changes(&self, registry: &IdentityRegistry) -> OutputChanges {
-        let OutputPrediction { changes, planned } = OutputPrediction::new(self.force(), registry);
+    pub(crate) fn predict_output_changes(&self) -> OutputChanges {
+        let OutputPrediction { changes, planned } = OutputPrediction::new(self.force());
         if !changes.changed.is_empty() {
             self.answers.planned_outputs.get_or_init(|| planned);
         }
         changes
     }
 
-    pub(crate) fn rehearse(
-        &self,
-        rehearsal: Rehearsal,
-        registry: &IdentityRegistry,
-    ) -> ReadVerdicts {
+    pub(crate) fn rehearse(&self, rehearsal: Rehearsal) -> ReadVerdicts {
         if let Some((last, verdicts)) = self.answers.last_rehearsal.lock().as_deref()
             && *last == rehearsal
         {
             return verdicts.clone();
         }
-        let verdicts = rehearsal.find_verdicts(self, registry);
+        let verdicts = rehearsal.find_verdicts(self);
         *self.answers.last_rehearsal.lock() = Some(Box::new((rehearsal, verdicts.clone())));
         verdicts
     }
@@ -164,8 +158,8 @@ impl LazyStack {
 impl Rehearsal {
     /// A pipeline may override the defaults of the reader's variables. They count if the recorded
     /// outputs fit them. Without that evidence, a result that needs them is only a doubt.
-    fn find_verdicts(&self, reader: &StackInput, registry: &IdentityRegistry) -> ReadVerdicts {
-        let find = |defaults| self.judge(&|version| self.run(reader, registry, version, defaults));
+    fn find_verdicts(&self, reader: &StackInput) -> ReadVerdicts {
+        let find = |defaults| self.judge(&|version| self.run(reader, version, defaults));
         let (mut verdicts, inputs) = (find(Defaults::Assumed), &*reader.input_variables);
         if reader
             .module()
@@ -302,13 +296,7 @@ impl Rehearsal {
         verdicts
     }
 
-    fn run(
-        &self,
-        reader: &StackInput,
-        registry: &IdentityRegistry,
-        version: OutputVersion,
-        defaults: Defaults,
-    ) -> Failures {
+    fn run(&self, reader: &StackInput, version: OutputVersion, defaults: Defaults) -> Failures {
         let mut reader = reader.clone();
         for (state, outputs) in &self.states {
             let value = ReadableOutputs::Planned(outputs.to_value(state, version));
@@ -319,7 +307,6 @@ impl Rehearsal {
         find_failures(
             &StackContext::without_observed_types(reader),
             self,
-            registry,
             defaults,
         )
     }

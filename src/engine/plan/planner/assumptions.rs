@@ -7,7 +7,8 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use index_vec::IndexVec;
 
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlannedObject};
+use crate::engine::plan::config_reader::StackConfigReader;
+use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
 use crate::engine::plan::model::{ScopeKey, Stack, StackPlan, TagMention};
 use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
 use crate::engine::plan::tag_support::takes_tags;
@@ -15,123 +16,18 @@ use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use crate::identity::replacement::ArgumentChange;
 use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
 use crate::identity::{
-    Address, Identity, Mode, PlacementPart, ProviderRules, RowAttributes, SENSITIVE, StateRow,
+    Address, Identity, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes,
+    SENSITIVE, StateRow,
 };
 use crate::inputs::project::RowId;
 use crate::language::eval::{Type, Value};
 
-use super::Planner;
-use super::ids::{IdComparison, NameProof, compare_id, has_other_id};
+use super::ids::{IdComparison, NameProof, compare_id, has_other_id, predict_attributes};
 use super::lookup_names::is_instantiated;
+use super::removal::lifecycle_flag;
+use super::{Planner, find_tag_mention};
 
 impl Planner<'_> {
-    /// The rows that the apply of new resources writes. It leaves out those that are not certain.
-    pub(crate) fn assume_rows(
-        &mut self,
-        stack: &Stack,
-        addresses: &BTreeSet<Address>,
-    ) -> Vec<StateRow> {
-        let no_rows = IndexVec::new();
-        let mentions_gantrycd = self.tag_mention == TagMention::InCode;
-        let configuration =
-            StackConfiguration::new(self.stack, &no_rows, self.evaluations, mentions_gantrycd);
-        let rows = stack.rows.iter();
-        let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
-        let claims = BTreeMap::from_iter(claims);
-        let assumed = addresses.iter().filter_map(|address| {
-            let mut row = self.assume_row(address, claims.get(address).copied())?;
-            if let Some(key) = self.find_configuration_key(address) {
-                row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
-            }
-            add_key_attributes(&configuration, address, &mut row.attributes);
-            Some(row)
-        });
-        assumed.collect()
-    }
-
-    fn find_configuration_key(&self, address: &Address) -> Option<String> {
-        ProviderRules::for_type(&address.resource_type).endpoint()?;
-        let resource = self.evaluation.resource_at(address)?;
-        self.evaluation.placed_provider(&resource)?.key_in_state()
-    }
-
-    /// `planned` is the identity of the new resource.
-    fn assume_row(&mut self, address: &Address, planned: Option<&Identity>) -> Option<StateRow> {
-        let id = self.find_resource(address)?;
-        if address.mode == Mode::Data || !self.is_certainly_created(address) {
-            return None;
-        }
-        // An id with this scope equals no id of another stack.
-        let own_scope = stand_in(&format!("scope-of-{}", self.stack.name));
-        let with_id = self.predict_attributes(address).or_else(|| {
-            let (attributes, _) = self.predict_in_scope(address, &own_scope)?;
-            planned.is_none().then_some(attributes)
-        });
-        let configured = self.reader.resource_config(id, address, None);
-        let source = configured.provider.source.as_deref()?;
-        let attributes = RowAttributes {
-            survives_destroy: self.may_survive_destroy(address)?,
-            ..with_id.unwrap_or_default()
-        };
-        let mut assumed = StateRow {
-            skip_destroy: !self.lifecycle_flag(id, ("destroy", true))?,
-            ..StateRow::new(address.clone(), source.into(), attributes)
-        };
-        if takes_tags(self.stack, &address.resource_type, source) != Some(false)
-            && let Ok((own, all)) = configured.planned_tags(None)
-        {
-            assumed = assumed.with_tags(own, all);
-        }
-        let is_ignored = self.stack.is_ignored(Some(id));
-        let claim = self.registry.claim(&assumed, is_ignored).ok();
-        let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
-        let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
-        (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
-    }
-
-    pub(crate) fn unscoped_id(&self, address: &Address) -> Option<(ArcStr, ScopeKey)> {
-        let (attributes, key) = self.predict_in_scope(address, UNKNOWN_PART)?;
-        let provider = (self.evaluation).placed_provider(&self.evaluation.resource_at(address)?)?;
-        let row = StateRow::new(address.clone(), provider.source.as_str().into(), attributes);
-        Some((self.registry.look_up(&row, false).ok()?.id, key))
-    }
-
-    /// The attributes with the id that an object would have in a scope, and the setting that it lacks.
-    fn predict_in_scope(
-        &self,
-        address: &Address,
-        scope: &str,
-    ) -> Option<(RowAttributes, ScopeKey)> {
-        self.evaluations.prove(Option::is_some, |evaluation| {
-            let object = evaluation.object_at(address)?;
-            let provider = evaluation.placed_provider(&object.resource)?;
-            let key = provider.missing_scope()?.clone();
-            let placement = |part| {
-                let assumed = || (part == PlacementPart::Account).then(|| Arc::from(scope));
-                object.placement(part).or_else(assumed)
-            };
-            let argument = |name: &str| object.argument(name);
-            let behavior = object.id_provider()?;
-            Some((
-                behavior.predict_id(&address.resource_type, &argument, &placement)?,
-                key,
-            ))
-        })
-    }
-
-    /// Whether an argument may make the provider keep the object.
-    fn may_survive_destroy(&self, address: &Address) -> Option<bool> {
-        let resource = self.evaluation.resource_at(address)?;
-        let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
-        Some(arguments.iter().any(|(name, keeping)| {
-            let value = self.evaluation.argument(&resource, name);
-            !value.is_null()
-                && value
-                    .to_visible_text()
-                    .is_none_or(|text| *text == **keeping)
-        }))
-    }
-
     /// An assumed row takes its placement from today's providers, which can give it a key that it
     /// never had.
     pub(super) fn drop_unassumed_removals(&self, plan: &mut StackPlan) {
@@ -140,62 +36,211 @@ impl Planner<'_> {
             uses.retain(|used| !used.is_removal() || assumed.keys.contains(&used.key));
         }
     }
+}
 
-    /// The root variables that decide whether some recorded rows exist, and which names they have.
-    pub(crate) fn find_deciding_variables(&self, stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
-        for &id in rows {
-            let record = stack.record(id).map(|record| &record.row);
-            compare_facts(self.evaluation, stack.rows[id].planned_address(), record);
+/// The rows that the apply of new resources writes. It leaves out those that are not certain.
+pub(in crate::engine::plan) fn assume_rows(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    stack: &Stack,
+    addresses: &BTreeSet<Address>,
+) -> Vec<StateRow> {
+    let no_rows = IndexVec::new();
+    let mentions_gantrycd =
+        find_tag_mention(evaluations.tree, evaluations.with_defaults.inputs) == TagMention::InCode;
+    let mut reader = StackConfigReader::new(evaluations.tree, evaluations.with_defaults);
+    let configuration =
+        StackConfiguration::new(evaluations.stack, &no_rows, evaluations, mentions_gantrycd);
+    let rows = stack.rows.iter();
+    let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
+    let claims = BTreeMap::from_iter(claims);
+    let assumed = addresses.iter().filter_map(|address| {
+        let mut row = assume_row(
+            evaluations,
+            registry,
+            &mut reader,
+            address,
+            claims.get(address).copied(),
+        )?;
+        if let Some(key) = find_configuration_key(evaluations, address) {
+            row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
         }
-        let names = self.tree.root_module().variables.names();
-        let read = names.filter(|name| self.evaluation.has_read_variable(name));
-        read.map(Box::from).collect()
-    }
+        add_key_attributes(&configuration, address, &mut row.attributes);
+        Some(row)
+    });
+    assumed.collect()
+}
 
-    /// Whether the state would differ with a slightly different value of a root variable. For
-    /// `count = var.env != "test" ? 1 : 0`, an instance shows only that `env` is not `test`.
-    pub(crate) fn is_value_shown(&self, stack: &Stack, variable: &str) -> bool {
-        let Some(value) = self.evaluation.variable_value(InstanceId::ROOT, variable) else {
-            return false;
-        };
-        // A switch has no third value, and the instances show the keys of a collection.
-        let Some(text) = value.to_visible_text().filter(|_| value.ty() != Type::Bool) else {
-            return true;
-        };
-        let mut inputs = (*self.stack.input_variables).clone();
-        (inputs.values).insert(variable.into(), Value::text(&format!("{text}1")));
-        let other = Evaluation::new(self.tree, &inputs, self.stack);
-        stack.rows.iter_enumerated().any(|(id, row)| {
-            let record = stack.record(id).map(|record| &record.row);
-            compare_facts(&other, &row.address, record)
-                != compare_facts(self.evaluation, &row.address, record)
-        })
-    }
+fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Option<String> {
+    ProviderRules::for_type(&address.resource_type).endpoint()?;
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    evaluations
+        .with_defaults
+        .placed_provider(&resource)?
+        .key_in_state()
+}
 
-    /// Whether the state shows that a root variable has its default: a name, an instance or a digest
-    /// depends on the variable, and all those agree with the default.
-    pub(crate) fn is_default_in_use(&self, stack: &Stack, variable: &str) -> bool {
-        let inputs = &self.stack.input_variables;
-        if inputs.input(variable).is_some() {
-            return false;
-        }
-        let inputs = inputs.with_unknown(variable);
-        let without = Evaluation::new(self.tree, &inputs, self.stack);
-        let mut is_confirmed = false;
-        for (id, row) in stack.rows.iter_enumerated() {
-            let record = stack.record(id).map(|record| &record.row);
-            let with_default = compare_facts(self.evaluation, &row.address, record);
-            let without_default = compare_facts(&without, &row.address, record);
-            for facts in with_default.into_iter().zip(without_default) {
-                match facts {
-                    (Some(false), None) => return false,
-                    (Some(true), None) => is_confirmed = true,
-                    _ => {}
-                }
+/// `planned` is the identity of the new resource.
+fn assume_row(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    reader: &mut StackConfigReader,
+    address: &Address,
+    planned: Option<&Identity>,
+) -> Option<StateRow> {
+    let id = evaluations.find_resource(address)?;
+    if address.mode == Mode::Data || !evaluations.is_certainly_created(address) {
+        return None;
+    }
+    // An id with this scope equals no id of another stack.
+    let own_scope = stand_in(&format!("scope-of-{}", evaluations.stack.name));
+    let with_id = predict_attributes(evaluations, address).or_else(|| {
+        let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
+        planned.is_none().then_some(attributes)
+    });
+    let configured = reader.resource_config(id, address, None);
+    let source = configured.provider.source.as_deref()?;
+    let attributes = RowAttributes {
+        survives_destroy: may_survive_destroy(evaluations, address)?,
+        ..with_id.unwrap_or_default()
+    };
+    let mut assumed = StateRow {
+        skip_destroy: !lifecycle_flag(evaluations, id, ("destroy", true))?,
+        ..StateRow::new(address.clone(), source.into(), attributes)
+    };
+    if takes_tags(evaluations.stack, &address.resource_type, source) != Some(false)
+        && let Ok((own, all)) = configured.planned_tags(None)
+    {
+        assumed = assumed.with_tags(own, all);
+    }
+    let is_ignored = evaluations.stack.is_ignored(Some(id));
+    let claim = registry.claim(&assumed, is_ignored).ok();
+    let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
+    let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
+    (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
+}
+
+pub(in crate::engine::plan) fn unscoped_id(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    address: &Address,
+) -> Option<(ArcStr, ScopeKey)> {
+    let (attributes, key) = predict_in_scope(evaluations, address, UNKNOWN_PART)?;
+    let provider = (evaluations.with_defaults)
+        .placed_provider(&evaluations.with_defaults.resource_at(address)?)?;
+    let row = StateRow::new(address.clone(), provider.source.as_str().into(), attributes);
+    Some((registry.look_up(&row, false).ok()?.id, key))
+}
+
+/// The attributes with the id that an object would have in a scope, and the setting that it lacks.
+fn predict_in_scope(
+    evaluations: &Evaluations,
+    address: &Address,
+    scope: &str,
+) -> Option<(RowAttributes, ScopeKey)> {
+    evaluations.prove(Option::is_some, |evaluation| {
+        let object = evaluation.object_at(address)?;
+        let provider = evaluation.placed_provider(&object.resource)?;
+        let key = provider.missing_scope()?.clone();
+        let placement = |part| {
+            let assumed = || (part == PlacementPart::Account).then(|| Arc::from(scope));
+            object.placement(part).or_else(assumed)
+        };
+        let argument = |name: &str| object.argument(name);
+        let behavior = object.id_provider()?;
+        Some((
+            behavior.predict_id(&address.resource_type, &argument, &placement)?,
+            key,
+        ))
+    })
+}
+
+/// Whether an argument may make the provider keep the object.
+fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
+    Some(arguments.iter().any(|(name, keeping)| {
+        let value = evaluations.with_defaults.argument(&resource, name);
+        !value.is_null()
+            && value
+                .to_visible_text()
+                .is_none_or(|text| *text == **keeping)
+    }))
+}
+
+/// The root variables that decide whether some recorded rows exist, and which names they have.
+pub(in crate::engine::plan) fn find_deciding_variables(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    rows: &[RowId],
+) -> Vec<Box<str>> {
+    for &id in rows {
+        let record = stack.record(id).map(|record| &record.row);
+        compare_facts(
+            evaluations.with_defaults,
+            stack.rows[id].planned_address(),
+            record,
+        );
+    }
+    let names = evaluations.tree.root_module().variables.names();
+    let read = names.filter(|name| evaluations.with_defaults.has_read_variable(name));
+    read.map(Box::from).collect()
+}
+
+/// Whether the state would differ with a slightly different value of a root variable. For
+/// `count = var.env != "test" ? 1 : 0`, an instance shows only that `env` is not `test`.
+pub(in crate::engine::plan) fn is_value_shown(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    variable: &str,
+) -> bool {
+    let Some(value) = evaluations
+        .with_defaults
+        .variable_value(InstanceId::ROOT, variable)
+    else {
+        return false;
+    };
+    // A switch has no third value, and the instances show the keys of a collection.
+    let Some(text) = value.to_visible_text().filter(|_| value.ty() != Type::Bool) else {
+        return true;
+    };
+    let mut inputs = (*evaluations.stack.input_variables).clone();
+    (inputs.values).insert(variable.into(), Value::text(&format!("{text}1")));
+    let other = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
+    stack.rows.iter_enumerated().any(|(id, row)| {
+        let record = stack.record(id).map(|record| &record.row);
+        compare_facts(&other, &row.address, record)
+            != compare_facts(evaluations.with_defaults, &row.address, record)
+    })
+}
+
+/// Whether the state shows that a root variable has its default: a name, an instance or a digest
+/// depends on the variable, and all those agree with the default.
+pub(in crate::engine::plan) fn is_default_in_use(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    variable: &str,
+) -> bool {
+    let inputs = &evaluations.stack.input_variables;
+    if inputs.input(variable).is_some() {
+        return false;
+    }
+    let inputs = inputs.with_unknown(variable);
+    let without = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
+    let mut is_confirmed = false;
+    for (id, row) in stack.rows.iter_enumerated() {
+        let record = stack.record(id).map(|record| &record.row);
+        let with_default = compare_facts(evaluations.with_defaults, &row.address, record);
+        let without_default = compare_facts(&without, &row.address, record);
+        for facts in with_default.into_iter().zip(without_default) {
+            match facts {
+                (Some(false), None) => return false,
+                (Some(true), None) => is_confirmed = true,
+                _ => {}
             }
         }
-        is_confirmed
     }
+    is_confirmed
 }
 
 /// The result of [`compare_row`], and then whether each argument agrees with its digests.

@@ -14,7 +14,7 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
 use super::Planner;
-use super::ids::{IdChange, IdComparison, NameProof, compare_id};
+use super::ids::{IdChange, IdComparison, NameProof, compare_id, on_conflict, predict_attributes};
 
 /// A recorded row and its block.
 pub(super) struct ExistingResource<'a> {
@@ -32,7 +32,8 @@ impl Planner<'_> {
     pub(super) fn existing_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
         let row = &resource.record.row;
         let comparison = compare_id(self.without_defaults, row, NameProof::KnownParts, || {
-            self.instance_without_defaults(resource.address, resource.resource_id)
+            self.evaluations
+                .instance_without_defaults(resource.address, resource.resource_id)
         });
         let new_id = match (comparison.change(), row.is_tainted) {
             (Some(IdChange::Replaces(argument)), _) | (Some(IdChange::Renames(argument)), true) => {
@@ -66,7 +67,7 @@ impl Planner<'_> {
                 outcome.doubt = unknown.doubt;
             }
             IdComparison::Differs(_) => {
-                outcome.change.on_conflict = self.on_conflict(resource.address)
+                outcome.change.on_conflict = on_conflict(self.evaluations, resource.address)
             }
             IdComparison::Unknown(doubt) => outcome.doubt = Some(doubt),
         }
@@ -126,7 +127,8 @@ impl Planner<'_> {
         if record.row.attributes.tags_all.is_none() {
             return PlannedOutcome::kept(PlanReason::TakesNoTags);
         }
-        let ignores_changes = may_ignore_tag_changes(self.resource(resource.resource_id));
+        let ignores_changes =
+            may_ignore_tag_changes(self.evaluations.resource(resource.resource_id));
         if ignores_changes && !configured.scheme.is_merge_known {
             return PlannedOutcome::kept(PlanReason::IgnoresChanges);
         }
@@ -164,7 +166,7 @@ impl Planner<'_> {
     ) -> PlannedOutcome {
         let recorded = &resource.record.row;
         let unknown = PlannedOutcome::new(action, IdentityAfter::UnknownId, reason);
-        let attributes = self.predict_attributes(resource.address);
+        let attributes = predict_attributes(self.evaluations, resource.address);
         let mut after = StateRow::new(
             resource.address.clone(),
             recorded.provider.clone(),
@@ -203,7 +205,7 @@ impl Planner<'_> {
     ) -> PlannedTags {
         configured.planned_tags(Some(&UpdatedObject {
             recorded: &resource.record.row.attributes,
-            block: self.resource(resource.resource_id),
+            block: self.evaluations.resource(resource.resource_id),
             may_have_empty_tag: &|| self.may_have_empty_tag(resource),
         }))
     }

@@ -17,7 +17,7 @@ use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
 use super::Planner;
-use super::ids::{ComparedBlock, NameProof};
+use super::ids::{ComparedBlock, NameProof, predict_attributes};
 
 impl Planner<'_> {
     /// Why the identity of a new resource is unknown.
@@ -36,7 +36,7 @@ impl Planner<'_> {
         if known.has_predictable_id() && self.stack.completeness.is_deployed() {
             let object = self.evaluation.object(instance.clone());
             if object.predict_id().is_some() {
-                if self.predict_attributes(address).is_none() {
+                if predict_attributes(self.evaluations, address).is_none() {
                     return self.explain_refused_defaults(address);
                 }
             } else if let Some(gap) = self.explain_missing_placement(instance) {
@@ -111,7 +111,7 @@ impl Planner<'_> {
             evaluation.block_instances(resource.module_instance, resource.block);
             evaluation.object(resource).predict_id();
         }
-        if let Some(block) = self.find_resource(address) {
+        if let Some(block) = self.evaluations.find_resource(address) {
             evaluation.module_instances(block.module_node);
         }
         let footprint = Evaluations::new([&evaluation; 2], |_, _, _| false).take_footprint();

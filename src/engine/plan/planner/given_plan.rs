@@ -6,6 +6,7 @@ use crate::identity::{Address, Mode};
 use crate::inputs::state::saved_plan::SavedPlan;
 
 use super::Planner;
+use super::import_risks::add_planned_risks;
 
 impl Planner<'_> {
     /// Takes the rows from a real plan. The checks of tags still need their configuration.
@@ -29,7 +30,7 @@ impl Planner<'_> {
         }
         for entry in saved.changes.iter().filter(|entry| entry.is_import) {
             if let Some(import) = plan.imports.by_address.get_mut(&entry.address) {
-                self.add_planned_risks(entry, import);
+                add_planned_risks(self.evaluations, entry, import);
             }
         }
         plan.successors = self.narrow_successors(plan.successors);
@@ -37,7 +38,7 @@ impl Planner<'_> {
     }
 
     fn find_blocks(&self, address: &Address) -> DeclaringBlocks {
-        if let Some(id) = self.find_resource(address) {
+        if let Some(id) = self.evaluations.find_resource(address) {
             return (Some(id), None);
         }
         let import = self.stack.imports_of(address).first().cloned();

@@ -4,6 +4,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{IdArgument, Stack};
 use crate::identity::mention::{FoundId, IdFinder};
 use crate::identity::{Address, Mention, Mode, can_mention};
@@ -11,67 +12,69 @@ use crate::inputs::config::MergedBlock;
 use crate::language::eval::{Location, Value};
 use crate::language::syntax::{Expression, ExpressionKind};
 
-use super::Planner;
-
-impl Planner<'_> {
-    /// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
-    pub(crate) fn find_id_arguments(&self, stack: &Stack) -> Vec<IdArgument> {
-        let rows = stack.rows.iter_enumerated();
-        let rows: FxHashMap<_, _> = rows.map(|(id, row)| (row.planned_address(), id)).collect();
-        let own: FxHashSet<_> = stack.records().flat_map(|it| it.row.own_ids()).collect();
-        let mut found = Vec::new();
-        for (node, module_node) in self.tree.current_nodes() {
-            let modules = self.evaluation.module_instances(node);
-            for block in module_node.module.resources() {
-                let names = names_with_possible_ids(block);
-                if names.is_empty() {
+/// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
+pub(in crate::engine::plan) fn find_id_arguments(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> Vec<IdArgument> {
+    let rows = stack.rows.iter_enumerated();
+    let rows: FxHashMap<_, _> = rows.map(|(id, row)| (row.planned_address(), id)).collect();
+    let own: FxHashSet<_> = stack.records().flat_map(|it| it.row.own_ids()).collect();
+    let mut found = Vec::new();
+    for (node, module_node) in evaluations.tree.current_nodes() {
+        let modules = evaluations.with_defaults.module_instances(node);
+        for block in module_node.module.resources() {
+            let names = names_with_possible_ids(block);
+            if names.is_empty() {
+                continue;
+            }
+            for (address, _) in evaluations.instances_in(block, &modules).0 {
+                let row = rows.get(&address).copied();
+                let is_recorded = row.is_some_and(|row| stack.record(row).is_some());
+                let mut mentions = find_mentions(evaluations, &address, &names);
+                mentions.retain(|mention| !own.contains(&mention.id));
+                if mentions.is_empty()
+                    || !is_recorded && !evaluations.is_certainly_created(&address)
+                {
                     continue;
                 }
-                for (address, _) in self.instances_in(block, &modules).0 {
-                    let row = rows.get(&address).copied();
-                    let is_recorded = row.is_some_and(|row| stack.record(row).is_some());
-                    let mut mentions = self.find_mentions(&address, &names);
-                    mentions.retain(|mention| !own.contains(&mention.id));
-                    if mentions.is_empty() || !is_recorded && !self.is_certainly_created(&address) {
-                        continue;
+                found.extend(mentions.into_iter().map(|mention| {
+                    IdArgument {
+                        location: find_argument(block, &mention.attribute).and_then(|location| {
+                            evaluations.tree.editable_location(node, location)
+                        }),
+                        mention,
+                        address: address.clone(),
+                        row,
                     }
-                    found.extend(mentions.into_iter().map(|mention| {
-                        IdArgument {
-                            location: find_argument(block, &mention.attribute)
-                                .and_then(|location| self.tree.editable_location(node, location)),
-                            mention,
-                            address: address.clone(),
-                            row,
-                        }
-                    }));
-                }
-            }
-        }
-        found.sort_by_key(|argument| argument.mention.id);
-        found
-    }
-
-    fn find_mentions(&self, address: &Address, names: &[Box<str>]) -> Vec<Mention> {
-        // The pipeline may pass another id than the default of a variable.
-        let evaluation = self.without_defaults;
-        let Some(instance) = evaluation.resource_at(address) else {
-            return Vec::new();
-        };
-        let mut mentions = Vec::new();
-        for name in names {
-            for found in find_ids_in(&evaluation.argument_or_blocks(&instance, name)) {
-                let kind = found.kind_in(&address.resource_type, name);
-                mentions.extend(kind.map(|kind| Mention {
-                    id: found.id,
-                    attribute: (**name).into(),
-                    kind,
                 }));
             }
         }
-        mentions.sort_unstable();
-        mentions.dedup();
-        mentions
     }
+    found.sort_by_key(|argument| argument.mention.id);
+    found
+}
+
+fn find_mentions(evaluations: &Evaluations, address: &Address, names: &[Box<str>]) -> Vec<Mention> {
+    // The pipeline may pass another id than the default of a variable.
+    let evaluation = evaluations.without_defaults;
+    let Some(instance) = evaluation.resource_at(address) else {
+        return Vec::new();
+    };
+    let mut mentions = Vec::new();
+    for name in names {
+        for found in find_ids_in(&evaluation.argument_or_blocks(&instance, name)) {
+            let kind = found.kind_in(&address.resource_type, name);
+            mentions.extend(kind.map(|kind| Mention {
+                id: found.id,
+                attribute: (**name).into(),
+                kind,
+            }));
+        }
+    }
+    mentions.sort_unstable();
+    mentions.dedup();
+    mentions
 }
 
 /// The arguments and nested blocks of a block that may mention an object.

@@ -1,8 +1,9 @@
 //! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
 
 use std::cell::LazyCell;
+use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlannedObject};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
 use crate::engine::plan::model::Doubt;
 use crate::engine::plan::overlaps::KeyNames;
 use crate::identity::{
@@ -10,8 +11,6 @@ use crate::identity::{
     RowAttributes, StateRow,
 };
 use crate::language::eval::Value;
-
-use super::Planner;
 
 /// The difference between the id of a recorded object and its configuration.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,23 +52,25 @@ pub(super) enum NameProof {
     Confirmed,
 }
 
-impl Planner<'_> {
-    /// The attributes with the id of a new object at an address, if that id is certain.
-    pub(super) fn predict_attributes(&self, address: &Address) -> Option<RowAttributes> {
-        if !self.stack.completeness.is_deployed() || !has_predictable_id(&address.resource_type) {
-            return None;
-        }
-        let predict = |evaluation: &Evaluation| evaluation.object_at(address)?.predict_id();
-        let attributes = self.evaluations.prove(Option::is_some, predict);
-        attributes.filter(|_| self.is_certainly_created(address))
+/// The attributes with the id of a new object at an address, if that id is certain.
+pub(super) fn predict_attributes(
+    evaluations: &Evaluations,
+    address: &Address,
+) -> Option<RowAttributes> {
+    if !evaluations.stack.completeness.is_deployed() || !has_predictable_id(&address.resource_type)
+    {
+        return None;
     }
+    let predict = |evaluation: &Evaluation| evaluation.object_at(address)?.predict_id();
+    let attributes = evaluations.prove(Option::is_some, predict);
+    attributes.filter(|_| evaluations.is_certainly_created(address))
+}
 
-    /// The result of the apply if the new object at an address already exists. `None` if the result
-    /// is unknown, or if the stack imports the object.
-    pub(super) fn on_conflict(&self, address: &Address) -> Option<OnConflict> {
-        let conflict = self.evaluation.object_at(address)?.on_conflict();
-        conflict.filter(|_| self.stack.imports_of(address).is_empty())
-    }
+/// The result of the apply if the new object at an address already exists. `None` if the result
+/// is unknown, or if the stack imports the object.
+pub(super) fn on_conflict(evaluations: &Evaluations, address: &Address) -> Option<OnConflict> {
+    let conflict = evaluations.with_defaults.object_at(address)?.on_conflict();
+    conflict.filter(|_| evaluations.stack.imports_of(address).is_empty())
 }
 
 pub(super) fn has_predictable_id(resource_type: &str) -> bool {
@@ -241,4 +242,19 @@ impl ComparedBlock<'_> {
         }
         (name.argument, name.fits_value(&value))
     }
+}
+
+/// The account or the region that a block sets in place of that of its provider.
+pub(super) fn own_placement(
+    evaluations: &Evaluations,
+    address: &Address,
+    part: PlacementPart,
+) -> Option<Arc<str>> {
+    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+    let argument = behavior.placement_argument(part)?;
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    evaluations
+        .with_defaults
+        .argument(&resource, argument)
+        .to_visible_text()
 }

@@ -2,15 +2,13 @@
 
 use std::cmp::Reverse;
 
-use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
 use crate::engine::plan::model::{ImportRisks, PendingImport, UnreadUse};
 use crate::identity::template::{at_path, split_path};
 use crate::identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
 use crate::inputs::project::ResourceId;
 use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use crate::language::eval::{KeyLookup, Type, Value, ValueData};
-
-use super::Planner;
 
 /// The result of one argument after an import. The worst comes last.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,107 +18,115 @@ enum ArgumentVerdict {
     Harmful,
 }
 
-impl Planner<'_> {
-    /// `recorded` is the row of the object in another stack. It only stands in for unknown values.
-    pub(super) fn find_import_risks(
-        &self,
-        address: &Address,
-        recorded: Option<&StateRow>,
-    ) -> ImportRisks {
-        let mut risks = ImportRisks::default();
-        let effects = ImportEffects::find(&address.resource_type);
-        // A module that was not read has its own gap.
-        let Some((effects, id)) = effects.zip(self.find_resource(address)) else {
-            return risks;
-        };
-        let block = self.resource(id);
-        for argument in effects.unread() {
-            if argument.ignored_paths().all(|it| block.may_ignore_path(it)) {
-                continue;
-            }
-            if self.is_password_of_resource(id, argument) {
-                risks.unconfirmed.push(argument.path);
-                continue;
-            }
-            let judge = |evaluation: &Evaluation| judge_argument(evaluation, address, argument);
-            let is_known = |verdict: &ArgumentVerdict| *verdict != ArgumentVerdict::Unknown;
-            let was_harmful = recorded.and_then(|row| argument.is_harmful_in(row));
-            let is_certain = match (self.evaluations.prove(is_known, judge), was_harmful) {
-                (ArgumentVerdict::Harmful, _) => !argument.rule.may,
-                // The old stack got another value than the default, so the new one may get it too.
-                (_, Some(true)) if judge(self.without_defaults) == ArgumentVerdict::Unknown => {
-                    false
-                }
-                (ArgumentVerdict::Harmless, _) | (ArgumentVerdict::Unknown, Some(_)) => continue,
-                (ArgumentVerdict::Unknown, None) => {
-                    // The value is as likely to be one that the import records.
-                    if argument.has_harmless_values()
-                        || judge(self.evaluation) == ArgumentVerdict::Harmless
-                    {
-                        risks.unconfirmed.push(argument.path);
-                        continue;
-                    }
-                    false
-                }
-            };
-            risks.unread.push(UnreadUse {
-                argument,
-                is_certain,
-            });
+/// `recorded` is the row of the object in another stack. It only stands in for unknown values.
+pub(super) fn find_import_risks(
+    evaluations: &Evaluations,
+    address: &Address,
+    recorded: Option<&StateRow>,
+) -> ImportRisks {
+    let mut risks = ImportRisks::default();
+    let effects = ImportEffects::find(&address.resource_type);
+    // A module that was not read has its own gap.
+    let Some((effects, id)) = effects.zip(evaluations.find_resource(address)) else {
+        return risks;
+    };
+    let block = evaluations.resource(id);
+    for argument in effects.unread() {
+        if argument.ignored_paths().all(|it| block.may_ignore_path(it)) {
+            continue;
         }
-        (risks.unread).sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
-        if let Some(resource) = self.evaluation.resource_at(address) {
-            for &path in &effects.unconfirmed {
-                let (name, rest) = split_path(path);
-                let outer = self.evaluation.argument_or_blocks(&resource, name);
-                if !is_unset(&outer)
-                    && !at_path(&outer, rest).is_empty()
-                    && !block.may_ignore_path(path)
+        if is_password_of_resource(evaluations, id, argument) {
+            risks.unconfirmed.push(argument.path);
+            continue;
+        }
+        let judge = |evaluation: &Evaluation| judge_argument(evaluation, address, argument);
+        let is_known = |verdict: &ArgumentVerdict| *verdict != ArgumentVerdict::Unknown;
+        let was_harmful = recorded.and_then(|row| argument.is_harmful_in(row));
+        let is_certain = match (evaluations.prove(is_known, judge), was_harmful) {
+            (ArgumentVerdict::Harmful, _) => !argument.rule.may,
+            // The old stack got another value than the default, so the new one may get it too.
+            (_, Some(true)) if judge(evaluations.without_defaults) == ArgumentVerdict::Unknown => {
+                false
+            }
+            (ArgumentVerdict::Harmless, _) | (ArgumentVerdict::Unknown, Some(_)) => continue,
+            (ArgumentVerdict::Unknown, None) => {
+                // The value is as likely to be one that the import records.
+                if argument.has_harmless_values()
+                    || judge(evaluations.with_defaults) == ArgumentVerdict::Harmless
                 {
-                    risks.unconfirmed.push(path);
+                    risks.unconfirmed.push(argument.path);
+                    continue;
                 }
+                false
             }
-        }
-        risks
-    }
-
-    /// Terraform owns a password such as `random_password.db.result`, and writes the same one again.
-    /// `ignore_changes` would keep its next rotation from the object.
-    fn is_password_of_resource(&self, id: ResourceId, argument: UnreadArgument) -> bool {
-        let (rule, module) = (argument.rule, self.stack.node_module(id.module_node));
-        let written = self.resource(id).attribute(argument.path);
-        rule.effect == ImportEffect::Overwrites
-            && rule.may
-            && written.is_some_and(|it| module.refers_to_resource(&it.value))
-    }
-
-    /// A real plan shows each replacement, so it refutes or confirms the table. It does not show
-    /// whether an update writes a secret.
-    pub(super) fn add_planned_risks(&self, entry: &ResourceChange, import: &mut PendingImport) {
-        let mut unread = self.find_import_risks(&entry.address, None).unread;
-        let replaces = |path: &str| {
-            let mut names = entry.replacing_arguments.iter();
-            names.any(|name| name == split_path(path).0)
         };
-        unread.retain_mut(|used| match used.argument.rule.effect {
-            ImportEffect::Overwrites => entry.action != ResourceAction::Keep,
-            ImportEffect::Replaces => {
-                used.is_certain = true;
-                replaces(used.argument.path)
-            }
+        risks.unread.push(UnreadUse {
+            argument,
+            is_certain,
         });
-        let is_unread = |name: &str| {
-            let mut paths = unread.iter().map(|it| it.argument.path);
-            paths.any(|path| split_path(path).0 == name)
-        };
-        let names = &entry.replacing_arguments;
-        if !names.is_empty() && names.iter().all(|name| is_unread(name)) {
-            // The block fits the object, so other values would not help.
-            import.replacement = None;
-        }
-        unread.sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
-        import.risks.unread = unread;
     }
+    (risks.unread).sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
+    if let Some(resource) = evaluations.with_defaults.resource_at(address) {
+        for &path in &effects.unconfirmed {
+            let (name, rest) = split_path(path);
+            let outer = evaluations
+                .with_defaults
+                .argument_or_blocks(&resource, name);
+            if !is_unset(&outer)
+                && !at_path(&outer, rest).is_empty()
+                && !block.may_ignore_path(path)
+            {
+                risks.unconfirmed.push(path);
+            }
+        }
+    }
+    risks
+}
+
+/// Terraform owns a password such as `random_password.db.result`, and writes the same one again.
+/// `ignore_changes` would keep its next rotation from the object.
+fn is_password_of_resource(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    argument: UnreadArgument,
+) -> bool {
+    let (rule, module) = (argument.rule, evaluations.stack.node_module(id.module_node));
+    let written = evaluations.resource(id).attribute(argument.path);
+    rule.effect == ImportEffect::Overwrites
+        && rule.may
+        && written.is_some_and(|it| module.refers_to_resource(&it.value))
+}
+
+/// A real plan shows each replacement, so it refutes or confirms the table. It does not show
+/// whether an update writes a secret.
+pub(super) fn add_planned_risks(
+    evaluations: &Evaluations,
+    entry: &ResourceChange,
+    import: &mut PendingImport,
+) {
+    let mut unread = find_import_risks(evaluations, &entry.address, None).unread;
+    let replaces = |path: &str| {
+        let mut names = entry.replacing_arguments.iter();
+        names.any(|name| name == split_path(path).0)
+    };
+    unread.retain_mut(|used| match used.argument.rule.effect {
+        ImportEffect::Overwrites => entry.action != ResourceAction::Keep,
+        ImportEffect::Replaces => {
+            used.is_certain = true;
+            replaces(used.argument.path)
+        }
+    });
+    let is_unread = |name: &str| {
+        let mut paths = unread.iter().map(|it| it.argument.path);
+        paths.any(|path| split_path(path).0 == name)
+    };
+    let names = &entry.replacing_arguments;
+    if !names.is_empty() && names.iter().all(|name| is_unread(name)) {
+        // The block fits the object, so other values would not help.
+        import.replacement = None;
+    }
+    unread.sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
+    import.risks.unread = unread;
 }
 
 fn judge_argument(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 
-use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
 use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::overlap::{OverlapRole, OverlapType};
 use crate::identity::search::SearchType;
@@ -18,6 +18,7 @@ use crate::language::eval::{Type, Value, ValueData};
 
 use super::Planner;
 use super::ids::{IdChange, NameProof, compare_id};
+use super::import_risks::find_import_risks;
 
 /// Stands for an unknown account or region where only the names in an id are compared.
 const ANY_PLACEMENT: &str = "any";
@@ -168,89 +169,99 @@ impl Planner<'_> {
                 return None;
             }
         }
-        self.explain_replacement(&row, address)
+        explain_replacement(self.evaluations, &row, address)
     }
+}
 
-    /// Why the block at an address certainly replaces an imported object, as a clause after "because".
-    pub(super) fn explain_replacement(&self, row: &StateRow, address: &Address) -> Option<String> {
-        let argument = self.evaluations.prove(Option::is_some, |evaluation| {
-            if ResourceType::find(&row.address.resource_type)
-                .recorded_names(row)
-                .is_empty()
-            {
-                return find_other_slot(evaluation, row, address);
-            }
-            match compare_id(evaluation, row, NameProof::KnownParts, || {
-                evaluation.resource_at(address)
-            })
-            .change()
-            {
-                Some(IdChange::Replaces(argument)) => Some(argument),
-                _ => None,
-            }
-        });
-        let argument = argument.or_else(|| self.find_other_scope(row, address))?;
-        Some(format!("{argument} changes"))
-    }
+/// Why the block at an address certainly replaces an imported object, as a clause after "because".
+pub(super) fn explain_replacement(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Option<String> {
+    let argument = evaluations.prove(Option::is_some, |evaluation| {
+        if ResourceType::find(&row.address.resource_type)
+            .recorded_names(row)
+            .is_empty()
+        {
+            return find_other_slot(evaluation, row, address);
+        }
+        match compare_id(evaluation, row, NameProof::KnownParts, || {
+            evaluation.resource_at(address)
+        })
+        .change()
+        {
+            Some(IdChange::Replaces(argument)) => Some(argument),
+            _ => None,
+        }
+    });
+    let argument = argument.or_else(|| find_other_scope(evaluations, row, address))?;
+    Some(format!("{argument} changes"))
+}
 
-    /// The argument by which a block names another project than the object has.
-    fn find_other_scope(&self, row: &StateRow, address: &Address) -> Option<&'static str> {
-        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
-        let argument = behavior.placement_argument(PlacementPart::Account)?;
-        let resource = self.without_defaults.resource_at(address)?;
-        let scope = self
-            .without_defaults
-            .argument(&resource, argument)
-            .to_visible_text()?;
-        let differs = behavior.is_scope_id(&scope) && *scope != *row.object_scope()?;
-        (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
-    }
+/// The argument by which a block names another project than the object has.
+fn find_other_scope(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Option<&'static str> {
+    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+    let argument = behavior.placement_argument(PlacementPart::Account)?;
+    let resource = evaluations.without_defaults.resource_at(address)?;
+    let scope = evaluations
+        .without_defaults
+        .argument(&resource, argument)
+        .to_visible_text()?;
+    let differs = behavior.is_scope_id(&scope) && *scope != *row.object_scope()?;
+    (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
+}
 
-    /// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
-    pub(super) fn generates_new_values(&self, address: &Address) -> bool {
-        if !ResourceType::find(&address.resource_type).is_generated {
-            return false;
-        }
-        if self.stack.imports_of(address).is_empty() {
-            return true;
-        }
-        let risks = self.find_import_risks(address, None);
-        risks.unread.iter().any(|used| used.is_certain)
+/// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
+pub(super) fn generates_new_values(evaluations: &Evaluations, address: &Address) -> bool {
+    if !ResourceType::find(&address.resource_type).is_generated {
+        return false;
     }
+    if evaluations.stack.imports_of(address).is_empty() {
+        return true;
+    }
+    let risks = find_import_risks(evaluations, address, None);
+    risks.unread.iter().any(|used| used.is_certain)
+}
 
-    /// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
-    /// unknown, but cannot be the old one if the same apply creates that block.
-    pub(super) fn explain_regenerated_name(
-        &self,
-        row: &StateRow,
-        address: &Address,
-        regenerated: &BTreeSet<String>,
-    ) -> Option<String> {
-        if regenerated.is_empty() {
-            return None;
-        }
-        // The values that the planner has computed so far lack the marks of their references.
-        let evaluation = self.evaluation.with_inputs(&self.stack.input_variables);
-        evaluation.collect_unknown_references();
-        let resource = evaluation.resource_at(address)?;
-        let known = ResourceType::find(&address.resource_type);
-        for RecordedName { argument, .. } in known.recorded_names(row) {
-            let value = evaluation.argument(&resource, argument);
-            if value.is_known()
-                || known.renames.contains(&argument)
-                || resource.block.may_ignore_path(argument)
-            {
-                continue;
-            }
-            for cause in evaluation.unknown_references(value.all_marks()) {
-                let block = Vec::from_iter(cause.reference.split(['.', '[']).take(2)).join(".");
-                if regenerated.contains(&block) {
-                    return Some(format!("{argument} gets a new value from {block}"));
-                }
-            }
-        }
-        None
+/// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
+/// unknown, but cannot be the old one if the same apply creates that block.
+pub(super) fn explain_regenerated_name(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+    regenerated: &BTreeSet<String>,
+) -> Option<String> {
+    if regenerated.is_empty() {
+        return None;
     }
+    // The values that the planner has computed so far lack the marks of their references.
+    let evaluation = evaluations
+        .with_defaults
+        .with_inputs(&evaluations.stack.input_variables);
+    evaluation.collect_unknown_references();
+    let resource = evaluation.resource_at(address)?;
+    let known = ResourceType::find(&address.resource_type);
+    for RecordedName { argument, .. } in known.recorded_names(row) {
+        let value = evaluation.argument(&resource, argument);
+        if value.is_known()
+            || known.renames.contains(&argument)
+            || resource.block.may_ignore_path(argument)
+        {
+            continue;
+        }
+        for cause in evaluation.unknown_references(value.all_marks()) {
+            let block = Vec::from_iter(cause.reference.split(['.', '[']).take(2)).join(".");
+            if regenerated.contains(&block) {
+                return Some(format!("{argument} gets a new value from {block}"));
+            }
+        }
+    }
+    None
 }
 
 /// For an object with a generated id: the argument that replaces it, such as the name of a security

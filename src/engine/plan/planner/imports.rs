@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
+use crate::engine::plan::evaluation::{BlockInstances, Evaluations, InstanceId, Repetition};
 use crate::engine::plan::model::{
     Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags,
     ShownScope, StackPlan,
@@ -16,6 +16,8 @@ use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData};
 
 use super::Planner;
+use super::ids::own_placement;
+use super::import_risks::find_import_risks;
 use super::imported_objects::ImportedObject;
 use super::new_resources::new_claim;
 
@@ -51,7 +53,7 @@ impl<'a> Planner<'a> {
                 };
                 // If the id is only a name, the arguments of the resource may still decide its identity.
                 let pending = plan.imports.by_address.entry(address.clone()).or_default();
-                pending.risks = self.find_import_risks(&address, None);
+                pending.risks = find_import_risks(self.evaluations, &address, None);
                 let Some(object) = self.read_imported_object(&import, &repetition, &address) else {
                     continue;
                 };
@@ -76,7 +78,7 @@ impl<'a> Planner<'a> {
         address: &Address,
     ) -> Option<ImportedObject> {
         if let Some(id) = self.import_argument(import, "id", repetition) {
-            let region = self.own_placement(address, PlacementPart::Region);
+            let region = own_placement(self.evaluations, address, PlacementPart::Region);
             return ImportedObject::from_id(address, &id, region.as_deref());
         }
         let identity = self.import_argument(import, "identity", repetition)?;
@@ -98,7 +100,7 @@ impl<'a> Planner<'a> {
         }
         imports.retain(|import| {
             self.evaluations
-                .accepts(self.has_module_instance(&import.module))
+                .accepts(self.evaluations.has_module_instance(&import.module))
         });
         imports
     }
@@ -131,7 +133,7 @@ impl<'a> Planner<'a> {
             return None;
         }
         let imported = object.attributes.clone();
-        let resource_id = self.find_resource(&address);
+        let resource_id = self.evaluations.find_resource(&address);
         let is_in_outdated_module =
             resource_id.is_some_and(|id| self.tree.nodes()[id.module_node].is_outdated);
         if is_in_outdated_module || resource_id.is_none() && !self.may_lack_block(&address) {
@@ -174,32 +176,11 @@ impl<'a> Planner<'a> {
     /// Whether an import works without a block that was read. `-generate-config-out` writes one in the
     /// root module, and a module that is not installed may have one.
     fn may_lack_block(&self, address: &Address) -> bool {
-        let calls = self.list_calls(address);
+        let calls = list_calls(self.evaluations, address);
         calls
             .last()
             .is_none_or(|(call, is_read)| call.is_some() && !is_read)
-            && !self.is_module_excluded(address)
-    }
-
-    /// The `module` blocks above an address, each with whether its module was read. The list ends
-    /// with the first that was not.
-    fn list_calls(&self, address: &Address) -> Vec<(Option<&'a MergedBlock>, bool)> {
-        let mut node = Some(NodeId::ROOT);
-        let calls = address.module.steps().iter().map_while(|(name, _)| {
-            let caller = node?;
-            node = self.tree.child(caller, name);
-            Some((
-                self.tree.nodes()[caller].module.calls.get(name),
-                node.is_some(),
-            ))
-        });
-        calls.collect()
-    }
-
-    /// Whether a module call above an address chooses the provider configurations.
-    pub(super) fn passes_providers(&self, address: &Address) -> bool {
-        let mut calls = self.list_calls(address).into_iter();
-        calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
+            && !self.evaluations.is_module_excluded(address)
     }
 
     fn may_opt_out(&self, configured: &ResourceConfig) -> bool {
@@ -256,8 +237,8 @@ impl<'a> Planner<'a> {
         if let Some(configured) = configured {
             return self.declared_claim(address, configured, Some(imported));
         }
-        let mut calls = self.list_calls(address).into_iter();
-        if calls.any(|(call, _)| call.is_none()) || self.passes_providers(address) {
+        let mut calls = list_calls(self.evaluations, address).into_iter();
+        if calls.any(|(call, _)| call.is_none()) || passes_providers(self.evaluations, address) {
             return None;
         }
         let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);
@@ -268,4 +249,28 @@ impl<'a> Planner<'a> {
         let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
         self.new_resource_claim(address, source, Some(imported), (own, all), false)
     }
+}
+
+/// The `module` blocks above an address, each with whether its module was read. The list ends
+/// with the first that was not.
+fn list_calls<'a>(
+    evaluations: &Evaluations<'a>,
+    address: &Address,
+) -> Vec<(Option<&'a MergedBlock>, bool)> {
+    let mut node = Some(NodeId::ROOT);
+    let calls = address.module.steps().iter().map_while(|(name, _)| {
+        let caller = node?;
+        node = evaluations.tree.child(caller, name);
+        Some((
+            evaluations.tree.nodes()[caller].module.calls.get(name),
+            node.is_some(),
+        ))
+    });
+    calls.collect()
+}
+
+/// Whether a module call above an address chooses the provider configurations.
+pub(super) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
+    let mut calls = list_calls(evaluations, address).into_iter();
+    calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
 }

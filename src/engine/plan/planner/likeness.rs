@@ -2,7 +2,7 @@
 
 use ipnet::IpNet;
 
-use crate::engine::plan::planner::Planner;
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::planner::ids::{NameProof, compare_id};
 use crate::identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
 use crate::identity::overlap::OverlapType;
@@ -57,77 +57,73 @@ impl Likeness {
     }
 }
 
-impl Planner<'_> {
-    /// `None` if an argument of the new resource certainly differs from the recorded one.
-    pub(super) fn compare_arguments(&self, row: &StateRow, new: &Address) -> Option<Likeness> {
-        let (likely, certain) = (self.evaluation, self.without_defaults);
-        let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new))
-        else {
-            return Some(Likeness {
-                has_unknown_name: true,
-                ..Likeness::default()
-            });
-        };
-        let resource = || Some(certain_block.clone());
-        let id_change = compare_id(certain, row, NameProof::KnownParts, resource).change();
-        let mut replacing = certain.compare_arguments(&certain_block, row);
-        if id_change.is_some() || replacing.any(|it| it.change == ArgumentChange::Replaces) {
-            return None;
-        }
-        let mut likeness = Likeness::default();
-        for compared in likely.compare_arguments(&block, row) {
-            likeness.equal_arguments += usize::from(compared.is_confirmed);
-            likeness.has_rare_value |=
-                compared.is_confirmed && is_ip_range(&likely.argument_at(&block, compared.path));
-        }
-        let known = ResourceType::find(&new.resource_type);
-        let names = known.recorded_names(row);
-        for (argument, recorded) in known.recorded_arguments(row) {
-            let is_name = is_name_argument(
-                &new.resource_type,
-                argument.rsplit('.').next().unwrap_or(argument),
-            );
-            let prefix = format!("{argument}_prefix");
-            let has_prefix = is_name && likely.argument_at(&block, argument).is_null();
-            let source = if has_prefix { &prefix } else { argument };
-            let in_id = names.iter().find(|name| name.argument == argument);
-            let fits = |text: &str| match recorded {
-                // The id of a database has its name in lower case, so it can only confirm a name.
-                None if !has_prefix && in_id.is_some_and(|it| id_has_name(it.text, text)) => {
-                    Some(true)
-                }
-                Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
-                Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
-                None if has_prefix => None,
-                None => OverlapType::find(&new.resource_type)?.has_hashed_value(
-                    &row.attributes,
-                    argument,
-                    text,
-                ),
-            };
-            let value = likely.argument_at(&block, source);
-            let is_certain = certain.argument_at(&certain_block, source).is_known();
-            match value
-                .to_visible_text()
-                .filter(|text| !text.is_empty())
-                .and_then(|text| fits(&text))
-            {
-                Some(true) if is_name && !has_prefix => likeness.is_named = true,
-                Some(true) => {
-                    likeness.equal_arguments += 1;
-                    likeness.has_rare_value |= is_ip_range(&value)
-                        || has_prefix
-                            && recorded.is_some_and(|name| is_generated_from(name, &value));
-                }
-                Some(false) if is_certain => return None,
-                Some(false) => likeness.has_unknown_name = true,
-                None => {
-                    likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive())
-                }
-            }
-        }
-        Some(likeness)
+/// `None` if an argument of the new resource certainly differs from the recorded one.
+pub(super) fn compare_arguments(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    new: &Address,
+) -> Option<Likeness> {
+    let (likely, certain) = (evaluations.with_defaults, evaluations.without_defaults);
+    let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new)) else {
+        return Some(Likeness {
+            has_unknown_name: true,
+            ..Likeness::default()
+        });
+    };
+    let resource = || Some(certain_block.clone());
+    let id_change = compare_id(certain, row, NameProof::KnownParts, resource).change();
+    let mut replacing = certain.compare_arguments(&certain_block, row);
+    if id_change.is_some() || replacing.any(|it| it.change == ArgumentChange::Replaces) {
+        return None;
     }
+    let mut likeness = Likeness::default();
+    for compared in likely.compare_arguments(&block, row) {
+        likeness.equal_arguments += usize::from(compared.is_confirmed);
+        likeness.has_rare_value |=
+            compared.is_confirmed && is_ip_range(&likely.argument_at(&block, compared.path));
+    }
+    let known = ResourceType::find(&new.resource_type);
+    let names = known.recorded_names(row);
+    for (argument, recorded) in known.recorded_arguments(row) {
+        let is_name = is_name_argument(
+            &new.resource_type,
+            argument.rsplit('.').next().unwrap_or(argument),
+        );
+        let prefix = format!("{argument}_prefix");
+        let has_prefix = is_name && likely.argument_at(&block, argument).is_null();
+        let source = if has_prefix { &prefix } else { argument };
+        let in_id = names.iter().find(|name| name.argument == argument);
+        let fits = |text: &str| match recorded {
+            // The id of a database has its name in lower case, so it can only confirm a name.
+            None if !has_prefix && in_id.is_some_and(|it| id_has_name(it.text, text)) => Some(true),
+            Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
+            Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
+            None if has_prefix => None,
+            None => OverlapType::find(&new.resource_type)?.has_hashed_value(
+                &row.attributes,
+                argument,
+                text,
+            ),
+        };
+        let value = likely.argument_at(&block, source);
+        let is_certain = certain.argument_at(&certain_block, source).is_known();
+        match value
+            .to_visible_text()
+            .filter(|text| !text.is_empty())
+            .and_then(|text| fits(&text))
+        {
+            Some(true) if is_name && !has_prefix => likeness.is_named = true,
+            Some(true) => {
+                likeness.equal_arguments += 1;
+                likeness.has_rare_value |= is_ip_range(&value)
+                    || has_prefix && recorded.is_some_and(|name| is_generated_from(name, &value));
+            }
+            Some(false) if is_certain => return None,
+            Some(false) => likeness.has_unknown_name = true,
+            None => likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive()),
+        }
+    }
+    Some(likeness)
 }
 
 fn is_ip_range(value: &Value) -> bool {

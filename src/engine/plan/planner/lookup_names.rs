@@ -13,7 +13,7 @@ use crate::inputs::state::RecordedRow;
 
 use super::Planner;
 use super::ids::has_predictable_id;
-use super::object_names::name_argument;
+use super::object_names::{name_argument, unknown_name};
 
 /// The object that a data source reads.
 struct ReadObject<'a> {
@@ -38,8 +38,8 @@ impl Planner<'_> {
             identity,
             record: record.filter(|_| row.lookup.as_deref() == Some(identity)),
         };
-        let name = match self.find_unread_block(row) {
-            Some(_) if self.is_module_excluded(object.address) => return None,
+        let name = match self.evaluations.find_unread_block(row) {
+            Some(_) if self.evaluations.is_module_excluded(object.address) => return None,
             Some(doubt) => object.doubtful_name(doubt),
             None => {
                 let confirmed = self.confirmed_name(&object);
@@ -84,7 +84,7 @@ impl Planner<'_> {
         let (argument, name) = name_argument(evaluation, &instance)?;
         let resource = object.address.to_string();
         let Some(name) = name.to_visible_text() else {
-            let unknown = self.unknown_name(&instance, (&resource, &argument));
+            let unknown = unknown_name(self.evaluations, &instance, (&resource, &argument));
             let names = [object.recorded(&argument), Some(object.id())];
             let mut names = names.into_iter().flatten();
             let may_ask = names.any(|name| may_be_named(name, &unknown.pattern));

@@ -2,28 +2,31 @@
 
 mod comparison;
 mod instances;
-mod loss;
+pub(super) mod loss;
 mod renamed_blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{
     Action, Doubt, Mismatch, MoveEvidence, MovedObject, PastedBlock, Stack,
 };
 use crate::engine::plan::move_signs::{MoveSign, first_unread_call};
-use crate::identity::Address;
+use crate::identity::{Address, IdentityRegistry};
 use crate::inputs::project::{NodeId, RowId};
 
-use super::Planner;
+use super::imported_objects::generates_new_values;
+use super::moved_objects::loss::find_loss;
 
-/// The search between two stacks. Each planner belongs to the stack beside it.
+/// The search between two stacks.
 struct MoveSearch<'a, 'old, 'new> {
+    registry: &'a IdentityRegistry,
     old: &'a Stack,
-    old_planner: Option<&'a Planner<'old>>,
+    old_evaluations: Option<&'a Evaluations<'old>>,
     new: &'a Stack,
-    new_planner: &'a Planner<'new>,
+    new_evaluations: &'a Evaluations<'new>,
     /// The new resources that have no partner yet, each with its row if it has one.
     free: BTreeMap<Address, Option<RowId>>,
     /// The blocks whose values the new stack generates again, such as `random_id.suffix`.
@@ -31,90 +34,92 @@ struct MoveSearch<'a, 'old, 'new> {
     found: BTreeMap<RowId, MovedObject>,
 }
 
-impl Planner<'_> {
-    /// The objects that may move from `old` to `new`, which is the result of this planner. Sorted by
-    /// their old row.
-    pub(crate) fn find_moved_objects(
-        &self,
-        new: &Stack,
-        old: &Stack,
-        old_planner: Option<&Planner>,
-        pasted: &[PastedBlock],
-    ) -> Vec<MovedObject> {
-        let free = self.list_new_resources(new);
-        let created = free
-            .keys()
-            .filter(|it| self.generates_new_values(it))
-            .map(block_name);
-        let mut regenerated = BTreeSet::from_iter(created);
-        // A reference shows no module instance, so it may also mean a recorded block with that name.
-        if !regenerated.is_empty() {
-            for (row, _) in new.records_enumerated() {
-                regenerated.remove(&block_name(new.rows[row].planned_address()));
-            }
+/// The objects that may move from `old` to `new`, sorted by their old row. `evaluations` belong
+/// to `new`.
+pub(in crate::engine::plan) fn find_moved_objects(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    new: &Stack,
+    old: &Stack,
+    old_evaluations: Option<&Evaluations>,
+    pasted: &[PastedBlock],
+) -> Vec<MovedObject> {
+    let free = list_new_resources(evaluations, new);
+    let created = free
+        .keys()
+        .filter(|it| generates_new_values(evaluations, it))
+        .map(block_name);
+    let mut regenerated = BTreeSet::from_iter(created);
+    // A reference shows no module instance, so it may also mean a recorded block with that name.
+    if !regenerated.is_empty() {
+        for (row, _) in new.records_enumerated() {
+            regenerated.remove(&block_name(new.rows[row].planned_address()));
         }
-        let mut search = MoveSearch {
-            old,
-            old_planner,
-            new,
-            new_planner: self,
-            free,
-            regenerated,
-            found: BTreeMap::new(),
-        };
-        search.pair_by_signs();
-        let mut refuted = search.pair_by_address();
-        search.pair_by_values();
-        refuted.extend(search.pair_pasted_blocks(pasted));
-        refuted.retain(|row| !search.found.contains_key(row));
-        search.drop_contents_of(refuted);
-        search.pair_in_renamed_calls();
-        search.pair_renamed_settings();
-        let found = std::mem::take(&mut search.found).into_values();
-        found.map(|object| search.add_harm(object)).collect()
     }
+    let mut search = MoveSearch {
+        registry,
+        old,
+        old_evaluations,
+        new,
+        new_evaluations: evaluations,
+        free,
+        regenerated,
+        found: BTreeMap::new(),
+    };
+    search.pair_by_signs();
+    let mut refuted = search.pair_by_address();
+    search.pair_by_values();
+    refuted.extend(search.pair_pasted_blocks(pasted));
+    refuted.retain(|row| !search.found.contains_key(row));
+    search.drop_contents_of(refuted);
+    search.pair_in_renamed_calls();
+    search.pair_renamed_settings();
+    let found = std::mem::take(&mut search.found).into_values();
+    found.map(|object| search.add_harm(object)).collect()
+}
 
-    /// The resources that the next apply creates or imports, each with its row if it has one.
-    pub(crate) fn list_new_resources(&self, stack: &Stack) -> BTreeMap<Address, Option<RowId>> {
-        let instances = stack
-            .unidentified_blocks()
-            .flat_map(|block| self.instances(block).0);
-        let addresses = instances.map(|(address, _)| address);
-        let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
-        let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
-        for row in &stack.rows {
-            new.remove(row.planned_address());
-        }
-        new.extend(
-            stack
-                .arriving_rows()
-                .map(|row| (stack.address(row).clone(), Some(row))),
-        );
-        new
+/// The resources that the next apply creates or imports, each with its row if it has one.
+pub(in crate::engine::plan) fn list_new_resources(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> BTreeMap<Address, Option<RowId>> {
+    let instances = stack
+        .unidentified_blocks()
+        .flat_map(|block| evaluations.instances(block).0);
+    let addresses = instances.map(|(address, _)| address);
+    let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
+    let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
+    for row in &stack.rows {
+        new.remove(row.planned_address());
     }
+    new.extend(
+        stack
+            .arriving_rows()
+            .map(|row| (stack.address(row).clone(), Some(row))),
+    );
+    new
+}
 
-    /// The reason why a new block may declare an address, although no such instance is known.
-    fn explain_unknown_instance(
-        &self,
-        stack: &Stack,
-        new_calls: &[(NodeId, &str)],
-        address: &Address,
-    ) -> Option<Doubt> {
-        if stack.plan.is_some() || self.is_module_excluded(address) {
-            return None;
-        }
-        if let Some(block) = self.find_resource(address) {
-            let is_new = stack
-                .rows_of_resource(block)
-                .all(|row| stack.record(row).is_none());
-            let is_unknown = self.presence_with_defaults(address, block).is_none();
-            return (is_new && is_unknown)
-                .then(|| Doubt::UnknownInstances(block_name(address).into()));
-        }
-        let (caller, call) =
-            first_unread_call(self.tree, address).filter(|it| new_calls.contains(it))?;
-        Some(Doubt::for_unread_call(stack, caller, call))
+/// The reason why a new block may declare an address, although no such instance is known.
+fn explain_unknown_instance(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    new_calls: &[(NodeId, &str)],
+    address: &Address,
+) -> Option<Doubt> {
+    if stack.plan.is_some() || evaluations.is_module_excluded(address) {
+        return None;
     }
+    if let Some(block) = evaluations.find_resource(address) {
+        let is_new = stack
+            .rows_of_resource(block)
+            .all(|row| stack.record(row).is_none());
+        let is_unknown = evaluations.presence_with_defaults(address, block).is_none();
+        return (is_new && is_unknown).then(|| Doubt::UnknownInstances(block_name(address).into()));
+    }
+    let (caller, call) =
+        first_unread_call(evaluations.tree, address).filter(|it| new_calls.contains(it))?;
+    Some(Doubt::for_unread_call(stack, caller, call))
 }
 
 /// `random_id.suffix`, without modules and keys.
@@ -198,7 +203,7 @@ impl MoveSearch<'_, '_, '_> {
             if !self.found.contains_key(row)
                 && !self.free.contains_key(address)
                 && let Some(doubt) =
-                    (self.new_planner).explain_unknown_instance(self.new, &new_calls, address)
+                    explain_unknown_instance(self.new_evaluations, self.new, &new_calls, address)
                 && let Some(object) = compare(self, *row, address)
             {
                 let doubt = Some(doubt);
@@ -219,7 +224,7 @@ impl MoveSearch<'_, '_, '_> {
                 }
                 // A new network does not make the loss of a pasted database intended.
                 if object.evidence >= MoveEvidence::Arguments
-                    && self.new_planner.find_loss(&object.new_address).is_some()
+                    && find_loss(self.new_evaluations, &object.new_address).is_some()
                 {
                     object.mismatch = Some(Mismatch::OtherValues);
                     return true;

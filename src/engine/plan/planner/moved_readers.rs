@@ -31,9 +31,9 @@ impl Planner<'_> {
             {
                 continue;
             }
-            let is_gone = match self.find_resource(address) {
-                Some(id) => self.instance_presence(address, id) == Some(false),
-                None => self.is_undeclared(address),
+            let is_gone = match self.evaluations.find_resource(address) {
+                Some(id) => self.evaluations.instance_presence(address, id) == Some(false),
+                None => self.evaluations.is_undeclared(address),
             };
             if is_gone {
                 gone.entry(&record.row.address.resource_type)
@@ -75,7 +75,7 @@ impl Planner<'_> {
                     .resource()
                     .is_some_and(|(_, it, _)| it == data_type)
                 {
-                    let (instances, _) = self.instances(ResourceId::new(id, at));
+                    let (instances, _) = self.evaluations.instances(ResourceId::new(id, at));
                     addresses.extend(instances.into_iter().map(|(address, _)| address));
                 }
             }
@@ -84,8 +84,12 @@ impl Planner<'_> {
     }
 
     fn asks_for_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
-        let mut row =
-            ResolvedRow::recorded(self.registry, record, self.find_resource(address), false);
+        let mut row = ResolvedRow::recorded(
+            self.registry,
+            record,
+            self.evaluations.find_resource(address),
+            false,
+        );
         row.extras
             .update(|it| it.moved_to = Some(address.clone().into()));
         let name = self.lookup_name(&row, Some(record));

@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{Action, Move, NewAddress, NewAddresses, Stack};
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{ResourceId, RowId};
 
-use super::Planner;
-use super::likeness::{Likeness, Pairing, pair};
+use super::likeness::{Likeness, Pairing, compare_arguments, pair};
 
 /// The destroyed rows of a stack, and the new resources of their types.
 struct AddressSearch<'a> {
-    planner: &'a Planner<'a>,
+    evaluations: &'a Evaluations<'a>,
     stack: &'a Stack,
     destroyed: Vec<RowId>,
     created: BTreeSet<Address>,
@@ -22,58 +22,66 @@ struct AddressSearch<'a> {
     namesakes: FxHashMap<RowId, &'a Address>,
 }
 
-impl Planner<'_> {
-    /// `stack` is the result of this planner.
-    pub(crate) fn find_new_addresses(&self, stack: &Stack) -> NewAddresses {
-        let destroyed = stack.records_enumerated().filter(|(id, record)| {
-            let row = &stack.rows[*id];
-            row.change.action == Action::Destroy
-                && row.extras.refactoring_block.is_none()
-                && record.row.deposed.is_none()
-        });
-        let destroyed = Vec::from_iter(destroyed.map(|(id, _)| id));
-        let mut search = AddressSearch {
-            planner: self,
-            stack,
-            created: self.created_resources(stack, &destroyed),
-            namesakes: find_namesakes(stack, &destroyed),
-            destroyed,
-        };
-        let mut found = search.take_renamed_calls();
-        found.extend(search.renamed_resources());
-        found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
-        found
-    }
+pub(in crate::engine::plan) fn find_new_addresses(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> NewAddresses {
+    let destroyed = stack.records_enumerated().filter(|(id, record)| {
+        let row = &stack.rows[*id];
+        row.change.action == Action::Destroy
+            && row.extras.refactoring_block.is_none()
+            && record.row.deposed.is_none()
+    });
+    let destroyed = Vec::from_iter(destroyed.map(|(id, _)| id));
+    let mut search = AddressSearch {
+        evaluations,
+        stack,
+        created: created_resources(evaluations, stack, &destroyed),
+        namesakes: find_namesakes(stack, &destroyed),
+        destroyed,
+    };
+    let mut found = search.take_renamed_calls();
+    found.extend(search.renamed_resources());
+    found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
+    found
+}
 
-    /// The new resources that have the type of a destroyed row.
-    fn created_resources(&self, stack: &Stack, destroyed: &[RowId]) -> BTreeSet<Address> {
-        let types = destroyed
-            .iter()
-            .map(|id| &*stack.address(*id).resource_type);
-        let types = FxHashSet::from_iter(types);
-        let planned = stack
-            .rows
-            .iter()
-            .filter(|row| row.change.action == Action::Create);
-        let mut created = BTreeSet::from_iter(planned.map(|row| row.address.clone()));
-        for (module_node, node) in self.tree.current_nodes().filter(|_| stack.plan.is_none()) {
-            for (resource, block) in node.module.resources().iter().enumerate() {
-                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
-                    && types.contains(resource_type)
-                {
-                    let (instances, _) = self.instances(ResourceId::new(module_node, resource));
-                    created.extend(instances.into_iter().map(|(address, _)| address));
-                }
+/// The new resources that have the type of a destroyed row.
+fn created_resources(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    destroyed: &[RowId],
+) -> BTreeSet<Address> {
+    let types = destroyed
+        .iter()
+        .map(|id| &*stack.address(*id).resource_type);
+    let types = FxHashSet::from_iter(types);
+    let planned = stack
+        .rows
+        .iter()
+        .filter(|row| row.change.action == Action::Create);
+    let mut created = BTreeSet::from_iter(planned.map(|row| row.address.clone()));
+    for (module_node, node) in evaluations
+        .tree
+        .current_nodes()
+        .filter(|_| stack.plan.is_none())
+    {
+        for (resource, block) in node.module.resources().iter().enumerate() {
+            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                && types.contains(resource_type)
+            {
+                let (instances, _) = evaluations.instances(ResourceId::new(module_node, resource));
+                created.extend(instances.into_iter().map(|(address, _)| address));
             }
         }
-        for (id, _) in stack.records_enumerated() {
-            created.remove(stack.rows[id].planned_address());
-        }
-        created.retain(|address| {
-            types.contains(&*address.resource_type) && stack.imports_of(address).is_empty()
-        });
-        created
     }
+    for (id, _) in stack.records_enumerated() {
+        created.remove(stack.rows[id].planned_address());
+    }
+    created.retain(|address| {
+        types.contains(&*address.resource_type) && stack.imports_of(address).is_empty()
+    });
+    created
 }
 
 /// The destroyed rows whose slot a new resource of another type cannot fill while their object exists.
@@ -168,7 +176,8 @@ impl AddressSearch<'_> {
             }
         }
         let is_gone = |module: &ModulePath| {
-            has_staying_row.get(module) == Some(&false) && !self.planner.has_module_instance(module)
+            has_staying_row.get(module) == Some(&false)
+                && !self.evaluations.has_module_instance(module)
         };
         let mut gone = BTreeMap::<_, Vec<_>>::new();
         for row in &self.destroyed {
@@ -211,7 +220,7 @@ impl AddressSearch<'_> {
             let key = |module: &ModulePath| module.steps().last().map(|(_, key)| key.clone());
             without_key(new) == to && key(old) == key(new)
         };
-        let is_whole = self.planner.tree.find(&from).is_none()
+        let is_whole = self.evaluations.tree.find(&from).is_none()
             && instances.all(|(old, new)| new.is_some_and(|new| keeps_key(old, new)));
         is_whole.then(|| Move::new(&from, &to))
     }
@@ -270,9 +279,7 @@ impl AddressSearch<'_> {
         let mut likeness = Likeness::from_addresses(old.name == new.name, old.key == new.key);
         likeness.add(match self.namesakes.get(&row) {
             Some(namesake) => (*namesake == new).then(Likeness::named)?,
-            None => self
-                .planner
-                .compare_arguments(&self.stack.record(row)?.row, new)?,
+            None => compare_arguments(self.evaluations, &self.stack.record(row)?.row, new)?,
         });
         Some(likeness)
     }

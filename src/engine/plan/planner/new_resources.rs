@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstancePaths, is_repeated};
+use crate::engine::plan::evaluation::{BlockInstance, InstancePaths, is_repeated};
 use crate::engine::plan::model::{
     Action, Change, GapReason, IdentityAfter, IdentityGap, PendingImports, PlanReason,
     PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan, UnidentifiedInstances,
@@ -21,7 +21,7 @@ use crate::inputs::config::{MergedBlock, Module};
 use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
-use super::ids::has_predictable_id;
+use super::ids::{has_predictable_id, on_conflict, predict_attributes};
 
 /// The results for the instances that have no row, by kind.
 #[derive(Default)]
@@ -66,7 +66,7 @@ impl<'a> Planner<'a> {
                 {
                     continue;
                 }
-                let (instances, are_all_known) = self.instances_in(block, &modules);
+                let (instances, are_all_known) = self.evaluations.instances_in(block, &modules);
                 if instances.is_empty() && rows.is_empty() && !are_all_known {
                     self.plan_unknown_instances(id, &mut new);
                 }
@@ -152,57 +152,9 @@ impl<'a> Planner<'a> {
         !rows.is_empty() && modules.as_ref().and_then(count) == Some(kept.count())
     }
 
-    /// The known instances of a resource block, and whether these are all.
-    pub(super) fn instances(&self, id: ResourceId) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
-        self.instances_in(
-            self.resource(id),
-            &self.evaluation.module_instances(id.module_node),
-        )
-    }
-
-    pub(super) fn instances_in(
-        &self,
-        block: &'a MergedBlock,
-        modules: &Option<InstancePaths>,
-    ) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
-        let (mut instances, mut are_all_known) = (Vec::new(), modules.is_some());
-        let Some((mode, resource_type, name)) = block.base().resource_or_ephemeral() else {
-            return (instances, are_all_known);
-        };
-        for &(module_instance, ref path) in modules.iter().flatten() {
-            let BlockInstances::Known(known) =
-                self.evaluation.block_instances(module_instance, block)
-            else {
-                are_all_known = false;
-                if self.evaluation.lacks_room_for_instances() {
-                    break;
-                }
-                continue;
-            };
-            instances.extend(known.all.iter().cloned().map(|repetition| {
-                let address = Address {
-                    module: path.clone(),
-                    mode,
-                    resource_type: resource_type.into(),
-                    name: name.into(),
-                    key: repetition.key().cloned(),
-                };
-                (
-                    address,
-                    BlockInstance {
-                        block,
-                        module_instance,
-                        repetition,
-                    },
-                )
-            }));
-        }
-        (instances, are_all_known)
-    }
-
     /// The coverage and the checks of tags also need the resources whose instances are unknown.
     fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
-        let Some((Mode::Managed, ..)) = self.resource(id).base().resource() else {
+        let Some((Mode::Managed, ..)) = self.evaluations.resource(id).base().resource() else {
             return;
         };
         new.count_unidentified(id, || GapReason::UnknownValue.into());
@@ -245,7 +197,7 @@ impl<'a> Planner<'a> {
         imports: &PendingImports,
         new: &mut NewRows,
     ) {
-        let attributes = self.predict_attributes(&address);
+        let attributes = predict_attributes(self.evaluations, &address);
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
             let claim = if self.stack.completeness.lacks_var_files() {
@@ -255,7 +207,7 @@ impl<'a> Planner<'a> {
             };
             if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
                 let change = Change {
-                    on_conflict: self.on_conflict(&address),
+                    on_conflict: on_conflict(self.evaluations, &address),
                     ..new_claim(claim, imports.by_address.contains_key(&address))
                 };
                 return new.resources.push((
@@ -290,7 +242,7 @@ impl<'a> Planner<'a> {
         let reader = &mut self.reader_without_defaults;
         let configured = reader.resource_config(id, address, None);
         let claim = self.declared_claim(address, &configured, attributes);
-        claim.filter(|_| self.is_declared(address))
+        claim.filter(|_| self.evaluations.is_declared(address))
     }
 
     /// The identity that a new resource will claim: a declared id, or the id in `attributes`.

@@ -2,15 +2,15 @@
 
 use arcstr::ArcStr;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, InstanceId, Repetition};
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, Evaluations, InstanceId, Repetition,
+};
 use crate::engine::plan::model::Doubt;
 use crate::identity::naming::is_name_argument;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::StackInput;
 use crate::language::eval::{TextPattern, Value};
 use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
-
-use super::Planner;
 
 /// A name with more expressions than this gets no template. This also ends a cycle of locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
@@ -41,34 +41,32 @@ pub(super) struct UnknownName {
     pub doubt: Doubt,
 }
 
-impl Planner<'_> {
-    /// Evaluates an unknown name without the defaults of variables. `resource` is the address for
-    /// messages.
-    pub(super) fn unknown_name(
-        &self,
-        instance: &BlockInstance,
-        (resource, argument): (&str, &str),
-    ) -> UnknownName {
-        let evaluation = self.without_defaults;
-        let mut writer = TemplateWriter {
-            stack: self.stack,
-            evaluation,
-            text: String::new(),
-            first_variable: None,
-            expression_count: 0,
-        };
-        let scope = (instance.module_instance, &instance.repetition);
-        let name = instance.block.attribute(argument);
-        let written = name.and_then(|name| writer.write(scope, name.file, &name.value));
-        let pattern = evaluation.argument_pattern(instance, argument);
-        UnknownName {
-            pattern: pattern.unwrap_or_else(TextPattern::unknown),
-            template: written.map(|()| writer.text.into()),
-            doubt: match writer.first_variable {
-                Some(variable) => Doubt::UnknownVariable(variable),
-                None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
-            },
-        }
+/// Evaluates an unknown name without the defaults of variables. `resource` is the address for
+/// messages.
+pub(super) fn unknown_name(
+    evaluations: &Evaluations,
+    instance: &BlockInstance,
+    (resource, argument): (&str, &str),
+) -> UnknownName {
+    let evaluation = evaluations.without_defaults;
+    let mut writer = TemplateWriter {
+        stack: evaluations.stack,
+        evaluation,
+        text: String::new(),
+        first_variable: None,
+        expression_count: 0,
+    };
+    let scope = (instance.module_instance, &instance.repetition);
+    let name = instance.block.attribute(argument);
+    let written = name.and_then(|name| writer.write(scope, name.file, &name.value));
+    let pattern = evaluation.argument_pattern(instance, argument);
+    UnknownName {
+        pattern: pattern.unwrap_or_else(TextPattern::unknown),
+        template: written.map(|()| writer.text.into()),
+        doubt: match writer.first_variable {
+            Some(variable) => Doubt::UnknownVariable(variable),
+            None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
+        },
     }
 }
 

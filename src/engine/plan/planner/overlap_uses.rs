@@ -6,6 +6,7 @@ use std::sync::Arc;
 use index_vec::IndexVec;
 use rustc_hash::FxHashSet;
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{
     Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, ResourceEndpoint, StackPlan,
     TagMention,
@@ -16,6 +17,7 @@ use crate::identity::overlap::OverlapRole;
 use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
+use super::successors::successors_in_unread_modules;
 
 impl Planner<'_> {
     /// Finds the uses of all rows. Adds those of the rows `without_identity` that have a use.
@@ -38,7 +40,8 @@ impl Planner<'_> {
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
             let (count, is_new) = (uses.len(), stack.record(id).is_none());
             finder.add_uses(&OverlapRow::new(stack, id, row), uses);
-            if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
+            if is_new && uses.len() > count && !self.evaluations.is_certainly_created(&row.address)
+            {
                 uses.truncate(count);
             }
             // A new resource without a use gets no row, so its block takes the reason.
@@ -153,22 +156,18 @@ impl Planner<'_> {
         if types.is_empty() {
             return;
         }
-        for successor in self.successors_in_unread_modules(&types) {
+        for successor in successors_in_unread_modules(self.evaluations, &types) {
             if let Some(doubt) = successor.doubt {
                 finder.add_unknown_slots(&successor.resource_type, || doubt.clone());
             }
         }
-        for (_, resource_type, name) in blocks.filter_map(|id| self.resource(id).base().resource())
+        for (_, resource_type, name) in
+            blocks.filter_map(|id| self.evaluations.resource(id).base().resource())
         {
             finder.add_unknown_slots(resource_type, || {
                 Doubt::UnknownInstances(format!("{resource_type}.{name}").into())
             });
         }
-    }
-
-    pub(crate) fn explain_endpoint(&self, address: &Address) -> Option<ResourceEndpoint> {
-        StackConfiguration::new(self.stack, &IndexVec::new(), self.evaluations, false)
-            .explain_endpoint(address)
     }
 
     /// Sorted by block.
@@ -184,7 +183,7 @@ impl Planner<'_> {
             if row.change.action == Action::Create {
                 let count = names.len();
                 finder.add_new_names(&OverlapRow::new(self.stack, position, row), &mut names);
-                if names.len() > count && !self.is_certainly_created(&row.address) {
+                if names.len() > count && !self.evaluations.is_certainly_created(&row.address) {
                     names.truncate(count);
                 }
             }
@@ -197,7 +196,7 @@ impl Planner<'_> {
     /// the owner of the parent still has to wait for this stack.
     fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
-        if uses.iter().any(is_content) && self.is_excluded_by_default(row) {
+        if uses.iter().any(is_content) && self.evaluations.is_excluded_by_default(row) {
             let does_default_count = self.evaluations.accepts(false);
             for used in uses.iter_mut().filter(|used| is_content(used)) {
                 if does_default_count {
@@ -215,8 +214,9 @@ impl Planner<'_> {
         if uses.is_empty() || row.change.action != Action::Unknown {
             return;
         }
-        let doubt = self.find_unread_block(row).map(Arc::new);
-        let is_excluded = doubt.is_some() && self.is_module_excluded(row.planned_address());
+        let doubt = self.evaluations.find_unread_block(row).map(Arc::new);
+        let is_excluded =
+            doubt.is_some() && self.evaluations.is_module_excluded(row.planned_address());
         for used in uses {
             used.doubt = doubt.clone().or(used.doubt.take());
             if is_excluded {
@@ -225,4 +225,12 @@ impl Planner<'_> {
             }
         }
     }
+}
+
+pub(in crate::engine::plan) fn explain_endpoint(
+    evaluations: &Evaluations,
+    address: &Address,
+) -> Option<ResourceEndpoint> {
+    StackConfiguration::new(evaluations.stack, &IndexVec::new(), evaluations, false)
+        .explain_endpoint(address)
 }

@@ -1,11 +1,10 @@
 //! Explains which state each instance of a data source reads, or why that is unknown.
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{ReadTarget, StackContext};
 use crate::engine::plan::outputs::OutputSource;
 use crate::identity::Address;
 use crate::inputs::project::ResourceId;
-
-use super::Planner;
 
 impl StackContext {
     /// The blocks that read the outputs of a state, without those that opt out.
@@ -22,52 +21,53 @@ impl StackContext {
     }
 }
 
-impl Planner<'_> {
-    /// The target of each instance of a block. The address is `None` for unknown instances.
-    pub(in crate::engine::plan) fn read_targets(
-        &self,
-        id: ResourceId,
-        has_rows: bool,
-    ) -> Vec<(Option<Address>, ReadTarget)> {
-        let (evaluation, block) = (self.evaluation, self.resource(id));
-        let Some(source) = OutputSource::from_block(block) else {
-            return Vec::new();
-        };
-        if self.tree.nodes()[id.module_node].is_outdated {
-            return vec![(None, ReadTarget::OutdatedModule)];
-        }
-        evaluation.collect_unknown_references();
-
-        let (instances, are_all_known) = self.instances(id);
-        let targets = instances.into_iter().map(|(address, instance)| {
-            (
-                Some(address),
-                source.explain_state(self.stack, evaluation, &instance),
-            )
-        });
-        let mut targets: Vec<_> = targets.collect();
-        if !are_all_known {
-            targets.push((None, self.unknown_instances_target(id, source, has_rows)));
-        }
-        targets
+/// The target of each instance of a block. The address is `None` for unknown instances.
+pub(in crate::engine::plan) fn read_targets(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    has_rows: bool,
+) -> Vec<(Option<Address>, ReadTarget)> {
+    let (evaluation, block) = (evaluations.with_defaults, evaluations.resource(id));
+    let Some(source) = OutputSource::from_block(block) else {
+        return Vec::new();
+    };
+    if evaluations.tree.nodes()[id.module_node].is_outdated {
+        return vec![(None, ReadTarget::OutdatedModule)];
     }
+    evaluation.collect_unknown_references();
 
-    fn unknown_instances_target(
-        &self,
-        id: ResourceId,
-        source: OutputSource,
-        has_rows: bool,
-    ) -> ReadTarget {
-        let evaluation = self.evaluation;
-        let data = evaluation.any_resource_instance(id);
-        let causes = ["count", "for_each"].map(|name| evaluation.argument(&data, name).all_marks());
-        let causes = evaluation.unknown_references(causes.into_iter().collect());
+    let (instances, are_all_known) = evaluations.instances(id);
+    let targets = instances.into_iter().map(|(address, instance)| {
+        (
+            Some(address),
+            source.explain_state(evaluations.stack, evaluation, &instance),
+        )
+    });
+    let mut targets: Vec<_> = targets.collect();
+    if !are_all_known {
+        targets.push((
+            None,
+            unknown_instances_target(evaluations, id, source, has_rows),
+        ));
+    }
+    targets
+}
 
-        match source.explain_state(self.stack, evaluation, &data) {
-            // Recorded rows show that the block has instances.
-            ReadTarget::Known { .. } if !has_rows => ReadTarget::UnknownInstances(causes),
-            ReadTarget::Gap(gap, references) => ReadTarget::Gap(gap, [causes, references].concat()),
-            target => target,
-        }
+fn unknown_instances_target(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    source: OutputSource,
+    has_rows: bool,
+) -> ReadTarget {
+    let evaluation = evaluations.with_defaults;
+    let data = evaluation.any_resource_instance(id);
+    let causes = ["count", "for_each"].map(|name| evaluation.argument(&data, name).all_marks());
+    let causes = evaluation.unknown_references(causes.into_iter().collect());
+
+    match source.explain_state(evaluations.stack, evaluation, &data) {
+        // Recorded rows show that the block has instances.
+        ReadTarget::Known { .. } if !has_rows => ReadTarget::UnknownInstances(causes),
+        ReadTarget::Gap(gap, references) => ReadTarget::Gap(gap, [causes, references].concat()),
+        target => target,
     }
 }

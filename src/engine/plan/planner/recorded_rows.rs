@@ -22,8 +22,8 @@ impl Planner<'_> {
         let (stack, mut plan) = (self.stack, StackPlan::default());
         plan.rows.reserve(stack.record_count());
         let old = stack.records().map(|record| &record.row.address);
-        let mut moved =
-            Moves::new(self.tree, stack).moved_addresses(old, &|it| self.is_declared(it));
+        let mut moved = Moves::new(self.tree, stack)
+            .moved_addresses(old, &|it| self.evaluations.is_declared(it));
         self.add_moved_readers(&mut moved);
         let mut moved = moved.into_iter();
         let mut doubts = Vec::new();
@@ -79,7 +79,9 @@ impl Planner<'_> {
         moved_to: Option<Address>,
         replacement: Option<&Arc<Replacement>>,
     ) -> (ResolvedRow, Option<ResourceConfig>, Option<Doubt>) {
-        let resource_id = self.find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
+        let resource_id = self
+            .evaluations
+            .find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
         let mut row = ResolvedRow::recorded(
             self.registry,
             record,
@@ -128,12 +130,12 @@ impl Planner<'_> {
             None if row.extras.refactoring_block.is_some() => {
                 PlannedOutcome::destroyed(PlanReason::Removed)
             }
-            None if self.is_undeclared(address) => {
+            None if self.evaluations.is_undeclared(address) => {
                 PlannedOutcome::destroyed(PlanReason::Undeclared)
             }
             None => PlannedOutcome::unknown(
-                PlanReason::BlockNotFound(self.missing_files()),
-                self.explain_unread_files(address),
+                PlanReason::BlockNotFound(self.evaluations.missing_files()),
+                self.evaluations.explain_unread_files(address),
             ),
         };
         if record.row.deposed.is_some() {
@@ -148,7 +150,7 @@ impl Planner<'_> {
                 (outcome.change.action == Action::Unknown).then_some(Doubt::UnknownRemoval);
         }
         if row.resource_id.is_some() {
-            outcome.doubt = self.find_unread_block(row).or(outcome.doubt);
+            outcome.doubt = self.evaluations.find_unread_block(row).or(outcome.doubt);
         }
         outcome
     }
@@ -164,10 +166,10 @@ impl Planner<'_> {
         if self.tree.nodes()[resource_id.module_node].is_outdated {
             return PlannedOutcome::unknown(
                 PlanReason::OutdatedModule,
-                self.explain_unread_files(address),
+                self.evaluations.explain_unread_files(address),
             );
         }
-        let presence = self.instance_presence(address, resource_id);
+        let presence = self.evaluations.instance_presence(address, resource_id);
         if presence == Some(false) {
             return self.excluded_outcome(address, resource_id);
         }
@@ -180,7 +182,10 @@ impl Planner<'_> {
         // An unknown `count` or `for_each` may exclude the instance.
         if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
             outcome.change.action = Action::Unknown;
-            if !self.is_declared_with_defaults(address, resource_id) {
+            if !self
+                .evaluations
+                .is_declared_with_defaults(address, resource_id)
+            {
                 outcome.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
             }
         }
@@ -191,14 +196,14 @@ impl Planner<'_> {
     fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
         if self.tree.has_unread_files_above(resource_id.module_node) {
             PlannedOutcome::unknown(
-                PlanReason::UnreadFiles(self.missing_files()),
-                self.explain_unread_files(address),
+                PlanReason::UnreadFiles(self.evaluations.missing_files()),
+                self.evaluations.explain_unread_files(address),
             )
-        } else if self.may_move_with_module(address) {
+        } else if self.evaluations.may_move_with_module(address) {
             PlannedOutcome::unknown(PlanReason::UnknownTool, Doubt::UnknownRemoval)
         } else {
             PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
-                self.find_exclusion(address, resource_id),
+                self.evaluations.find_exclusion(address, resource_id),
             ))
         }
     }
@@ -228,11 +233,11 @@ impl Planner<'_> {
     /// The configuration of a resource instance without a row. `None` if no block declares it.
     pub(crate) fn declared_config(&mut self, address: &Address) -> Option<ResourceConfig> {
         self.evaluation.collect_unknown_references();
-        let resource_id = self.find_resource(address)?;
+        let resource_id = self.evaluations.find_resource(address)?;
         let mut keys = address.module.steps().iter().map(|(_, key)| key);
         let has_key = address.key.is_some() || keys.any(Option::is_some);
         // Without a key, the address stands for any instance.
-        if has_key && self.instance_presence(address, resource_id) == Some(false) {
+        if has_key && self.evaluations.instance_presence(address, resource_id) == Some(false) {
             return None;
         }
         Some(self.reader.resource_config(resource_id, address, None))
@@ -251,7 +256,9 @@ impl Planner<'_> {
             Some(identity) => &identity.id,
             None => record.row.attributes.text(behavior.lookup_argument()?)?,
         };
-        let instance = self.instance_without_defaults(address, resource_id)?;
+        let instance = self
+            .evaluations
+            .instance_without_defaults(address, resource_id)?;
 
         let id = configured_id(self.without_defaults, &instance)?;
         if self.stack.is_ignored(Some(resource_id))

@@ -1,5 +1,6 @@
 //! Decides whether the apply destroys an object that the configuration removes or replaces.
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
 use crate::identity::{Address, Mode, ResourceType};
 use crate::inputs::config::BlockRef;
@@ -66,7 +67,7 @@ impl Planner<'_> {
             return Some(Protection::Survives);
         }
         if let Some(block) = row.resource_id.filter(|_| record.row.deposed.is_none())
-            && self.lifecycle_flag(block, ("prevent_destroy", false))?
+            && lifecycle_flag(self.evaluations, block, ("prevent_destroy", false))?
         {
             return Some(Protection::PlanFails);
         }
@@ -114,7 +115,7 @@ impl Planner<'_> {
         removal: Action,
     ) -> Option<bool> {
         if let Some(block) = block
-            && !self.lifecycle_flag(block, ("destroy", true))?
+            && !lifecycle_flag(self.evaluations, block, ("destroy", true))?
         {
             return Some(false);
         }
@@ -125,16 +126,22 @@ impl Planner<'_> {
         Some(true)
     }
 
-    pub(super) fn lifecycle_flag(&self, id: ResourceId, flag: (&str, bool)) -> Option<bool> {
-        let instance = self.evaluation.any_instance(id.module_node);
-        let resource = Some(self.resource(id)).filter(|it| it.is_complete())?;
-        self.evaluation.lifecycle_flag(instance, resource, flag)
-    }
-
     /// The tool that applies the stack. `None` if only `PATH` decides.
     fn tool(&self) -> Option<Tool> {
         Some(self.stack.tool()?.tool)
     }
+}
+
+pub(super) fn lifecycle_flag(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    flag: (&str, bool),
+) -> Option<bool> {
+    let instance = evaluations.with_defaults.any_instance(id.module_node);
+    let resource = Some(evaluations.resource(id)).filter(|it| it.is_complete())?;
+    evaluations
+        .with_defaults
+        .lifecycle_flag(instance, resource, flag)
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@ use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
 use super::Planner;
+use super::argument_contents::asks_for_other_object;
 
 /// Something that an argument of a row shows about its next apply.
 pub(super) struct Sign {
@@ -257,9 +258,10 @@ impl<'a> SignFinder<'a> {
                 && row.address.resource_type == address.resource_type
         };
         let has_unread_files = planner
+            .evaluations
             .find_resource(address)
             .is_none_or(|id| planner.tree.has_unread_files_above(id.module_node));
-        planner.is_certainly_created(address)
+        planner.evaluations.is_certainly_created(address)
             && !has_unread_files
             && stack.imports_of(address).is_empty()
             && stack
@@ -283,7 +285,7 @@ impl<'a> SignFinder<'a> {
             let known = ResourceType::find(&source.address.resource_type);
             // The evaluation has the stable results unless the data source has an edit.
             let is_edited_read = source.address.mode == Mode::Data
-                && (self.planner.asks_for_other_object(&self.rows[at])
+                && (asks_for_other_object(self.planner.evaluations, &self.rows[at])
                     || known.stable_results.is_some());
             (!is_edited_read).then_some(at)
         });

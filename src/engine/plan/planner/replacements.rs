@@ -16,6 +16,7 @@ use crate::identity::Mode;
 use crate::inputs::project::RowId;
 
 use super::Planner;
+use super::removal::lifecycle_flag;
 use super::replacement_signs::{Effect, Link, Sign, SignFinder, SignKind};
 
 type Rows = IndexSlice<RowId, [ResolvedRow]>;
@@ -173,7 +174,9 @@ impl Cascade<'_> {
             // With `prevent_destroy`, the plan fails, so nothing follows.
             let block = self.rows[row].resource_id;
             let flag = ("prevent_destroy", false);
-            if block.and_then(|id| self.planner.lifecycle_flag(id, flag)) != Some(false) {
+            if block.and_then(|id| lifecycle_flag(self.planner.evaluations, id, flag))
+                != Some(false)
+            {
                 return;
             }
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::{BlockInstance, PlannedObject, ServingBlock};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, PlannedObject, ServingBlock};
 use crate::engine::plan::model::{
     Action, ObjectProperties, ResolvedRow, SCOPE_PARTS, SearchScope, SearchableObject, Stack,
 };
@@ -15,137 +15,149 @@ use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::{KeyLookup, Type, Value, ValueData};
 
-use super::Planner;
+use super::successors::successors_in_unread_modules;
 
-impl Planner<'_> {
-    /// The properties of an object that stays. `None` if nothing shows that they change.
-    pub(crate) fn updated_properties(
-        &self,
-        row: &ResolvedRow,
-        record: &RecordedRow,
-    ) -> Option<ObjectProperties> {
-        let recorded = record.row.attributes.properties.as_deref()?;
-        let address = row.planned_address();
-        let is_kept = matches!(row.change.action, Action::Keep | Action::Update);
-        if !is_kept || address.mode == Mode::Data || self.find_unread_block(row).is_some() {
-            return None;
-        }
-        let search_type = SearchType::find(&address.resource_type)?;
-        let instance = self.instance_without_defaults(address, row.resource_id?)?;
-        let provider = self.find_provider_block(&instance);
-        // A tool may generate the provider block, with its default tags.
-        let has_provider_block = matches!(provider, ServingBlock::Known(_));
-        let planned = self.configured_properties(&instance, search_type);
-        Some(planned.updating(recorded, |property| {
-            property.kind == PropertyKind::DefaultTag && !has_provider_block
-                || may_be_ignored(property, &instance)
-        }))
+/// The properties of an object that stays. `None` if nothing shows that they change.
+pub(in crate::engine::plan) fn updated_properties(
+    evaluations: &Evaluations,
+    row: &ResolvedRow,
+    record: &RecordedRow,
+) -> Option<ObjectProperties> {
+    let recorded = record.row.attributes.properties.as_deref()?;
+    let address = row.planned_address();
+    let is_kept = matches!(row.change.action, Action::Keep | Action::Update);
+    if !is_kept || address.mode == Mode::Data || evaluations.find_unread_block(row).is_some() {
+        return None;
     }
+    let search_type = SearchType::find(&address.resource_type)?;
+    let instance = evaluations.instance_without_defaults(address, row.resource_id?)?;
+    let provider = find_provider_block(evaluations, &instance);
+    // A tool may generate the provider block, with its default tags.
+    let has_provider_block = matches!(provider, ServingBlock::Known(_));
+    let planned = configured_properties(evaluations, &instance, search_type);
+    Some(planned.updating(recorded, |property| {
+        property.kind == PropertyKind::DefaultTag && !has_provider_block
+            || may_be_ignored(property, &instance)
+    }))
+}
 
-    /// The objects that the next apply may create. `stack` is the result of this planner, and
-    /// `changed` are its rows that searches may no longer find.
-    pub(crate) fn new_searchable_objects(
-        &self,
-        stack: &Stack,
-        changed: &[RowId],
-    ) -> Vec<SearchableObject> {
-        let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
-        let kept = recorded.filter(|row| row.keeps_object());
-        let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
-        let mut objects = self.objects_in_unread_modules(stack, changed);
-        for (module_node, node) in self.tree.current_nodes() {
-            for (resource, block) in node.module.resources().iter().enumerate() {
-                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
-                    && let Some(search_type) = SearchType::find(resource_type)
-                {
-                    let id = ResourceId::new(module_node, resource);
-                    let instances = self.new_instances(id, &kept).into_iter();
-                    objects.extend(instances.map(|it| self.new_object(it, search_type)));
-                }
+/// The objects that the next apply may create. `changed` are the rows of the stack that searches may no longer find.
+pub(in crate::engine::plan) fn new_searchable_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    changed: &[RowId],
+) -> Vec<SearchableObject> {
+    let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
+    let kept = recorded.filter(|row| row.keeps_object());
+    let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
+    let mut objects = objects_in_unread_modules(evaluations, stack, changed);
+    for (module_node, node) in evaluations.tree.current_nodes() {
+        for (resource, block) in node.module.resources().iter().enumerate() {
+            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                && let Some(search_type) = SearchType::find(resource_type)
+            {
+                let id = ResourceId::new(module_node, resource);
+                let instances = new_instances(evaluations, id, &kept).into_iter();
+                objects.extend(instances.map(|it| new_object(evaluations, it, search_type)));
             }
         }
-        objects
     }
+    objects
+}
 
-    /// One instance without a key stands for all unknown ones.
-    fn new_instances(&self, id: ResourceId, kept: &FxHashSet<&Address>) -> Vec<BlockInstance<'_>> {
-        let evaluation = self.without_defaults;
-        let (instances, are_all_known) = self.instances(id);
-        let new = instances
-            .iter()
-            .filter(|(address, _)| !kept.contains(address));
-        let new = new.filter_map(|(address, _)| evaluation.resource_at(address));
-        let unknown = (!are_all_known).then(|| evaluation.any_resource_instance(id));
-        new.chain(unknown).collect()
+/// One instance without a key stands for all unknown ones.
+fn new_instances<'a>(
+    evaluations: &Evaluations<'a>,
+    id: ResourceId,
+    kept: &FxHashSet<&Address>,
+) -> Vec<BlockInstance<'a>> {
+    let evaluation = evaluations.without_defaults;
+    let (instances, are_all_known) = evaluations.instances(id);
+    let new = instances
+        .iter()
+        .filter(|(address, _)| !kept.contains(address));
+    let new = new.filter_map(|(address, _)| evaluation.resource_at(address));
+    let unknown = (!are_all_known).then(|| evaluation.any_resource_instance(id));
+    new.chain(unknown).collect()
+}
+
+fn new_object(
+    evaluations: &Evaluations,
+    instance: BlockInstance,
+    search_type: &SearchType,
+) -> SearchableObject {
+    let mut properties = configured_properties(evaluations, &instance, search_type);
+    properties.generate_id();
+    let object = evaluations.without_defaults.object(instance);
+    SearchableObject {
+        row: None,
+        object_type: search_type.finds,
+        scope: SCOPE_PARTS.map(|part| object.placement(part)),
+        properties,
     }
+}
 
-    fn new_object(&self, instance: BlockInstance, search_type: &SearchType) -> SearchableObject {
-        let mut properties = self.configured_properties(&instance, search_type);
-        properties.generate_id();
-        let object = self.without_defaults.object(instance);
-        SearchableObject {
+fn objects_in_unread_modules(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    changed: &[RowId],
+) -> Vec<SearchableObject> {
+    let changed = changed.iter().map(|row| &stack.rows[*row]);
+    let types = BTreeSet::from_iter(changed.map(|row| &*row.address.resource_type));
+    let successors = successors_in_unread_modules(evaluations, &types).into_iter();
+    let objects = successors.filter_map(|successor| {
+        Some(SearchableObject {
             row: None,
-            object_type: search_type.finds,
-            scope: SCOPE_PARTS.map(|part| object.placement(part)),
-            properties,
+            object_type: SearchType::find(&successor.resource_type)?.finds,
+            scope: SearchScope::default(),
+            properties: ObjectProperties::default(),
+        })
+    });
+    objects.collect()
+}
+
+fn find_provider_block<'a>(
+    evaluations: &Evaluations<'a>,
+    instance: &BlockInstance,
+) -> ServingBlock<'a> {
+    let evaluation = evaluations.without_defaults;
+    let wanted = evaluation.provider_of(instance);
+    evaluation.serving_block(instance.module_instance, wanted.as_ref())
+}
+
+/// The pipeline may override the default of a variable, so such a value is unknown.
+fn configured_properties(
+    evaluations: &Evaluations,
+    instance: &BlockInstance,
+    search_type: &SearchType,
+) -> ObjectProperties {
+    let (evaluation, scheme) = (evaluations.without_defaults, instance.block.tag_scheme());
+    let own = evaluation.argument(instance, scheme.own);
+    let default = match find_provider_block(evaluations, instance) {
+        ServingBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
+        ServingBlock::Implicit => Value::null(Type::Unknown),
+        ServingBlock::Unknown => Value::unknown(),
+    };
+    let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
+    let mut properties = ObjectProperties {
+        is_complete: has_all_keys(&own) && has_all_keys(&default),
+        ..ObjectProperties::default()
+    };
+    for tags in [&default, &own] {
+        for tag in tags.entries().iter().filter(|tag| !tag.value.is_null()) {
+            let may_be_overridden = matches!(own.get(&tag.key), KeyLookup::Unknown);
+            let value = hash(&tag.value).filter(|_| !may_be_overridden && !tags.is_sensitive());
+            properties.values.insert(TextHash::for_tag(&tag.key), value);
         }
     }
-
-    fn objects_in_unread_modules(&self, stack: &Stack, changed: &[RowId]) -> Vec<SearchableObject> {
-        let changed = changed.iter().map(|row| &stack.rows[*row]);
-        let types = BTreeSet::from_iter(changed.map(|row| &*row.address.resource_type));
-        let successors = self.successors_in_unread_modules(&types).into_iter();
-        let objects = successors.filter_map(|successor| {
-            Some(SearchableObject {
-                row: None,
-                object_type: SearchType::find(&successor.resource_type)?.finds,
-                scope: SearchScope::default(),
-                properties: ObjectProperties::default(),
-            })
-        });
-        objects.collect()
+    for name in search_type.attributes() {
+        // The cloud chooses the value of an argument that is null or empty.
+        let value = Some(evaluation.argument(instance, name));
+        let value = value.filter(|value| value.as_text() != Some(""));
+        let value = value.as_ref().and_then(hash);
+        properties.values.insert(TextHash::new(name), value);
     }
-
-    fn find_provider_block(&self, instance: &BlockInstance) -> ServingBlock<'_> {
-        let evaluation = self.without_defaults;
-        let wanted = evaluation.provider_of(instance);
-        evaluation.serving_block(instance.module_instance, wanted.as_ref())
-    }
-
-    /// The pipeline may override the default of a variable, so such a value is unknown.
-    fn configured_properties(
-        &self,
-        instance: &BlockInstance,
-        search_type: &SearchType,
-    ) -> ObjectProperties {
-        let (evaluation, scheme) = (self.without_defaults, instance.block.tag_scheme());
-        let own = evaluation.argument(instance, scheme.own);
-        let default = match self.find_provider_block(instance) {
-            ServingBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
-            ServingBlock::Implicit => Value::null(Type::Unknown),
-            ServingBlock::Unknown => Value::unknown(),
-        };
-        let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
-        let mut properties = ObjectProperties {
-            is_complete: has_all_keys(&own) && has_all_keys(&default),
-            ..ObjectProperties::default()
-        };
-        for tags in [&default, &own] {
-            for tag in tags.entries().iter().filter(|tag| !tag.value.is_null()) {
-                let may_be_overridden = matches!(own.get(&tag.key), KeyLookup::Unknown);
-                let value = hash(&tag.value).filter(|_| !may_be_overridden && !tags.is_sensitive());
-                properties.values.insert(TextHash::for_tag(&tag.key), value);
-            }
-        }
-        for name in search_type.attributes() {
-            // The cloud chooses the value of an argument that is null or empty.
-            let value = Some(evaluation.argument(instance, name));
-            let value = value.filter(|value| value.as_text() != Some(""));
-            let value = value.as_ref().and_then(hash);
-            properties.values.insert(TextHash::new(name), value);
-        }
-        properties
-    }
+    properties
 }
 
 impl ObjectProperties {

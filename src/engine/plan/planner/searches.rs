@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations};
 use crate::engine::plan::model::{Criterion, Doubt, ResolvedRow, Search};
 use crate::identity::search::{
     FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash,
@@ -11,7 +11,6 @@ use crate::identity::search::{
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
-use super::Planner;
 use super::lookup_names::{is_instantiated, searches};
 use super::object_names::name_argument;
 use super::searchable_objects::has_all_keys;
@@ -33,40 +32,42 @@ struct ConfiguredCriterion {
     values: Option<Vec<Property>>,
 }
 
-impl Planner<'_> {
-    /// `None` if the data source is gone, asks by name, takes the most recent object, or was edited.
-    pub(crate) fn find_search(&self, row: &ResolvedRow, record: &RecordedRow) -> Option<Search> {
-        let address = row.planned_address();
-        let recorded = record.row.attributes.properties.as_deref();
-        let recorded = recorded.unwrap_or_default();
-        if let Some(doubt) = self.find_unread_block(row) {
-            let is_gone = self.is_module_excluded(address);
-            return (!is_gone).then(|| Search::recorded(recorded, doubt));
-        }
-        // The state confirms a default, or shows that the criteria differ.
-        let evaluation = if self.stack.completeness.inputs.is_partial() {
-            self.without_defaults
-        } else {
-            self.evaluation
-        };
-        let instance = evaluation.resource_at(address)?;
-        let most_recent = evaluation.argument(&instance, MOST_RECENT);
-        if !most_recent.is_null() && most_recent.as_bool() != Some(false)
-            || !searches(evaluation, &instance) && name_argument(evaluation, &instance).is_some()
-        {
-            return None;
-        }
-        let search_type = SearchType::find(&address.resource_type)?;
-        let configured = ConfiguredSearch::read(evaluation, &instance, search_type);
-        let unknown = configured.find_unknown_part();
-        let doubt = if is_instantiated(evaluation, &instance) {
-            unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {address}").into()))
-        } else {
-            Some(Doubt::UnknownInstances(address.to_string().into()))
-        };
-        let criteria = configured.confirm(recorded)?;
-        (doubt.is_some() || !criteria.is_empty()).then_some(Search { criteria, doubt })
+/// `None` if the data source is gone, asks by name, takes the most recent object, or was edited.
+pub(in crate::engine::plan) fn find_search(
+    evaluations: &Evaluations,
+    row: &ResolvedRow,
+    record: &RecordedRow,
+) -> Option<Search> {
+    let address = row.planned_address();
+    let recorded = record.row.attributes.properties.as_deref();
+    let recorded = recorded.unwrap_or_default();
+    if let Some(doubt) = evaluations.find_unread_block(row) {
+        let is_gone = evaluations.is_module_excluded(address);
+        return (!is_gone).then(|| Search::recorded(recorded, doubt));
     }
+    // The state confirms a default, or shows that the criteria differ.
+    let evaluation = if evaluations.stack.completeness.inputs.is_partial() {
+        evaluations.without_defaults
+    } else {
+        evaluations.with_defaults
+    };
+    let instance = evaluation.resource_at(address)?;
+    let most_recent = evaluation.argument(&instance, MOST_RECENT);
+    if !most_recent.is_null() && most_recent.as_bool() != Some(false)
+        || !searches(evaluation, &instance) && name_argument(evaluation, &instance).is_some()
+    {
+        return None;
+    }
+    let search_type = SearchType::find(&address.resource_type)?;
+    let configured = ConfiguredSearch::read(evaluation, &instance, search_type);
+    let unknown = configured.find_unknown_part();
+    let doubt = if is_instantiated(evaluation, &instance) {
+        unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {address}").into()))
+    } else {
+        Some(Doubt::UnknownInstances(address.to_string().into()))
+    };
+    let criteria = configured.confirm(recorded)?;
+    (doubt.is_some() || !criteria.is_empty()).then_some(Search { criteria, doubt })
 }
 
 impl Search {

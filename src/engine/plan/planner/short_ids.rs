@@ -37,11 +37,13 @@ impl Planner<'_> {
             || row.change.identity_after == IdentityAfter::Gone
             || !ResourceType::find(&address.resource_type).has_short_id()
             || self.stack.is_ignored(row.resource_id)
-            || self.find_unread_block(row).is_some()
+            || self.evaluations.find_unread_block(row).is_some()
         {
             return None;
         }
-        let instance = self.instance_without_defaults(address, row.resource_id?)?;
+        let instance = self
+            .evaluations
+            .instance_without_defaults(address, row.resource_id?)?;
         wanted_short_id(self.without_defaults, &instance)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation};
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations};
 use crate::engine::plan::model::{
     Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
 };
@@ -15,7 +15,7 @@ use crate::inputs::project::{NodeId, ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 
 use super::Planner;
-use super::object_names::name_argument;
+use super::object_names::{name_argument, unknown_name};
 
 /// A name that a new object may get, with the reason why that is not certain.
 type PossibleName = (SuccessorName, Option<Doubt>);
@@ -37,7 +37,7 @@ impl Planner<'_> {
         if types.is_empty() {
             return Vec::new();
         }
-        let mut successors = self.successors_in_unread_modules(&types);
+        let mut successors = successors_in_unread_modules(self.evaluations, &types);
         let recorded = rows.iter().zip(self.stack.records());
         let recorded: RecordsByAddress = recorded
             .filter(|(row, _)| types.contains(&*row.address.resource_type))
@@ -62,7 +62,7 @@ impl Planner<'_> {
         let narrow = |successor: &Successor| {
             let address = successor.address.as_ref();
             let address = address.filter(|_| successor.doubt.is_some())?;
-            let id = self.find_resource(address)?;
+            let id = self.evaluations.find_resource(address)?;
             let instance = evaluation.resource_at(address)?;
             let (argument, _) = name_argument(evaluation, &instance)?;
             let pattern = evaluation.argument_pattern(&instance, &argument)?;
@@ -93,7 +93,7 @@ impl Planner<'_> {
                     doubt: doubt.clone().or(name_doubt),
                 }));
             };
-        let (instances, are_all_known) = self.instances(id);
+        let (instances, are_all_known) = self.evaluations.instances(id);
         for (address, _) in instances {
             let replaced = recorded.get(&address).copied();
             if replaced
@@ -106,7 +106,7 @@ impl Planner<'_> {
             if let Some(replaced) = replaced {
                 names = self.names_after_replacement(names, replaced);
             }
-            let exists = replaced.is_some() || self.is_certainly_created(&address);
+            let exists = replaced.is_some() || self.evaluations.is_certainly_created(&address);
             let doubt = (!exists).then(|| Doubt::UnknownInstances(resource.into()));
             // The facts know a moved row by its recorded address.
             let address = replaced.map_or(&address, |(row, _)| &row.address);
@@ -115,7 +115,7 @@ impl Planner<'_> {
         if !are_all_known {
             let resource = format!("{resource_type}.{block_name}");
             let names = self.possible_names(id, None, &resource);
-            let is_complete = self.resource(id).is_complete();
+            let is_complete = self.evaluations.resource(id).is_complete();
             let doubt = is_complete.then(|| Doubt::UnknownInstances(resource.into()));
             add(None, names, doubt);
         }
@@ -129,8 +129,11 @@ impl Planner<'_> {
         address: Option<&Address>,
         resource: &str,
     ) -> Vec<PossibleName> {
-        if !self.resource(id).is_complete() {
-            return vec![(SuccessorName::any(), Some(self.explain_broken_block(id)))];
+        if !self.evaluations.resource(id).is_complete() {
+            return vec![(
+                SuccessorName::any(),
+                Some(self.evaluations.explain_broken_block(id)),
+            )];
         }
         let evaluation = self.without_defaults;
         let instance = find_instance(evaluation, id, address);
@@ -140,7 +143,7 @@ impl Planner<'_> {
         if let Some(name) = name.to_visible_text() {
             return vec![(SuccessorName::Known(name), None)];
         }
-        let unknown = self.unknown_name(&instance, (resource, &argument));
+        let unknown = unknown_name(self.evaluations, &instance, (resource, &argument));
         let likely = self.evaluations.prove(Option::is_some, |evaluation| {
             let instance = find_instance(evaluation, id, address);
             evaluation.argument(&instance, &argument).to_visible_text()
@@ -183,72 +186,77 @@ impl Planner<'_> {
         }
         names
     }
+}
 
-    /// A module that is outdated may create any object, and so may an unread one without rows. An
-    /// unread module with rows may create objects of their types.
-    pub(super) fn successors_in_unread_modules(&self, types: &BTreeSet<&str>) -> Vec<Successor> {
-        let mut doubts = FxHashMap::default();
-        let mut applied = None;
-        for (id, node) in self.tree.nodes().iter_enumerated() {
-            if node.is_outdated {
-                for resource_type in types {
-                    let doubt = || Doubt::for_outdated_module(self.stack, id);
+/// A module that is outdated may create any object, and so may an unread one without rows. An
+/// unread module with rows may create objects of their types.
+pub(super) fn successors_in_unread_modules(
+    evaluations: &Evaluations,
+    types: &BTreeSet<&str>,
+) -> Vec<Successor> {
+    let mut doubts = FxHashMap::default();
+    let mut applied = None;
+    for (id, node) in evaluations.tree.nodes().iter_enumerated() {
+        if node.is_outdated {
+            for resource_type in types {
+                let doubt = || Doubt::for_outdated_module(evaluations.stack, id);
+                doubts.entry(resource_type).or_insert_with(doubt);
+            }
+        }
+        for call in unread_calls(evaluations, id) {
+            let applied = applied.get_or_insert_with(|| types_in_unread_modules(evaluations));
+            let recorded = applied.get(&(id, call));
+            for resource_type in types {
+                if recorded.is_none_or(|recorded| recorded.contains(resource_type)) {
+                    let doubt = || Doubt::for_unread_call(evaluations.stack, id, call);
                     doubts.entry(resource_type).or_insert_with(doubt);
                 }
             }
-            for call in self.unread_calls(id) {
-                let applied = applied.get_or_insert_with(|| self.types_in_unread_modules());
-                let recorded = applied.get(&(id, call));
-                for resource_type in types {
-                    if recorded.is_none_or(|recorded| recorded.contains(resource_type)) {
-                        let doubt = || Doubt::for_unread_call(self.stack, id, call);
-                        doubts.entry(resource_type).or_insert_with(doubt);
-                    }
-                }
-            }
         }
-        let successors = types.iter().filter_map(|resource_type| {
-            Some(Successor {
-                resource_type: (*resource_type).into(),
-                address: None,
-                name: SuccessorName::any(),
-                doubt: Some(doubts.remove(resource_type)?),
-            })
-        });
-        successors.collect()
     }
+    let successors = types.iter().filter_map(|resource_type| {
+        Some(Successor {
+            resource_type: (*resource_type).into(),
+            address: None,
+            name: SuccessorName::any(),
+            doubt: Some(doubts.remove(resource_type)?),
+        })
+    });
+    successors.collect()
+}
 
-    /// The calls in a module that may have instances, and whose modules were not read.
-    fn unread_calls(&self, node: NodeId) -> impl Iterator<Item = &str> {
-        let evaluation = self.without_defaults;
-        let calls = self.tree.nodes()[node].module.calls.iter();
-        let unread = calls.filter(move |(name, call)| {
-            self.tree.child(node, name).is_none()
-                && !matches!(
-                    evaluation.block_instances(evaluation.any_instance(node), call),
-                    BlockInstances::Known(known) if known.all.is_empty()
-                )
-        });
-        unread.map(|(name, _)| name)
-    }
+/// The calls in a module that may have instances, and whose modules were not read.
+fn unread_calls<'a>(evaluations: &Evaluations<'a>, node: NodeId) -> impl Iterator<Item = &'a str> {
+    let evaluation = evaluations.without_defaults;
+    let calls = evaluations.tree.nodes()[node].module.calls.iter();
+    let unread = calls.filter(move |(name, call)| {
+        evaluations.tree.child(node, name).is_none()
+            && !matches!(
+                evaluation.block_instances(evaluation.any_instance(node), call),
+                BlockInstances::Known(known) if known.all.is_empty()
+            )
+    });
+    unread.map(|(name, _)| name)
+}
 
-    /// The recorded types below each call whose module was not read.
-    fn types_in_unread_modules(&self) -> FxHashMap<(NodeId, &str), BTreeSet<&str>> {
-        let mut types: FxHashMap<_, BTreeSet<&str>> = FxHashMap::default();
-        for RecordedRow { row, .. } in self.stack.records() {
-            let mut node = NodeId::ROOT;
-            for (call, _) in row.address.module.steps() {
-                let Some(child) = self.tree.child(node, call) else {
-                    let of_call = types.entry((node, &**call)).or_default();
-                    let is_managed = row.address.mode == Mode::Managed;
-                    of_call.extend(is_managed.then_some(&*row.address.resource_type));
-                    break;
-                };
-                node = child;
-            }
+/// The recorded types below each call whose module was not read.
+fn types_in_unread_modules<'a>(
+    evaluations: &Evaluations<'a>,
+) -> FxHashMap<(NodeId, &'a str), BTreeSet<&'a str>> {
+    let mut types: FxHashMap<_, BTreeSet<&str>> = FxHashMap::default();
+    for RecordedRow { row, .. } in evaluations.stack.records() {
+        let mut node = NodeId::ROOT;
+        for (call, _) in row.address.module.steps() {
+            let Some(child) = evaluations.tree.child(node, call) else {
+                let of_call = types.entry((node, &**call)).or_default();
+                let is_managed = row.address.mode == Mode::Managed;
+                of_call.extend(is_managed.then_some(&*row.address.resource_type));
+                break;
+            };
+            node = child;
         }
-        types
     }
+    types
 }
 
 fn find_instance<'a>(

@@ -7,93 +7,100 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::{BlockInstance, SourceAttribute};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, SourceAttribute};
 use crate::engine::plan::model::{Stack, UnknownId};
 use crate::engine::plan::outputs::OutputSource;
 use crate::identity::{Address, Mode};
 use crate::language::eval::{TextPattern, Type};
 
-use super::Planner;
 use super::id_arguments::names_with_possible_ids;
 use super::new_reads::{find_instance, find_name_argument};
 
-impl Planner<'_> {
-    pub(crate) fn find_unknown_ids(&self, stack: &Stack) -> Vec<UnknownId> {
-        let (evaluation, mut found) = (self.evaluation, Vec::new());
-        for (address, block) in &stack.unnamed_reads {
-            if let Some(instance) = find_instance(evaluation, address, block.find(stack))
-                && let Some((argument, _)) = find_name_argument(evaluation, address, &instance)
-            {
-                found.extend(self.find_unknown_id(address, &instance, &argument));
-            }
-        }
-        // A real plan has the values of its resources.
-        if stack.plan.is_some() {
-            return found;
-        }
-        let recorded = stack.rows.iter().take(stack.record_count());
-        let recorded = FxHashSet::from_iter(recorded.map(|row| row.planned_address()));
-        let with_rows = stack
-            .arriving_rows()
-            .filter_map(|row| stack.rows[row].resource_id);
-        for block in BTreeSet::from_iter(with_rows.chain(stack.unidentified_blocks())) {
-            let names = names_with_possible_ids(self.resource(block));
-            for (address, _) in self.instances(block).0 {
-                if !recorded.contains(&address)
-                    && let Some(instance) = evaluation.resource_at(&address)
-                {
-                    found.extend(
-                        names
-                            .iter()
-                            .filter_map(|name| self.find_unknown_id(&address, &instance, name)),
-                    );
-                }
-            }
-        }
-        found
-    }
-
-    fn find_unknown_id(
-        &self,
-        address: &Address,
-        instance: &BlockInstance,
-        argument: &str,
-    ) -> Option<UnknownId> {
-        let value = self.evaluation.argument_or_blocks(instance, argument);
-        if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
-            return None;
-        }
-        let sources = self.evaluation.find_sources(instance, argument).attributes;
-        if !value.all_marks().has_unknown_input()
-            && !sources.iter().any(|source| self.may_give_any_id(source))
+pub(in crate::engine::plan) fn find_unknown_ids(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> Vec<UnknownId> {
+    let (evaluation, mut found) = (evaluations.with_defaults, Vec::new());
+    for (address, block) in &stack.unnamed_reads {
+        if let Some(instance) = find_instance(evaluation, address, block.find(stack))
+            && let Some((argument, _)) = find_name_argument(evaluation, address, &instance)
         {
-            return None;
+            found.extend(find_unknown_id(evaluations, address, &instance, &argument));
         }
-        // A document can have the id anywhere.
-        let pattern = self
-            .evaluation
-            .argument_pattern(instance, argument)
-            .filter(|text| !text.contains('{'));
-        let keyword = instance.block.base().block().keyword;
-        let argument = format!(
-            "{keyword}.{}.{}.{argument}",
-            address.resource_type, address.name
-        );
-        Some(UnknownId {
-            address: address.clone(),
-            argument: argument.trim_start_matches("resource.").to_owned(),
-            pattern: pattern.unwrap_or_else(TextPattern::unknown),
-        })
     }
+    // A real plan has the values of its resources.
+    if stack.plan.is_some() {
+        return found;
+    }
+    let recorded = stack.rows.iter().take(stack.record_count());
+    let recorded = FxHashSet::from_iter(recorded.map(|row| row.planned_address()));
+    let with_rows = stack
+        .arriving_rows()
+        .filter_map(|row| stack.rows[row].resource_id);
+    for block in BTreeSet::from_iter(with_rows.chain(stack.unidentified_blocks())) {
+        let names = names_with_possible_ids(evaluations.resource(block));
+        for (address, _) in evaluations.instances(block).0 {
+            if !recorded.contains(&address)
+                && let Some(instance) = evaluation.resource_at(&address)
+            {
+                found.extend(
+                    names
+                        .iter()
+                        .filter_map(|name| find_unknown_id(evaluations, &address, &instance, name)),
+                );
+            }
+        }
+    }
+    found
+}
 
-    /// Whether it is the content of a parameter, a secret or the like. The object that a data source
-    /// names, and an output, have their own comparisons.
-    fn may_give_any_id(&self, source: &SourceAttribute) -> bool {
-        let Some(block) = self.find_resource(&source.address) else {
-            return false;
-        };
-        source.address.mode == Mode::Data
-            && !source.names_object()
-            && OutputSource::from_block(self.resource(block)).is_none()
+fn find_unknown_id(
+    evaluations: &Evaluations,
+    address: &Address,
+    instance: &BlockInstance,
+    argument: &str,
+) -> Option<UnknownId> {
+    let value = evaluations
+        .with_defaults
+        .argument_or_blocks(instance, argument);
+    if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
+        return None;
     }
+    let sources = evaluations
+        .with_defaults
+        .find_sources(instance, argument)
+        .attributes;
+    if !value.all_marks().has_unknown_input()
+        && !sources
+            .iter()
+            .any(|source| may_give_any_id(evaluations, source))
+    {
+        return None;
+    }
+    // A document can have the id anywhere.
+    let pattern = evaluations
+        .with_defaults
+        .argument_pattern(instance, argument)
+        .filter(|text| !text.contains('{'));
+    let keyword = instance.block.base().block().keyword;
+    let argument = format!(
+        "{keyword}.{}.{}.{argument}",
+        address.resource_type, address.name
+    );
+    Some(UnknownId {
+        address: address.clone(),
+        argument: argument.trim_start_matches("resource.").to_owned(),
+        pattern: pattern.unwrap_or_else(TextPattern::unknown),
+    })
+}
+
+/// Whether it is the content of a parameter, a secret or the like. The object that a data source
+/// names, and an output, have their own comparisons.
+fn may_give_any_id(evaluations: &Evaluations, source: &SourceAttribute) -> bool {
+    let Some(block) = evaluations.find_resource(&source.address) else {
+        return false;
+    };
+    source.address.mode == Mode::Data
+        && !source.names_object()
+        && OutputSource::from_block(evaluations.resource(block)).is_none()
 }

@@ -2,12 +2,20 @@
 
 use std::sync::Arc;
 
+use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{
     Action, Arrival, Doubt, ImportRisks, Mismatch, MoveEvidence, MovedObject, OverlapUse,
     PendingImport, PlacementMatch, Stack, overlap_uses_of_row,
 };
 use crate::engine::plan::move_signs::MoveSign;
-use crate::engine::plan::planner::Planner;
+use crate::engine::plan::planner::ids::{on_conflict, own_placement};
+use crate::engine::plan::planner::import_risks::find_import_risks;
+use crate::engine::plan::planner::imported_objects::{
+    explain_regenerated_name, explain_replacement,
+};
+use crate::engine::plan::planner::imports::passes_providers;
+use crate::engine::plan::planner::likeness::compare_arguments;
+use crate::engine::plan::planner::moved_objects::loss::find_loss;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
 use crate::identity::replacement::ArgumentChange;
 use crate::identity::stand_in::has_stand_in;
@@ -28,7 +36,7 @@ impl MoveSearch<'_, '_, '_> {
         address: &Address,
         sign: Option<MoveSign>,
     ) -> Option<MovedObject> {
-        let (planner, recorded) = (self.new_planner, &self.old.record(row)?.row);
+        let (evaluations, recorded) = (self.new_evaluations, &self.old.record(row)?.row);
         let new_row = self.free.get(address).copied().flatten();
         let placement @ [scope, _] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
@@ -40,7 +48,7 @@ impl MoveSearch<'_, '_, '_> {
         {
             return None;
         }
-        let new_block = planner.find_resource(address);
+        let new_block = evaluations.find_resource(address);
         let mut doubt = None;
         let mut evidence = match sign {
             Some(MoveSign::Id(_)) => MoveEvidence::Id,
@@ -49,7 +57,7 @@ impl MoveSearch<'_, '_, '_> {
             _ if is_name_open => MoveEvidence::Address,
             _ if self.has_other_keys(row, new_row) => return None,
             Some(MoveSign::Name(_) | MoveSign::Block(_) | MoveSign::Type(_)) | None => {
-                let likeness = planner.compare_arguments(recorded, address)?;
+                let likeness = compare_arguments(evaluations, recorded, address)?;
                 if likeness.has_unknown_name {
                     doubt = Some(Doubt::UnknownName(address.to_string().into()));
                 }
@@ -91,7 +99,7 @@ impl MoveSearch<'_, '_, '_> {
             arrival: self.find_arrival(recorded, address),
             evidence,
             placement,
-            import_id: self.new_planner.find_import_id(recorded, address),
+            import_id: find_import_id(self.new_evaluations, recorded, address),
             doubt: None,
             mismatch: None,
             risks: ImportRisks::default(),
@@ -101,19 +109,19 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Adds the results that do not decide whether a row and a resource are a pair.
     pub(super) fn add_harm(&self, mut object: MovedObject) -> MovedObject {
-        let (planner, address) = (self.new_planner, &object.new_address);
-        object.loss = planner.find_loss(address);
+        let (evaluations, address) = (self.new_evaluations, &object.new_address);
+        object.loss = find_loss(evaluations, address);
         object.risks = match self.new.imports.by_address.get(address) {
             Some(import) if self.new.plan.is_some() => import.risks.clone(),
             _ => {
                 let record = self.old.record(object.old_row);
-                planner.find_import_risks(address, record.map(|it| &it.row))
+                find_import_risks(evaluations, address, record.map(|it| &it.row))
             }
         };
         if object.arrival == Arrival::Imported
             && self.new.plan.is_none()
             && let Some(record) = self.old.record(object.old_row)
-            && let Some(path) = planner.find_replacing_argument(&record.row, address)
+            && let Some(path) = find_replacing_argument(evaluations, &record.row, address)
         {
             object.arrival = Arrival::Replaced(format!("{path} changes"));
             object.mismatch = Some(Mismatch::OtherValues);
@@ -130,7 +138,7 @@ impl MoveSearch<'_, '_, '_> {
         if self.new.awaits_workspace_of(self.old) {
             return true;
         }
-        let Some(id) = self.new_planner.find_resource(address) else {
+        let Some(id) = self.new_evaluations.find_resource(address) else {
             return false;
         };
         let names = ResourceType::find(&address.resource_type).recorded_names(recorded);
@@ -182,7 +190,7 @@ impl MoveSearch<'_, '_, '_> {
         if let Some(realm) = realm
             && !self.new.realms.contains(realm)
         {
-            let mut others = self.new.realms_without_row(self.new_planner.registry);
+            let mut others = self.new.realms_without_row(self.registry);
             if others.all(|(other, _)| other != realm.as_str()) {
                 return true;
             }
@@ -220,19 +228,19 @@ impl MoveSearch<'_, '_, '_> {
         let (old, mismatch) = match recorded.filter(|text| !has_stand_in(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
             // The old block is gone, and has probably set the same value.
-            None if self.new_planner.own_placement(address, part).is_some()
+            None if own_placement(self.new_evaluations, address, part).is_some()
                 && part == PlacementPart::Account =>
             {
                 return PlacementMatch::Unknown;
             }
             None => {
                 let usual = self
-                    .old_planner
-                    .and_then(|it| it.find_placement(&row.address, part));
+                    .old_evaluations
+                    .and_then(|it| find_placement(it, &row.address, part));
                 (usual, PlacementMatch::Unlikely)
             }
         };
-        match old.zip(self.new_planner.find_placement(address, part)) {
+        match old.zip(find_placement(self.new_evaluations, address, part)) {
             Some((old, new)) if old == new => PlacementMatch::Same,
             // A label may stand for any id.
             Some((old, new)) if has_stand_in(&old) == has_stand_in(&new) => mismatch,
@@ -249,9 +257,9 @@ impl MoveSearch<'_, '_, '_> {
             }) => Arrival::Replaced(cause.clone()),
             Some(_) if self.new.plan.is_some() => Arrival::Imported,
             Some(_) => {
-                let planner = self.new_planner;
-                let cause = planner.explain_replacement(recorded, address).or_else(|| {
-                    planner.explain_regenerated_name(recorded, address, &self.regenerated)
+                let evaluations = self.new_evaluations;
+                let cause = explain_replacement(evaluations, recorded, address).or_else(|| {
+                    explain_regenerated_name(evaluations, recorded, address, &self.regenerated)
                 });
                 cause.map_or(Arrival::Imported, Arrival::Replaced)
             }
@@ -261,7 +269,7 @@ impl MoveSearch<'_, '_, '_> {
             None => {
                 let new_row = self.free.get(address).copied().flatten();
                 let of_row = new_row.and_then(|row| find_conflict(self.new, row));
-                Arrival::Created(of_row.or_else(|| self.new_planner.on_conflict(address)))
+                Arrival::Created(of_row.or_else(|| on_conflict(self.new_evaluations, address)))
             }
         }
     }
@@ -290,81 +298,79 @@ fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
     })
 }
 
-impl Planner<'_> {
-    /// The account or the region of a resource, or the label of its scope. Without a block, the
-    /// default configuration of its provider counts, unless a module call passes another.
-    fn find_placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
-        if let Some(own) = self.own_placement(address, part) {
-            return Some(own);
-        }
-        if self.find_resource(address).is_none() && self.passes_providers(address) {
-            return None;
-        }
-        self.evaluations.prove(Option::is_some, |evaluation| {
-            let provider = evaluation.provider_at(address)?;
-            match evaluation.placement(&provider, part) {
-                None if part == PlacementPart::Account => {
-                    evaluation.label(&provider, &address.resource_type)
-                }
-                placement => placement,
+/// The account or the region of a resource, or the label of its scope. Without a block, the
+/// default configuration of its provider counts, unless a module call passes another.
+fn find_placement(
+    evaluations: &Evaluations,
+    address: &Address,
+    part: PlacementPart,
+) -> Option<Arc<str>> {
+    if let Some(own) = own_placement(evaluations, address, part) {
+        return Some(own);
+    }
+    if evaluations.find_resource(address).is_none() && passes_providers(evaluations, address) {
+        return None;
+    }
+    evaluations.prove(Option::is_some, |evaluation| {
+        let provider = evaluation.provider_at(address)?;
+        match evaluation.placement(&provider, part) {
+            None if part == PlacementPart::Account => {
+                evaluation.label(&provider, &address.resource_type)
             }
-        })
-    }
-
-    /// An argument that the table of replacements shows as changed, against the old state.
-    fn find_replacing_argument(&self, row: &StateRow, address: &Address) -> Option<&'static str> {
-        let resource = self.without_defaults.resource_at(address)?;
-        let mut compared = self.without_defaults.compare_arguments(&resource, row);
-        Some(
-            compared
-                .find(|it| it.change == ArgumentChange::Replaces)?
-                .path,
-        )
-    }
-
-    fn find_import_id(&self, row: &StateRow, address: &Address) -> Result<String, ImportRefusal> {
-        let (evaluation, block) = (
-            self.without_defaults,
-            self.without_defaults.resource_at(address),
-        );
-        let id = row.import_id_for_block(&|path| {
-            let (name, rest) = split_path(path);
-            let value = block
-                .as_ref()
-                .map(|it| evaluation.argument_or_blocks(it, name));
-            value.map_or_else(unknown, |value| at_path(&value, rest))
-        })?;
-        let rules = ProviderRules::for_type(&address.resource_type);
-        if let Some(version) = ImportEffects::find(&address.resource_type).and_then(|it| it.since)
-            && self.stack.needs_provider_older_than(rules, version)
-        {
-            return Err(ImportRefusal::OldProvider(version));
+            placement => placement,
         }
-        Ok(match self.find_import_region(address) {
-            Some(region) => format!("{id}@{region}"),
-            None => id,
-        })
-    }
+    })
+}
 
-    /// The region that the import id of a block must name, because its provider has another one.
-    fn find_import_region(&self, address: &Address) -> Option<Arc<str>> {
-        let region = self.own_placement(address, PlacementPart::Region)?;
-        let provider = self.without_defaults.provider_at(address)?;
-        let is_usual = provider.configured.get(PlacementPart::Region) == Some(&region);
-        (provider.rules.behavior.imports_with_region() && !is_usual).then_some(region)
-    }
+/// An argument that the table of replacements shows as changed, against the old state.
+fn find_replacing_argument(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Option<&'static str> {
+    let resource = evaluations.without_defaults.resource_at(address)?;
+    let mut compared = evaluations
+        .without_defaults
+        .compare_arguments(&resource, row);
+    Some(
+        compared
+            .find(|it| it.change == ArgumentChange::Replaces)?
+            .path,
+    )
+}
 
-    /// The account or the region that a block sets in place of that of its provider.
-    pub(in crate::engine::plan::planner) fn own_placement(
-        &self,
-        address: &Address,
-        part: PlacementPart,
-    ) -> Option<Arc<str>> {
-        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
-        let argument = behavior.placement_argument(part)?;
-        let resource = self.evaluation.resource_at(address)?;
-        self.evaluation
-            .argument(&resource, argument)
-            .to_visible_text()
+fn find_import_id(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Result<String, ImportRefusal> {
+    let (evaluation, block) = (
+        evaluations.without_defaults,
+        evaluations.without_defaults.resource_at(address),
+    );
+    let id = row.import_id_for_block(&|path| {
+        let (name, rest) = split_path(path);
+        let value = block
+            .as_ref()
+            .map(|it| evaluation.argument_or_blocks(it, name));
+        value.map_or_else(unknown, |value| at_path(&value, rest))
+    })?;
+    let rules = ProviderRules::for_type(&address.resource_type);
+    if let Some(version) = ImportEffects::find(&address.resource_type).and_then(|it| it.since)
+        && evaluations.stack.needs_provider_older_than(rules, version)
+    {
+        return Err(ImportRefusal::OldProvider(version));
     }
+    Ok(match find_import_region(evaluations, address) {
+        Some(region) => format!("{id}@{region}"),
+        None => id,
+    })
+}
+
+/// The region that the import id of a block must name, because its provider has another one.
+fn find_import_region(evaluations: &Evaluations, address: &Address) -> Option<Arc<str>> {
+    let region = own_placement(evaluations, address, PlacementPart::Region)?;
+    let provider = evaluations.without_defaults.provider_at(address)?;
+    let is_usual = provider.configured.get(PlacementPart::Region) == Some(&region);
+    (provider.rules.behavior.imports_with_region() && !is_usual).then_some(region)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
 use crate::engine::plan::model::{Mismatch, MovedObject, block_labels};
+use crate::engine::plan::planner::moved_objects::loss::find_loss;
 use crate::identity::{Address, InstanceKey};
 use crate::inputs::project::RowId;
 
@@ -81,7 +82,7 @@ impl MoveSearch<'_, '_, '_> {
             };
             if is_ambiguous {
                 // A guess stops the fix, so only a loss is worth it.
-                if self.new_planner.find_loss(&object.new_address).is_none() {
+                if find_loss(self.new_evaluations, &object.new_address).is_none() {
                     continue;
                 }
                 object.mismatch.get_or_insert(Mismatch::EqualBlocks);

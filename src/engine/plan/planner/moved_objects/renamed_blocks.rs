@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use crate::engine::plan::model::{
     BlockLikeness, Mismatch, MoveEvidence, MovedObject, PastedBlock, PlacementMatch,
 };
-use crate::engine::plan::planner::likeness::{Likeness, Pairing, pair};
+use crate::engine::plan::planner::likeness::{Likeness, Pairing, compare_arguments, pair};
+use crate::engine::plan::planner::moved_objects::loss::find_loss;
 use crate::identity::{Address, PlacementPart};
 use crate::inputs::project::RowId;
 
@@ -68,7 +69,7 @@ impl MoveSearch<'_, '_, '_> {
         }
         // The same text gives another object, as beside another `local.prefix`. That is no move to
         // finish, but the user may not expect to lose the data.
-        if likeness != BlockLikeness::Same || self.new_planner.find_loss(address).is_none() {
+        if likeness != BlockLikeness::Same || find_loss(self.new_evaluations, address).is_none() {
             return None;
         }
         let recorded = &self.old.record(row)?.row;
@@ -130,7 +131,7 @@ impl MoveSearch<'_, '_, '_> {
         for (rows, free) in by_type.values() {
             let pairings = pair(rows, free, |row, address| {
                 let recorded = &self.old.record(*row)?.row;
-                let likeness = self.new_planner.compare_arguments(recorded, address);
+                let likeness = compare_arguments(self.new_evaluations, recorded, address);
                 likeness.filter(|it| is_enough(it) && self.compare(*row, address, None).is_some())
             });
             for (row, pairing) in rows.iter().zip(pairings) {

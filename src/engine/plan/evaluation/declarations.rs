@@ -2,27 +2,27 @@
 
 use std::rc::Rc;
 
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, InstanceId};
+use crate::engine::plan::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId, InstancePaths,
+};
 use crate::engine::plan::model::{Action, Doubt, Exclusion, ResolvedRow};
 use crate::engine::plan::moves::recounted_module;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
 use crate::inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
 
-use super::Planner;
-
 /// Facts about a module instance that all its rows need.
 #[derive(Default)]
 pub(super) struct ModuleContext {
     module_node: Option<NodeId>,
-    /// The instance in [`Planner::without_defaults`].
+    /// The instance in [`Evaluations::without_defaults`].
     instance: Option<InstanceId>,
     /// Whether each module call above has the instance.
     calls_have_instance: Vec<Option<bool>>,
 }
 
-impl<'a> Planner<'a> {
-    pub(super) fn find_resource(&self, address: &Address) -> Option<ResourceId> {
+impl<'a> Evaluations<'a> {
+    pub(crate) fn find_resource(&self, address: &Address) -> Option<ResourceId> {
         let node = self.module_context(&address.module).module_node?;
         let module = &self.tree.nodes()[node].module;
         let (resource_type, name) = (&*address.resource_type, &*address.name);
@@ -32,7 +32,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a module call above gained or lost `count`, and it is unknown whether the tool moves
     /// its resources.
-    pub(super) fn may_move_with_module(&self, address: &Address) -> bool {
+    pub(crate) fn may_move_with_module(&self, address: &Address) -> bool {
         let may_exist = |path: ModulePath| {
             !self
                 .module_context(&path)
@@ -47,8 +47,8 @@ impl<'a> Planner<'a> {
                 .is_none()
     }
 
-    /// The instance at an address in [`Planner::without_defaults`].
-    pub(super) fn instance_without_defaults(
+    /// The instance at an address in [`Evaluations::without_defaults`].
+    pub(crate) fn instance_without_defaults(
         &self,
         address: &Address,
         id: ResourceId,
@@ -61,7 +61,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The argument that excludes an instance that certainly is not declared.
-    pub(super) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
+    pub(crate) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
         let calls = &self.module_context(&address.module).calls_have_instance;
         let instance = self.instance_without_defaults(address, id);
         let Some(instance) = instance.filter(|_| !calls.contains(&Some(false))) else {
@@ -81,14 +81,14 @@ impl<'a> Planner<'a> {
     }
 
     /// The cause to name if blocks may be missing.
-    pub(super) fn missing_files(&self) -> MissingFiles {
+    pub(crate) fn missing_files(&self) -> MissingFiles {
         let root = self.tree.root_module();
         root.missing_files.unwrap_or(MissingFiles::Unreadable)
     }
 
     /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is
     /// gone.
-    pub(super) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
+    pub(crate) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
         let address = row.planned_address();
         let is_read = match row.resource_id {
             Some(id) if self.tree.nodes()[id.module_node].is_outdated => false,
@@ -102,7 +102,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The reason why the modules of an address were not read completely.
-    pub(super) fn explain_unread_files(&self, address: &Address) -> Doubt {
+    pub(crate) fn explain_unread_files(&self, address: &Address) -> Doubt {
         if let Some(doubt) = self.stack.explain_unread_module(address) {
             return doubt;
         }
@@ -121,7 +121,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The doubt about a block with a syntax error.
-    pub(super) fn explain_broken_block(&self, id: ResourceId) -> Doubt {
+    pub(crate) fn explain_broken_block(&self, id: ResourceId) -> Doubt {
         let file = &self.resource(id).base().file;
         if file.syntax_errors().is_empty() {
             // The error is in an override file.
@@ -132,31 +132,31 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a module call certainly excludes an address. Its module need not be readable.
-    pub(super) fn is_module_excluded(&self, address: &Address) -> bool {
+    pub(crate) fn is_module_excluded(&self, address: &Address) -> bool {
         let calls = &self.module_context(&address.module).calls_have_instance;
         calls.contains(&Some(false)) && !self.may_move_with_module(address)
     }
 
     /// Whether a module instance certainly is declared.
-    pub(super) fn has_module_instance(&self, path: &ModulePath) -> bool {
+    pub(crate) fn has_module_instance(&self, path: &ModulePath) -> bool {
         let calls = &self.module_context(path).calls_have_instance;
         calls.iter().all(|it| *it == Some(true))
     }
 
     /// Whether a new instance counts, although a default may decide whether it exists.
-    pub(super) fn is_certainly_created(&self, address: &Address) -> bool {
-        self.stack.completeness.is_deployed() && self.evaluations.accepts(self.is_declared(address))
+    pub(crate) fn is_certainly_created(&self, address: &Address) -> bool {
+        self.stack.completeness.is_deployed() && self.accepts(self.is_declared(address))
     }
 
     /// Whether an instance certainly is declared.
-    pub(super) fn is_declared(&self, address: &Address) -> bool {
+    pub(crate) fn is_declared(&self, address: &Address) -> bool {
         let resource_id = self.find_resource(address);
         resource_id.and_then(|id| self.instance_presence(address, id)) == Some(true)
     }
 
     /// Whether the block of an address and all module calls above have the instance. `None` if it
     /// is unknown.
-    pub(super) fn instance_presence(
+    pub(crate) fn instance_presence(
         &self,
         address: &Address,
         resource_id: ResourceId,
@@ -179,12 +179,12 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether an instance is declared if all variables keep their defaults.
-    pub(super) fn is_declared_with_defaults(&self, address: &Address, id: ResourceId) -> bool {
+    pub(crate) fn is_declared_with_defaults(&self, address: &Address, id: ResourceId) -> bool {
         self.presence_with_defaults(address, id) == Some(true)
     }
 
     /// Whether the default of a variable turns a recorded resource off.
-    pub(super) fn is_excluded_by_default(&self, row: &ResolvedRow) -> bool {
+    pub(crate) fn is_excluded_by_default(&self, row: &ResolvedRow) -> bool {
         let presence = |id| self.presence_with_defaults(row.planned_address(), id);
         row.change.action == Action::Unknown
             && row.resource_id.and_then(presence) == Some(false)
@@ -194,8 +194,8 @@ impl<'a> Planner<'a> {
                 .is_none()
     }
 
-    pub(super) fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
-        let (evaluation, mut module) = (self.evaluation, InstanceId::ROOT);
+    pub(crate) fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
+        let (evaluation, mut module) = (self.with_defaults, InstanceId::ROOT);
         for step @ (name, key) in address.module.steps() {
             let caller = &self.tree.nodes()[evaluation.module_node(module)].module;
             if !has_instance(evaluation, module, caller.calls.get(name)?, key)? {
@@ -232,7 +232,7 @@ impl<'a> Planner<'a> {
 
     /// Whether an address certainly is not declared. This requires that all its modules were read
     /// completely.
-    pub(super) fn is_undeclared(&self, address: &Address) -> bool {
+    pub(crate) fn is_undeclared(&self, address: &Address) -> bool {
         let steps = address.module.steps();
         for length in 0..=steps.len() {
             let module_path: ModulePath = steps[..length].iter().cloned().collect();
@@ -258,7 +258,7 @@ impl<'a> Planner<'a> {
 }
 
 /// Whether a block has an instance with this key. `None` if it is unknown.
-pub(super) fn has_instance(
+pub(in crate::engine::plan) fn has_instance(
     evaluation: &Evaluation,
     instance: InstanceId,
     block: &MergedBlock,
@@ -270,5 +270,59 @@ pub(super) fn has_instance(
             None => known.all.iter().any(|instance| instance.key().is_none()),
         }),
         BlockInstances::Unknown => None,
+    }
+}
+
+impl<'a> Evaluations<'a> {
+    pub(crate) fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
+        self.stack.resource(resource_id)
+    }
+
+    /// The known instances of a resource block, and whether these are all.
+    pub(crate) fn instances(&self, id: ResourceId) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
+        self.instances_in(
+            self.resource(id),
+            &self.with_defaults.module_instances(id.module_node),
+        )
+    }
+
+    pub(crate) fn instances_in(
+        &self,
+        block: &'a MergedBlock,
+        modules: &Option<InstancePaths>,
+    ) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
+        let (mut instances, mut are_all_known) = (Vec::new(), modules.is_some());
+        let Some((mode, resource_type, name)) = block.base().resource_or_ephemeral() else {
+            return (instances, are_all_known);
+        };
+        for &(module_instance, ref path) in modules.iter().flatten() {
+            let BlockInstances::Known(known) =
+                self.with_defaults.block_instances(module_instance, block)
+            else {
+                are_all_known = false;
+                if self.with_defaults.lacks_room_for_instances() {
+                    break;
+                }
+                continue;
+            };
+            instances.extend(known.all.iter().cloned().map(|repetition| {
+                let address = Address {
+                    module: path.clone(),
+                    mode,
+                    resource_type: resource_type.into(),
+                    name: name.into(),
+                    key: repetition.key().cloned(),
+                };
+                (
+                    address,
+                    BlockInstance {
+                        block,
+                        module_instance,
+                        repetition,
+                    },
+                )
+            }));
+        }
+        (instances, are_all_known)
     }
 }
