@@ -20,6 +20,9 @@ use super::{MAX_ACTIVE_STACKS, Snapshot};
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
+/// The sorted ids of other objects in the arguments of a stack.
+type ConfiguredIds = Box<[IdHash]>;
+
 /// The stacks that have each of some lost ids in an argument. One search of all stacks serves any
 /// number of losses.
 #[derive(Default)]
@@ -78,14 +81,14 @@ impl Snapshot {
     pub(crate) fn known_configured_losses(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
         let stacks = stacks.iter().filter_map(|id| self.stacks.get_lazy(*id));
         let ids = stacks
-            .flat_map(|stack| stack.answers.configured_ids.get())
+            .flat_map(|stack| stack.answers.get::<ConfiguredIds>())
             .flatten();
         Vec::from_iter(ids.flat_map(|id| self.claims.loss_keys_of_id(*id)))
     }
 
     /// Like [`Self::configured_ids`], but evaluates no stack whose texts lack all wanted ids.
     fn wanted_ids(&self, stack: &LazyStack, wanted: &WantedIds) -> Vec<IdHash> {
-        let is_evaluated = stack.answers.configured_ids.get().is_some();
+        let is_evaluated = stack.answers.get::<ConfiguredIds>().is_some();
         if !is_evaluated && !self.possible_ids(stack).contains_any(wanted) {
             return Vec::new();
         }
@@ -106,7 +109,9 @@ impl Snapshot {
             stack.drop_inactive_bodies();
             ids.into()
         };
-        (stack.answers.configured_ids).get_or_init(|| self.query("configured ids", stack, find))
+        stack
+            .answers
+            .get_or_init::<ConfiguredIds>(|| self.query("configured ids", stack, find))
     }
 
     /// It needs no plan, and only skips work.
@@ -116,7 +121,9 @@ impl Snapshot {
             stack.drop_inactive_bodies();
             ids
         };
-        (stack.answers.possible_ids).get_or_init(|| self.query("possible ids", stack, find))
+        stack
+            .answers
+            .get_or_init(|| self.query("possible ids", stack, find))
     }
 
     /// The unknown arguments by which a stack may start to use an object that another stack removes.
@@ -141,8 +148,9 @@ impl Snapshot {
             return Vec::new();
         }
         let find = || rows::unknown_ids(stack.force());
-        let all =
-            (stack.answers.unknown_ids).get_or_init(|| self.query("unknown ids", stack, find));
+        let all = stack
+            .answers
+            .get_or_init(|| self.query("unknown ids", stack, find));
         Vec::from_iter(all.iter().filter(|unknown| {
             losses
                 .iter()

@@ -10,7 +10,9 @@ use dashmap::DashMap;
 
 use crate::base::cache::{Cache, Digest};
 use crate::engine::claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
-use crate::engine::plan::{NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
+use crate::engine::plan::{
+    NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
+};
 use crate::inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
 
 use super::{Snapshot, SnapshotDiff};
@@ -164,7 +166,7 @@ impl Snapshot {
                 );
                 Some((
                     state.clone(),
-                    NextOutputs::new(self.stacks.lazy(owner), self.output_changes(owner), &names),
+                    NextOutputs::new(&self.stacks[owner], self.output_changes(owner), &names),
                 ))
             });
         let rehearsal = Rehearsal {
@@ -175,7 +177,8 @@ impl Snapshot {
                 .addresses()
                 .any(|it| !self.claims.states.readers(it).is_empty()),
         };
-        self.stacks.lazy(reader).rehearse(rehearsal)
+        let reader = self.stacks.lazy(reader);
+        rehearsal.perform(reader, &reader.answers)
     }
 
     /// An edited owner may be applied already, and an edited reader needs no change of its owner to
@@ -266,10 +269,9 @@ impl Snapshot {
 
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
-        let compute = || stack.predict_output_changes();
+        let compute = || predict_output_changes(stack.force());
         stack
             .answers
-            .output_changes
             .get_or_init(|| self.query("outputs", stack, compute))
     }
 

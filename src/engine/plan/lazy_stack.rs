@@ -3,17 +3,14 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
-
 use crate::base::cache::Digest;
-use crate::identity::{IdHash, IdentityRegistry};
+use crate::identity::IdentityRegistry;
 use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, Toolchain};
 
 use super::evaluation::Evaluation;
-use super::model::{DataFiles, ProviderLogin, ScopeKey, Stack, StackContext, UnknownId};
+use super::model::{Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext};
 use super::outline::StackOutline;
-use super::outputs::{OutputChanges, PlannedOutputs, ReadVerdicts, Rehearsal};
 use super::planner::plan_in_context;
 use super::possible_ids::{find_possible_ids, find_written_ids};
 
@@ -28,26 +25,12 @@ pub(crate) struct LazyStack {
     /// The number of read paths that the digest covers.
     digested_paths: usize,
     planning: Planning,
-    pub(crate) answers: Arc<StackAnswers>,
+    /// The results of slow queries. The cache can have them without a plan.
+    pub(crate) answers: Arc<Answers>,
 }
 
-/// The results of slow queries. Each is set when it is first needed.
-#[derive(Default)]
-pub(crate) struct StackAnswers {
-    pub(crate) possible_ids: OnceLock<PossibleIds>,
-    written_ids: OnceLock<PossibleIds>,
-    logins: OnceLock<Box<[ProviderLogin]>>,
-    /// For the stacks that read its outputs.
-    pub(crate) output_changes: OnceLock<OutputChanges>,
-    /// For the rehearsal of a reader.
-    pub(super) planned_outputs: OnceLock<PlannedOutputs>,
-    /// Most edits of an owner leave the question to its readers as it is.
-    pub(super) last_rehearsal: Mutex<Option<Box<(Rehearsal, ReadVerdicts)>>>,
-    /// The sorted ids of other objects in its arguments. Set when an apply removes one that it may have.
-    pub(crate) configured_ids: OnceLock<Box<[IdHash]>>,
-    /// Set when another stack removes an object.
-    pub(crate) unknown_ids: OnceLock<Vec<UnknownId>>,
-}
+/// The ids that the arguments of a stack may have in any scope.
+struct WrittenIds(PossibleIds);
 
 #[derive(Clone)]
 enum Planning {
@@ -190,7 +173,7 @@ impl LazyStack {
 
     /// How the provider configurations of its root module log in. It needs no plan.
     pub(crate) fn logins(&self) -> &[ProviderLogin] {
-        self.answers.logins.get_or_init(|| {
+        self.answers.get_or_init::<Box<[ProviderLogin]>>(|| {
             let Some(tree) = &self.input.tree else {
                 return Box::default();
             };
@@ -224,8 +207,9 @@ impl LazyStack {
 
     /// The ids that its arguments may have in any scope.
     pub(crate) fn written_ids(&self) -> &PossibleIds {
-        self.answers
-            .written_ids
-            .get_or_init(|| find_written_ids(self))
+        &self
+            .answers
+            .get_or_init(|| WrittenIds(find_written_ids(self)))
+            .0
     }
 }

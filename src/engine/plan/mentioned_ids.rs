@@ -19,7 +19,7 @@ use super::model::{
 
 impl StackIds {
     pub(crate) fn new(stack: &Stack) -> Self {
-        let recorded = stack.recorded_ids.get_or_init(|| read_state(stack));
+        let recorded = stack.state_answers.get_or_init(|| read_state(stack));
         let changes = changes_by_row(stack);
         let mut mentions = Vec::new();
         for &(row, position) in &recorded.foreign_mentions {

@@ -61,7 +61,7 @@ pub(crate) use move_signs::MoveSign;
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{
     NextOutputs, OutputChanges, OutputSource, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
-    find_output_reads_in_block,
+    find_output_reads_in_block, predict_output_changes,
 };
 pub(crate) use planner::plan_stack;
 pub(crate) use possible_states::PossibleState;

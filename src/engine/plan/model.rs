@@ -1,5 +1,6 @@
 //! The data types of a planned stack. They use no other part of `plan`, and evaluate nothing.
 
+mod answers;
 mod argument_content;
 mod change;
 mod configs;
@@ -36,6 +37,7 @@ mod successor;
 mod tags;
 mod unknown_reference;
 
+pub(crate) use answers::Answers;
 pub(crate) use argument_content::{ArgumentContent, SuppliedObject};
 pub use change::{Action, IdentityAfter};
 pub(crate) use change::{Change, ChangeEvidence, PlanEvidence};

@@ -14,6 +14,8 @@ mod tracer;
 
 pub(super) use blocks::find_output_reads;
 pub(crate) use blocks::find_output_reads_in_block;
-pub(crate) use changes::{OutputChanges, PlannedOutputs, ShapeChange};
-pub(crate) use rehearsal::{NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal};
+pub(crate) use changes::{OutputChanges, ShapeChange};
+pub(crate) use rehearsal::{
+    NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
+};
 pub(crate) use sources::OutputSource;

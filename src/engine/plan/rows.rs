@@ -136,7 +136,7 @@ pub(crate) fn literal_edits(
 
 /// The addresses at which the next apply recreates destroyed objects.
 pub(crate) fn new_addresses<'a>(stack: &'a Stack) -> &'a NewAddresses {
-    stack.indexes.new_addresses.get_or_init(|| {
+    stack.answers.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| planner::find_new_addresses(it, stack)).unwrap_or_default()
     })
@@ -185,7 +185,7 @@ pub(crate) fn id_arguments<'a>(stack: &'a Stack, id: IdHash) -> &'a [IdArgument]
 /// The arguments with any id, sorted by id. An id from an output does not
 /// count: the apply that removes the object changes the output too.
 pub(crate) fn all_id_arguments<'a>(stack: &'a Stack) -> &'a [IdArgument] {
-    stack.indexes.id_arguments.get_or_init(|| {
+    stack.answers.get_or_init(|| {
         let stack = &stack.temporary();
         let without_outputs = (!stack.readable_states.is_empty()).then(|| {
             let mut input = stack.input.clone();
@@ -210,7 +210,7 @@ pub(crate) fn future_use<'a>(
     stack: &'a Stack,
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {
-    let uses = stack.indexes.future_uses.get_or_init(|| {
+    let uses = stack.answers.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| planner::find_future_uses(it, stack)).unwrap_or_default()
     });

@@ -28,8 +28,8 @@ impl Stack {
     }
 
     pub(crate) fn searchable_objects(&self) -> &SearchableObjects {
-        let objects = &self.indexes.searchable_objects;
-        objects.get_or_init(|| self.temporary().find_searchable_objects())
+        self.answers
+            .get_or_init(|| self.temporary().find_searchable_objects())
     }
 
     fn find_searchable_objects(&self) -> SearchableObjects {

@@ -12,7 +12,7 @@ use crate::inputs::config::BlockRef;
 use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool, Toolchain};
 use crate::inputs::state::{RecordedRow, RecordedRows};
 
-use super::mentioned_ids::RecordedIds;
+use super::answers::Answers;
 
 /// The inputs of a stack, and the facts that follow from its state and its tool alone.
 #[derive(Clone, Debug)]
@@ -23,8 +23,8 @@ pub struct StackContext {
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
-    /// Set when the facts of a stack with this state are first built.
-    pub(crate) recorded_ids: Arc<OnceLock<RecordedIds>>,
+    /// The results that follow from the state alone, so that an edit leaves them valid.
+    pub(in crate::engine::plan) state_answers: Arc<Answers>,
     /// Read when a result first depends on it, also a result of a copy.
     toolchain: Arc<OnceLock<Toolchain>>,
 }
@@ -60,7 +60,9 @@ impl StackContext {
             state_placement: before
                 .map(|it| it.state_placement.clone())
                 .unwrap_or_default(),
-            recorded_ids: before.map(|it| it.recorded_ids.clone()).unwrap_or_default(),
+            state_answers: before
+                .map(|it| it.state_answers.clone())
+                .unwrap_or_default(),
             input,
             toolchain: Arc::default(),
         }
@@ -73,7 +75,7 @@ impl StackContext {
             input,
             observed_types: Arc::default(),
             state_placement: Arc::default(),
-            recorded_ids: Arc::default(),
+            state_answers: Arc::default(),
             toolchain: Arc::default(),
         }
     }

@@ -9,16 +9,15 @@ use index_vec::IndexVec;
 use crate::identity::{Address, IdentityRegistry, ProviderRules, Realm, TagScheme};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
 use crate::inputs::state::RecordedRow;
-use crate::language::eval::{Location, Value};
+use crate::language::eval::Location;
 
+use super::answers::Answers;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, Footprint};
 use super::gap::{KeyGaps, UnidentifiedInstances};
 use super::imports::PendingImports;
 use super::lookup_name::LookupName;
-use super::mentioned_ids::{FutureUses, IdArgument};
-use super::new_address::NewAddresses;
 use super::new_read::{NewRead, ReadingBlock};
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
@@ -27,7 +26,6 @@ use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
 use super::row::ResolvedRow;
 use super::scopes::{NewName, ShownScope};
-use super::search::SearchableObjects;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
 use super::successor::{Successor, Successors};
@@ -72,7 +70,8 @@ pub struct Stack {
     pub(crate) footprint: Footprint,
     /// The declared rows, sorted by resource.
     rows_by_resource: Box<[RowId]>,
-    pub(in crate::engine::plan) indexes: Arc<LazyIndexes>,
+    /// All copies of a stack share them.
+    pub(in crate::engine::plan) answers: Arc<Answers>,
     /// The strictest spelling that the realm at each location must suit. Built by the first fix.
     pub(crate) realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
     /// Whether an endpoint or a recorded row shows that its objects are in an emulator.
@@ -101,20 +100,8 @@ pub(crate) struct StackPlan {
     pub footprint: Footprint,
 }
 
-/// Each is built by the first search that needs it. All copies of a stack share them.
-#[derive(Default, Debug)]
-pub(in crate::engine::plan) struct LazyIndexes {
-    pub id_arguments: OnceLock<Vec<IdArgument>>,
-    pub future_uses: OnceLock<FutureUses>,
-    pub planned_outputs: OnceLock<Option<Value>>,
-    unplanned_successors: OnceLock<Successors>,
-    pub new_addresses: OnceLock<NewAddresses>,
-    pub searchable_objects: OnceLock<SearchableObjects>,
-    related_removals: OnceLock<RelatedRemovals>,
-    /// The positions in `output_reads`, sorted by name.
-    reads_by_name: OnceLock<Box<[usize]>>,
-    names: OnceLock<SearchIndex>,
-}
+/// The positions in [`Stack::output_reads`], sorted by name.
+struct ReadsByName(Box<[usize]>);
 
 /// The fields of the context and of the input can be used like those of the stack.
 impl Deref for Stack {
@@ -173,7 +160,7 @@ impl Stack {
             possible_reads: plan.possible_reads,
             outputs,
             footprint: plan.footprint,
-            indexes: Arc::default(),
+            answers: Arc::default(),
             realm_schemes: OnceLock::new(),
         }
     }
@@ -199,7 +186,7 @@ impl Stack {
 
     /// Whether both come from one planning, although one of them may be a packed copy.
     pub fn is_same_plan(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.indexes, &other.indexes)
+        Arc::ptr_eq(&self.answers, &other.answers)
     }
 
     /// The number of its rows that are in memory.
@@ -235,8 +222,7 @@ impl Stack {
     }
 
     pub(crate) fn search_index(&self) -> &SearchIndex {
-        self.indexes
-            .names
+        self.answers
             .get_or_init(|| SearchIndex::new(&self.name, &self.temporary().rows))
     }
 
@@ -246,15 +232,16 @@ impl Stack {
 
     /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
-        let index = &self.indexes.unplanned_successors;
-        let unplanned = index.get_or_init(|| self.successors.without_rows(&self.temporary().rows));
+        let unplanned = self
+            .answers
+            .get_or_init(|| self.successors.without_rows(&self.temporary().rows));
         let found = unplanned.find(&LookupName::certain(id)).into_iter();
         found.filter_map(|successor| successor.address.as_ref())
     }
 
     pub(crate) fn related_removals(&self) -> &RelatedRemovals {
-        let index = &self.indexes.related_removals;
-        index.get_or_init(|| RelatedRemovals::new(&self.temporary()))
+        self.answers
+            .get_or_init(|| RelatedRemovals::new(&self.temporary()))
     }
 
     /// The references of this stack to one output of a state.
@@ -264,10 +251,10 @@ impl Stack {
         name: &str,
     ) -> impl Iterator<Item = &OutputRead> {
         let reads = &self.output_reads;
-        let by_name = self.indexes.reads_by_name.get_or_init(|| {
+        let ReadsByName(by_name) = self.answers.get_or_init(|| {
             let mut positions: Box<[usize]> = (0..reads.len()).collect();
             positions.sort_by_key(|at| &reads[*at].name);
-            positions
+            ReadsByName(positions)
         });
         let first = by_name.partition_point(|at| *reads[*at].name < *name);
         (by_name[first..].iter().map(move |at| &reads[*at]))

@@ -12,6 +12,9 @@ use crate::language::syntax::{Expression, ExpressionKind};
 
 use super::changes::{ShapeComparison, to_visible_part};
 
+/// The object with the visible parts of the planned outputs. `None` without a configuration.
+struct VisibleOutputs(Option<Value>);
+
 impl Stack {
     /// Whether the output `new` gets the value that the state has for `old`. `None` if that is unknown:
     /// of a recorded value, only its shape and the resources that it names are kept.
@@ -55,8 +58,8 @@ impl Stack {
     }
 
     fn planned_output(&self, name: &str) -> Option<&Value> {
-        let outputs = self.indexes.planned_outputs.get_or_init(|| {
-            with_evaluations(self, |evaluations| {
+        let VisibleOutputs(outputs) = self.answers.get_or_init(|| {
+            VisibleOutputs(with_evaluations(self, |evaluations| {
                 let objects = StackConfiguration::new(self, &self.rows, evaluations, false);
                 let evaluation = evaluations
                     .with_defaults
@@ -66,7 +69,7 @@ impl Stack {
                     Some(ValueEntry::new(name, value.map_all(&mut to_visible_part)))
                 });
                 Value::object(entries.collect())
-            })
+            }))
         });
         outputs.as_ref()?.entry_value(name)
     }

@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use parking_lot::Mutex;
 
-use crate::engine::plan::LazyStack;
-use crate::engine::plan::model::{Doubt, StackContext};
+use crate::engine::plan::model::{Answers, Doubt, Stack, StackContext};
 use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use crate::language::eval::{Location, Value, ValueEntry};
 
-use super::changes::{OutputChange, OutputChanges, OutputPrediction, ShapeChange};
+use super::changes::{OutputChange, OutputChanges, OutputPrediction, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
@@ -69,16 +69,11 @@ type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
-    pub(crate) fn new(
-        owner: &LazyStack,
-        changes: &OutputChanges,
-        names: &BTreeSet<&ArcStr>,
-    ) -> Self {
-        let (stack, outputs) = (owner.force(), &owner.force().outputs);
-        let planned = owner
+    pub(crate) fn new(owner: &Stack, changes: &OutputChanges, names: &BTreeSet<&ArcStr>) -> Self {
+        let outputs = &owner.outputs;
+        let KeptOutputs(planned) = owner
             .answers
-            .planned_outputs
-            .get_or_init(|| OutputPrediction::new(stack).planned);
+            .get_or_init(|| KeptOutputs(OutputPrediction::new(owner).planned));
         let recorded = |name: &str| {
             let state = &owner.state.as_ref()?.file;
             Some(state.output_shapes.get(name)?.to_value(&state.rows, true))
@@ -133,29 +128,35 @@ impl NextOutputs {
     }
 }
 
-impl LazyStack {
-    /// Keeps the planned outputs if any of them changes, because its readers then need them.
-    pub(crate) fn predict_output_changes(&self) -> OutputChanges {
-        let OutputPrediction { changes, planned } = OutputPrediction::new(self.force());
-        if !changes.changed.is_empty() {
-            self.answers.planned_outputs.get_or_init(|| planned);
-        }
-        changes
-    }
+/// The planned outputs of an owner, for the rehearsals of its readers.
+struct KeptOutputs(PlannedOutputs);
 
-    pub(crate) fn rehearse(&self, rehearsal: Rehearsal) -> ReadVerdicts {
-        if let Some((last, verdicts)) = self.answers.last_rehearsal.lock().as_deref()
-            && *last == rehearsal
+/// Keeps the planned outputs if any of them changes, because its readers then need them.
+pub(crate) fn predict_output_changes(stack: &Stack) -> OutputChanges {
+    let OutputPrediction { changes, planned } = OutputPrediction::new(stack);
+    if !changes.changed.is_empty() {
+        stack.answers.get_or_init(|| KeptOutputs(planned));
+    }
+    changes
+}
+
+/// Most edits of an owner leave the question to its readers as it is.
+type LastRehearsal = Mutex<Option<(Rehearsal, ReadVerdicts)>>;
+
+impl Rehearsal {
+    /// `answers` belong to the reader.
+    pub(crate) fn perform(self, reader: &StackInput, answers: &Answers) -> ReadVerdicts {
+        let last = answers.get_or_init(LastRehearsal::default);
+        if let Some((question, verdicts)) = &*last.lock()
+            && *question == self
         {
             return verdicts.clone();
         }
-        let verdicts = rehearsal.find_verdicts(self);
-        *self.answers.last_rehearsal.lock() = Some(Box::new((rehearsal, verdicts.clone())));
+        let verdicts = self.find_verdicts(reader);
+        *last.lock() = Some((self, verdicts.clone()));
         verdicts
     }
-}
 
-impl Rehearsal {
     /// A pipeline may override the defaults of the reader's variables. They count if the recorded
     /// outputs fit them. Without that evidence, a result that needs them is only a doubt.
     fn find_verdicts(&self, reader: &StackInput) -> ReadVerdicts {
