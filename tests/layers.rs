@@ -55,6 +55,20 @@ const SEPARATE: &[(&str, &str)] = &[
     ("cli", "lsp"),
 ];
 
+/// The folders of `engine/plan`. Each may use those before it, so their imports have no circle.
+const PLAN_FOLDERS: &[&str] = &[
+    "model",
+    "evaluation",
+    "overlaps",
+    "real_plan",
+    "predict",
+    "outputs",
+    "uses",
+    "moves",
+    "causes",
+    "stacks",
+];
+
 /// A file of `src/`.
 struct SourceFile {
     /// Such as `engine/plan/outputs`.
@@ -174,6 +188,31 @@ fn each_layer_uses_only_those_before_it() {
     assert!(errors.is_empty(), "{errors:#?}");
     for layer in LAYERS {
         assert!(files.iter().any(|it| it.is_in(layer)), "{layer} is empty");
+    }
+}
+
+#[test]
+fn each_folder_of_the_plan_answers_a_question_with_those_before_it() {
+    let rank = |path: &str| {
+        let has_path = |folder: &&str| is_in(path, &format!("engine/plan/{folder}"));
+        PLAN_FOLDERS.iter().position(has_path)
+    };
+    for file in source_files() {
+        let module = &file.module;
+        let Some(rest) = module.strip_prefix("engine/plan/") else {
+            continue;
+        };
+        let own = rank(module).unwrap_or_else(|| panic!("{module} is in no folder of the list"));
+        if rest == PLAN_FOLDERS[own] {
+            let first_line = file.text.lines().next().unwrap();
+            assert!(first_line.contains('?'), "{module} names no question");
+        }
+        for item in file.used_items() {
+            // An item of `plan` itself could come from any folder.
+            let is_allowed =
+                !item.starts_with("engine/plan/") || rank(&item).is_some_and(|it| it <= own);
+            assert!(is_allowed, "{module} must not use {item}");
+        }
     }
 }
 

@@ -9,7 +9,8 @@ use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
 use crate::engine::claims::SharedKey;
-use crate::engine::plan::{LazyStack, LostIds, UnknownId, rows};
+use crate::engine::plan::LazyStack;
+use crate::engine::plan::uses::{LostIds, UnknownId, all_id_arguments, unknown_ids};
 use crate::identity::IdHash;
 use crate::inputs::config::{PossibleIds, WantedIds};
 use crate::inputs::project::StackId;
@@ -103,7 +104,7 @@ impl Snapshot {
             return &[];
         }
         let find = || {
-            let arguments = rows::all_id_arguments(stack.force());
+            let arguments = all_id_arguments(stack.force());
             let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
             ids.dedup();
             stack.drop_inactive_bodies();
@@ -147,7 +148,7 @@ impl Snapshot {
         if losses.is_empty() {
             return Vec::new();
         }
-        let find = || rows::unknown_ids(stack.force());
+        let find = || unknown_ids(stack.force());
         let all = stack
             .answers
             .get_or_init(|| self.query("unknown ids", stack, find));

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::engine::claims::{
     ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
 };
-use crate::engine::plan::FutureUse;
+use crate::engine::plan::uses::FutureUse;
 use crate::identity::Mention;
 use crate::inputs::project::{RowId, StackId, StateAddress};
 use crate::inputs::published::{IndexRow, IndexUsage};

@@ -6,7 +6,8 @@ use petgraph::algo::has_path_connecting;
 use petgraph::graphmap::DiGraphMap;
 
 use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
-use crate::engine::plan::rows;
+use crate::engine::plan::argument_values;
+use crate::engine::plan::uses::bound_ids;
 use crate::identity::naming::id_segments;
 use crate::identity::{IdHash, find_ids};
 use crate::inputs::project::StackId;
@@ -89,9 +90,9 @@ impl Snapshot {
         removal.victims.iter().filter_map(|victim| {
             let (user, argument) = (victim.party.row()?, victim.part.as_ref()?);
             let (stack, address) = (self.stack(user), self.planned_address(user));
-            let value = rows::argument_values(stack, [address], argument).next()??;
+            let value = argument_values(stack, [address], argument).next()??;
             let owner = removal.causing_row()?;
-            let hashes = rows::bound_ids(&value, address, argument);
+            let hashes = bound_ids(&value, address, argument);
             let ids = self.claims.facts(owner.stack).managed_ids().map(|it| it.id);
             let bound_ids = ids.filter(|id| !hashes.is_empty() && has_hash(id, &hashes));
             let removed_type = &self.address(owner).resource_type;

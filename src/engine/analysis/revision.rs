@@ -20,11 +20,13 @@ use std::sync::Arc;
 
 use crate::base::files::Overlay;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{LazyStack, MoveSign, PendingImport};
+use crate::engine::plan::moves::MoveSign;
+use crate::engine::plan::{LazyStack, PendingImport};
 use crate::identity::Address;
 use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
+
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedRead, find_orphaned_reads};

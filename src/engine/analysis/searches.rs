@@ -11,8 +11,10 @@ use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
 use crate::engine::claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
-use crate::engine::plan::{
-    Criterion, LazyStack, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
+use crate::engine::plan::LazyStack;
+use crate::engine::plan::uses::{
+    Criterion, ObjectProperties, SearchScope, SearchableObject, find_search, recorded_scope,
+    searchable_objects,
 };
 use crate::identity::Mode;
 use crate::identity::search::{FILTER_BLOCK, SearchType};
@@ -41,7 +43,7 @@ impl Snapshot {
     fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
         let stack = self.stacks.lazy(stack);
         self.query("searched resources", stack, || {
-            let objects = stack.force().searchable_objects();
+            let objects = searchable_objects(stack.force());
             objects.changed_rows.clone()
         })
     }
@@ -60,7 +62,7 @@ impl Snapshot {
             if is_removed && self.row(reader).extras.lookup_name.is_some() {
                 continue;
             }
-            let Some(search) = self.stack(reader).find_search(reader.row) else {
+            let Some(search) = find_search(self.stack(reader), reader.row) else {
                 continue;
             };
             let question = SearchQuestion {
@@ -120,7 +122,7 @@ impl Snapshot {
         if criteria.iter().any(|it| it.is_contradicted_by(&before)) {
             return None;
         }
-        let objects = &stack.searchable_objects().all;
+        let objects = &searchable_objects(stack).all;
         let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
             return Some(None);
         };
@@ -139,7 +141,7 @@ impl Snapshot {
         let record = self.stack(first).record(first.row);
         let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
         let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
-            let mut objects = stack.force().searchable_objects().all.iter();
+            let mut objects = searchable_objects(stack.force()).all.iter();
             objects.any(|object| object.object_type == question.object_type && is_found(object))
         };
         let criteria = || question.criteria.iter();

@@ -6,15 +6,16 @@ use std::sync::Arc;
 
 use imbl::shared_ptr::DefaultSharedPtr;
 use rustc_hash::FxBuildHasher;
-
 use smallvec::SmallVec;
 
 use crate::base::text::{Source, Span};
 use crate::engine::claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
 };
+use crate::engine::plan::predict::{declared_config, planned_outcome};
 use crate::engine::plan::{
-    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
+    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
+    argument_values, instance_count, rule_input,
 };
 use crate::identity::{Address, Identity, IdentityRegistry, Trace};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
@@ -403,7 +404,7 @@ impl Snapshot {
     pub(crate) fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let resource_id = self.resource_id(*at, &block.file, &block.block())?;
-            rows::instance_count(&self.stacks[at.stack], resource_id)
+            instance_count(&self.stacks[at.stack], resource_id)
         };
         self.nodes_of_file(&block.file).iter().map(count).sum()
     }
@@ -455,7 +456,7 @@ impl Snapshot {
     /// The configured value of an argument of a resource. `None` if the resource does not have it.
     pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
         let stack = &self.stacks[stack];
-        rows::argument_values(stack, [address], name).next()?
+        argument_values(stack, [address], name).next()?
     }
 
     /// The identity rules that were applied to a recorded row. `None` for a row that does not exist
@@ -468,19 +469,19 @@ impl Snapshot {
             Some(_) => resource_id.is_some_and(|id| stack.resource(id).base().is_opted_out()),
             None => record.is_ignored_by_comment(),
         };
-        Some(rows::rule_input(&self.registry, record, ignored).trace())
+        Some(rule_input(&self.registry, record, ignored).trace())
     }
 
     /// The identity of a row after the next apply, the reason, and the configuration behind it.
     pub fn planned_outcome(&self, at: RowRef) -> PlannedOutcome {
         let stack = self.stack(at);
-        rows::planned_outcome(stack, &self.registry, at.row)
+        planned_outcome(stack, &self.registry, at.row)
     }
 
     /// The configuration of a resource instance without a row. `None` if no block declares it.
     pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
         let stack = &self.stacks[stack];
-        rows::declared_config(stack, &self.registry, address)
+        declared_config(stack, &self.registry, address)
     }
 
     /// Whether two stacks have the same state.

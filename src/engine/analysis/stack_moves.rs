@@ -11,9 +11,10 @@ use std::hash::Hash;
 use rustc_hash::FxHashMap;
 
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{
-    Arrival, BlockLikeness, LazyStack, MoveEvidence, MoveSign, MovedObject, NewAddress,
-    PastedBlock, PlacementMatch, rows,
+use crate::engine::plan::LazyStack;
+use crate::engine::plan::moves::{
+    Arrival, BlockLikeness, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
+    PlacementMatch, moved_objects, new_addresses,
 };
 use crate::identity::Address;
 use crate::inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
@@ -187,8 +188,8 @@ impl Snapshot {
         pasted: &[PastedBlock],
         are_blocks_new: bool,
     ) -> Vec<MovedObject> {
-        let mut objects = rows::moved_objects(old.force(), new.force(), pasted, &self.registry);
-        let renamed = rows::new_addresses(old.force());
+        let mut objects = moved_objects(old.force(), new.force(), pasted, &self.registry);
+        let renamed = new_addresses(old.force());
         objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
         objects.retain(|it| {
             !self.stays_in_third_stack(

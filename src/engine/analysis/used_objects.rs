@@ -10,7 +10,8 @@ use arcstr::ArcStr;
 use crate::engine::claims::{
     ClaimIndex, Conflict, ConflictSubject, HarmDoubt, RowOrStack, RowRef, Timing, Victim, WeakUse,
 };
-use crate::engine::plan::{Action, Doubt, FutureUse, LostIds, RowMention, rows};
+use crate::engine::plan::uses::{FutureUse, LostIds, RowMention, future_use, id_arguments};
+use crate::engine::plan::{Action, Doubt};
 use crate::identity::{MentionKind, ResourceType};
 
 use super::Snapshot;
@@ -144,7 +145,7 @@ impl Snapshot {
         if new.plan.is_some() || !old.has_same_state(new) {
             return None;
         }
-        let (future, _) = rows::future_use(old.force(), used)?;
+        let (future, _) = future_use(old.force(), used)?;
         Some(future.clone())
     }
 
@@ -153,7 +154,7 @@ impl Snapshot {
         let Some(stack) = self.stacks.get(row.stack) else {
             return self.published_use(row, &used.mention);
         };
-        let (future, location) = rows::future_use(stack, used).cloned().unzip();
+        let (future, location) = future_use(stack, used).cloned().unzip();
         user.location = location.flatten().map(|it| self.written_location(it));
         match (used.action, future) {
             (Action::Create, _) => FutureUse::Stays,
@@ -177,7 +178,7 @@ impl Snapshot {
         stacks.retain(|stack| *stack != owner.stack && claims.compares(owner.stack, *stack));
         for stack in stacks.into_iter().map(|id| &self.stacks[id]) {
             let ids = lost.ids.iter();
-            for argument in ids.flat_map(|id| rows::id_arguments(stack, *id)) {
+            for argument in ids.flat_map(|id| id_arguments(stack, *id)) {
                 let mention = &argument.mention;
                 let record = argument.row.and_then(|row| stack.record(row));
                 let (party, part): (RowOrStack, _) = match argument.row {

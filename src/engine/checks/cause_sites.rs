@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{Conflict, ConflictSubject, RowOrStack, RowRef};
-use crate::engine::plan::Likelihood;
+use crate::engine::plan::causes::{Likelihood, changes_object, find_change_sources};
 use crate::inputs::project::is_editable;
 use crate::language::eval::Location;
 
@@ -58,7 +58,7 @@ impl Finding {
             let rows = self.parties.iter().filter_map(|party| party.row());
             let changing = rows.filter(|row| {
                 let stack = snapshot.stacks.get(row.stack);
-                stack.is_some_and(|stack| stack.changes_object(row.row))
+                stack.is_some_and(|stack| changes_object(stack, row.row))
             });
             self.changing_parties = changing
                 .map(|row| ChangingParty {
@@ -94,7 +94,7 @@ impl Finding {
         let files = |path: &_| snapshot.file(path).cloned();
         // The user has just deleted the block, so no call is to blame.
         let is_deleted = snapshot.deletion_location(row).as_ref() == Some(&self.location);
-        let sources = snapshot.stack(row).find_change_sources(row.row, &files);
+        let sources = find_change_sources(snapshot.stack(row), row.row, &files);
         let sites = sources.into_iter().filter_map(|source| {
             let Location { path, span } = snapshot.written_location(source.location);
             let likelihood = if is_deleted {

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
+use crate::engine::plan::uses::StackIds;
 use crate::engine::plan::{
     Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
-    RowServers, Stack, StackIds, StackOutputs, Successors,
+    RowServers, Stack, StackOutputs, Successors,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::{Action, LookupName, LostIds, RowMention, StackIds};
+use crate::engine::plan::uses::{LostIds, RowMention, StackIds};
+use crate::engine::plan::{Action, LookupName};
 use crate::identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
 use crate::inputs::project::{RowId, StackId};
 

@@ -1,26 +1,29 @@
-//! Evaluates the expressions of one stack: variables, locals, module inputs and outputs, and the
-//! instances of `count` and `for_each`.
+//! What is the value of an expression, and which instances has a block?
 //!
-//! Each value is evaluated once, when it is needed. A value that depends on itself is unknown.
+//! An [`Evaluation`] has the variables, locals, module inputs and outputs of one stack. Each value is
+//! evaluated once, when it is needed. A value that depends on itself is unknown. [`Evaluations`]
+//! decides whether the default of a variable counts.
 
 mod addresses;
 mod blocks;
-mod change_sources;
 mod compared_arguments;
 mod computed;
+mod config_reader;
 mod declarations;
 mod defaults;
 mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
+mod ignored_removals;
 mod inspection;
 mod instances;
-mod literals;
 mod lookups;
 mod manifests;
 mod map_keys;
+mod moved_blocks;
 mod nested_blocks;
 mod object_references;
+mod output_sources;
 mod patterns;
 mod placement;
 mod planned_object;
@@ -30,11 +33,15 @@ mod references;
 mod remote_outputs;
 mod scope;
 mod scopes;
+mod servers;
 mod stack_limits;
+mod stack_values;
 mod stored_paths;
-mod suspects;
+mod tag_mention;
+mod tag_support;
 mod triggers;
 mod unknown_references;
+mod unread_modules;
 mod value_sources;
 
 use std::cell::{Cell, RefCell};
@@ -59,25 +66,35 @@ use blocks::ProviderBlocks;
 use instances::{ModuleInstance, RepetitionKey};
 use manifests::Manifests;
 use placement::PlacementCache;
-use scope::EvaluationScope;
 use stack_limits::StackLimits;
 
 pub(super) use addresses::AddressTime;
 pub(super) use blocks::{BlockInstance, ServingBlock};
-pub(crate) use change_sources::Likelihood;
 pub(super) use compared_arguments::ArgumentReading;
+pub(super) use config_reader::StackConfigReader;
 pub(super) use declarations::has_instance;
 pub(super) use defaults::Evaluations;
+pub(super) use ignored_removals::find_ignored_removal;
 pub(crate) use inspection::{InspectedExpression, InspectedValue};
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
-pub(crate) use literals::LiteralEdit;
+pub(super) use moved_blocks::Moves;
 pub(super) use object_references::LastingObjects;
+pub(crate) use output_sources::OutputSource;
+pub(super) use patterns::named_symbol;
 pub(super) use placement::PlacedProvider;
-
 pub(super) use planned_object::PlannedObject;
 pub(super) use read_files::find_read_files;
 pub(super) use recorded_references::RecordedReferences;
+pub(super) use scope::EvaluationScope;
+pub(super) use servers::find_servers;
+pub(crate) use stack_values::{argument_values, instance_count};
+pub(super) use tag_mention::find_tag_mention;
+pub(super) use tag_support::shows_tags;
+pub(crate) use tag_support::{
+    Evidence, find_support, known_resource_types, missing_support, takes_tags,
+};
+pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_sources::SourceAttribute;
 
 /// A block in a module instance: the instance, the address of the file, and the block.
@@ -91,11 +108,11 @@ fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
 
 /// The evaluator of one stack.
 pub(crate) struct Evaluation<'a> {
-    pub(in crate::engine::plan) tree: &'a ModuleTree,
+    pub(super) tree: &'a ModuleTree,
     /// The values of the root module's variables.
-    pub(in crate::engine::plan) inputs: &'a InputVariables,
+    pub(super) inputs: &'a InputVariables,
     /// Has the Terraform workspace, the tool and the state.
-    pub(in crate::engine::plan) stack: &'a StackContext,
+    pub(super) stack: &'a StackContext,
     placements: PlacementCache,
     /// Shared by the evaluations of a stack, because no value decides them.
     provider_blocks: Rc<ProviderBlocks>,
@@ -129,7 +146,7 @@ pub(crate) struct Evaluation<'a> {
     /// The attributes of the other resources.
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
-    symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
+    pub(super) symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
     data_files: RefCell<DataFiles>,
     manifests: Manifests,
     /// The unknown references so far. `None` if they are not collected.
@@ -151,7 +168,7 @@ pub(crate) struct Evaluation<'a> {
 
 /// A name that is defined in a module.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-enum ModuleSymbol {
+pub(in crate::engine::plan) enum ModuleSymbol {
     Variable(CompactString),
     Local(CompactString),
     Output(CompactString),
@@ -284,7 +301,7 @@ impl<'a> Evaluation<'a> {
         self.evaluate_in(&scope, expression)
     }
 
-    fn evaluate_in(&self, scope: &EvaluationScope, expression: &Expression) -> Value {
+    pub(super) fn evaluate_in(&self, scope: &EvaluationScope, expression: &Expression) -> Value {
         let file = std::ptr::from_ref(scope.file) as usize;
         let key = (scope.instance, file, expression.span);
         if self.active_expressions.borrow().contains(&key) {

@@ -1,7 +1,7 @@
-//! The data types of a planned stack. They use no other part of `plan`, and evaluate nothing.
+//! Which facts does a planned stack have? These types use no other part of `plan`, and evaluate
+//! nothing.
 
 mod answers;
-mod argument_content;
 mod change;
 mod configs;
 mod context;
@@ -12,14 +12,10 @@ mod gap;
 mod ignored_tags;
 mod imports;
 mod lookup_name;
-mod mentioned_ids;
-mod moved_object;
-mod new_address;
 mod new_read;
 mod outcome;
 mod outputs;
 mod overlap_use;
-mod pasted_block;
 mod planned_tags;
 mod possible_read;
 mod reason;
@@ -29,7 +25,6 @@ mod resolved_rows;
 mod row;
 mod row_extras;
 mod scopes;
-mod search;
 mod search_index;
 mod servers;
 mod stack;
@@ -38,7 +33,6 @@ mod tags;
 mod unknown_reference;
 
 pub(crate) use answers::Answers;
-pub(crate) use argument_content::{ArgumentContent, SuppliedObject};
 pub use change::{Action, IdentityAfter};
 pub(crate) use change::{Change, ChangeEvidence, PlanEvidence};
 pub(crate) use configs::{ProviderConfig, ResourceConfig, ServingProvider};
@@ -52,16 +46,11 @@ pub(crate) use gap::{GapReason, IdentityGap, KeyGaps, UnidentifiedInstances};
 pub(crate) use ignored_tags::IgnoredTags;
 pub(crate) use imports::{ImportRisks, PendingImport, PendingImports, UnreadUse};
 pub(crate) use lookup_name::LookupName;
-pub(crate) use mentioned_ids::{FutureUse, LostIds, OwnedIds, RowMention, StackIds, UnknownId};
-pub(super) use mentioned_ids::{FutureUses, IdArgument, RecordedIds};
-pub(crate) use moved_object::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-pub(crate) use new_address::{Move, NewAddress, NewAddresses};
 pub(crate) use new_read::{NewRead, ReadingBlock};
 pub(crate) use outcome::PlannedOutcome;
 pub(crate) use outputs::{OutputRead, ReadTarget, RemoteState, StackOutputs};
 pub(super) use overlap_use::UseDetails;
 pub(crate) use overlap_use::{OverlapUse, overlap_uses_of_row};
-pub(crate) use pasted_block::{BlockLabels, BlockLikeness, PastedBlock, block_labels};
 pub(crate) use planned_tags::may_ignore_tag_changes;
 pub(super) use planned_tags::{PlannedTags, UpdatedObject, has_gantrycd_tag};
 pub(crate) use possible_read::PossibleRead;
@@ -71,11 +60,6 @@ pub(crate) use replacement::{CascadeOrigin, OriginEvent, Replacement, Replacemen
 pub use row::ResolvedRow;
 pub(crate) use row::rule_input;
 pub(crate) use scopes::{KeyScope, NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
-pub(super) use search::SCOPE_PARTS;
-pub(crate) use search::{
-    Criterion, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects,
-    recorded_scope,
-};
 pub(crate) use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub(crate) use servers::RowServers;
 pub use stack::Stack;

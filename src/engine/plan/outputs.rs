@@ -1,21 +1,23 @@
-//! Finds the outputs that a stack reads from other states, and the changes of its own outputs.
+//! Which outputs does a stack read from other states, and how do its own outputs change?
 
+mod addresses;
 mod blocks;
 mod changes;
 mod expressions;
 mod failures;
 mod likeness;
-mod readers;
+mod read_targets;
 mod refusals;
 mod rehearsal;
-mod sources;
+mod remote_states;
 mod trace;
 mod tracer;
 
-pub(super) use blocks::find_output_reads;
+pub(crate) use addresses::with_address_outputs;
 pub(crate) use blocks::find_output_reads_in_block;
 pub(crate) use changes::{OutputChanges, ShapeChange};
+pub(crate) use read_targets::read_targets;
 pub(crate) use rehearsal::{
     NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
 };
-pub(crate) use sources::OutputSource;
+pub(super) use remote_states::plan_remote_states;

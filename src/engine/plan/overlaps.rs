@@ -1,4 +1,4 @@
-//! Finds the slots, lists and parents that the resources of a stack use, now and after the next apply.
+//! Which slots, lists and parents do the resources of a stack use, now and after the next apply?
 
 mod configuration;
 mod new_names;

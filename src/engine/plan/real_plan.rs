@@ -1,4 +1,4 @@
-//! Takes the changes of a stack from a real plan instead of predicting them.
+//! What does a real plan do to each row of a stack? Its changes replace the prediction.
 //!
 //! The configuration still gives the blocks, their ignore comments, and the settings of providers.
 
@@ -6,11 +6,11 @@ mod evidence;
 mod new_objects;
 mod overlap_uses;
 mod placement;
-mod properties;
 mod successors;
 
 use index_vec::IndexVec;
 
+use crate::engine::plan::evaluation::{find_ignored_removal, find_servers};
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
 use crate::inputs::config::BlockRef;
@@ -19,17 +19,15 @@ use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceCh
 use crate::language::eval::{Type, Value, json_to_value};
 
 use super::evaluation::{Evaluation, Evaluations};
-use super::ignored_removals::find_ignored_removal;
 use super::model::{
     Action, Change, ChangeEvidence, Doubt, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
     StackContext, StackOutputs, StackPlan,
 };
 
-use super::servers::find_servers;
 use new_objects::ObjectResolver;
 
 /// The `resource` block of an address, or else its `removed` or `import` block.
-pub(super) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
+pub(in crate::engine::plan) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
 
 /// Whether the reader of plans must keep an argument.
 pub(crate) fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
@@ -51,7 +49,7 @@ impl ChangedObject {
 }
 
 /// All rows of a stack, their overlaps, and the successors of removed objects.
-pub(super) fn resolve_rows(
+pub(in crate::engine::plan) fn resolve_rows(
     stack: &StackContext,
     registry: &IdentityRegistry,
     plan: &SavedPlan,
@@ -137,7 +135,10 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
     }
 }
 
-pub(super) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {
+pub(in crate::engine::plan) fn inputs_of_plan(
+    stack: &StackContext,
+    plan: &SavedPlan,
+) -> InputVariables {
     let mut inputs = (*stack.input_variables).clone();
     inputs.values.extend(
         plan.variables
@@ -148,7 +149,10 @@ pub(super) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVar
 }
 
 /// Replaces the predicted actions on outputs.
-pub(super) fn resolve_outputs(stack: &StackContext, plan: &SavedPlan) -> StackOutputs {
+pub(in crate::engine::plan) fn resolve_outputs(
+    stack: &StackContext,
+    plan: &SavedPlan,
+) -> StackOutputs {
     let mut outputs = StackOutputs::predict(stack);
     // The prior state lacks an output whose block is gone, even if the plan leaves it alone.
     let stored = stack

@@ -6,10 +6,10 @@ use aho_corasick::{AhoCorasick, BuildError};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{IndexSubject, RecordedId, RecordedUse, RowRef};
-use crate::engine::plan::{FutureUse, Stack, rows};
+use crate::engine::plan::Stack;
+use crate::engine::plan::uses::{FutureUse, future_use};
 use crate::identity::{MentionKind, ResourceType, StateRow};
-use crate::inputs::project::StackDefinition;
-use crate::inputs::project::WORKSPACE_FILE;
+use crate::inputs::project::{StackDefinition, WORKSPACE_FILE};
 use crate::inputs::published::{
     IndexKey, IndexUsage, PublishedLifecycle, PublishedObject, RowDetails,
 };
@@ -164,7 +164,7 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<IndexUsage> {
     let Some(used) = recorded.mention else {
         return Some(IndexUsage::OwnsId { id });
     };
-    let future = rows::future_use(stack, used).map(|(future, _)| future);
+    let future = future_use(stack, used).map(|(future, _)| future);
     (future != Some(&FutureUse::Echo)).then(|| IndexUsage::MentionsId {
         id,
         is_permission: used.mention.kind == MentionKind::Permission,

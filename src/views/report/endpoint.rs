@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::scope_fix::format_key;
-use crate::engine::plan::{Endpoint, EndpointProof, ResourceEndpoint, rows};
+use crate::engine::plan::predict::find_endpoint;
+use crate::engine::plan::{Endpoint, EndpointProof, ResourceEndpoint};
 use crate::identity::{Address, EndpointSource, ProviderRules};
 use crate::inputs::project::{StackId, WORKSPACE_FILE};
 
@@ -18,7 +19,7 @@ impl EndpointReport {
     pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
         Some(Self {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
-            found: rows::find_endpoint(&snapshot.stacks[stack], address)?,
+            found: find_endpoint(&snapshot.stacks[stack], address)?,
         })
     }
 

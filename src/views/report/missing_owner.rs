@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{OutputSource, ReadTarget, Stack, UnknownReference, rows};
+use crate::engine::plan::{OutputSource, ReadTarget, Stack, UnknownReference, read_targets};
 use crate::identity::Address;
 use crate::inputs::project::{AddressGap, ResourceId, StateAddress};
 use crate::inputs::terragrunt::Unit;
@@ -33,7 +33,7 @@ impl MissingOwner {
         block: ResourceId,
         address: Option<&Address>,
     ) -> BTreeSet<Self> {
-        let mut targets = rows::read_targets(stack, block);
+        let mut targets = read_targets(stack, block);
         if address.is_some() && targets.iter().any(|(own, _)| own.as_ref() == address) {
             targets.retain(|(own, _)| own.as_ref() == address);
         }

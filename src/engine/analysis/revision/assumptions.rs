@@ -12,7 +12,10 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ObjectKey, RowRef};
-use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row, rows};
+use crate::engine::plan::predict::{
+    assume_rows, deciding_variables, is_default_in_use, is_value_shown,
+};
+use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
 use crate::identity::{
     Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow, find_ids,
 };
@@ -77,7 +80,7 @@ impl OlderSnapshot {
             });
         }
         let old = old.force();
-        let mut resources = rows::assume_rows(old, &self.snapshot.registry, &parts.resources);
+        let mut resources = assume_rows(old, &self.snapshot.registry, &parts.resources);
         resources.retain(|row| !hides_new_id(row, [old, new.force()]));
         let reads = parts.reads.into_iter().map(assume_read);
         let records = resources.into_iter().map(RecordedRow::from).chain(reads);
@@ -162,7 +165,7 @@ impl<'a> ConcernSearch<'a> {
         let mut defaults = BTreeSet::new();
         if is_predicted {
             defaults = find_defaults_in_question(old, new);
-            defaults.retain(|name| rows::is_default_in_use(old, name));
+            defaults.retain(|name| is_default_in_use(old, name));
         }
         for (id, _) in new.records_enumerated() {
             let is_removed = |stack: &Stack| stack.rows[id].change.action.removes_object();
@@ -272,7 +275,7 @@ fn find_assumed_key(older: &Snapshot, object: &OlderObject) -> Option<ObjectKey>
         return Some(object.key.clone());
     }
     let addresses = BTreeSet::from([object.address.clone()]);
-    let row = rows::assume_rows(&older.stacks[object.owner], &older.registry, &addresses).pop()?;
+    let row = assume_rows(&older.stacks[object.owner], &older.registry, &addresses).pop()?;
     let claim = older.registry.claim(&row, false).ok()?;
     Some(ObjectKey::new(object.address, &claim))
 }
@@ -312,9 +315,9 @@ fn find_defaults_in_question(old: &Stack, new: &Stack) -> BTreeSet<Box<str>> {
             || after.replacement_doubt.is_some()
                 && after.replacement_doubt != before.replacement_doubt
     }));
-    let mut names = BTreeSet::from_iter(rows::deciding_variables(new, &doubtful));
+    let mut names = BTreeSet::from_iter(deciding_variables(new, &doubtful));
     // The edited block may tell values apart that gave the same state before.
-    names.retain(|name| rows::is_value_shown(old, name));
+    names.retain(|name| is_value_shown(old, name));
     if let Some((before, after)) = old.module().zip(new.module()) {
         names.extend(find_edited_defaults(before, after).map(Box::from));
     }

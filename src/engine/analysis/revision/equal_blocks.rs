@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::FxHashMap;
 
 use crate::engine::analysis::stack_moves::MAX_STACKS_PER_SIGN;
-use crate::engine::plan::{BlockLabels, BlockLikeness, PastedBlock};
+use crate::engine::plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
 use crate::identity::{Address, Mode, ResourceType};
 use crate::inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
 use crate::inputs::project::{ModuleTree, NodeId, StackId, is_editable};

@@ -1,6 +1,6 @@
 //! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
 
-use crate::engine::plan::{BlockLikeness, rows};
+use crate::engine::plan::moves::{BlockLikeness, resources_lacking_import};
 use crate::identity::{Address, ResourceType};
 use crate::inputs::project::StackId;
 
@@ -36,7 +36,7 @@ impl Snapshot {
             if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
                 continue;
             }
-            let mut created = rows::resources_lacking_import(stack);
+            let mut created = resources_lacking_import(stack);
             created.retain(|address| {
                 (blocks.iter())
                     .any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))

@@ -4,7 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::engine::plan::{LazyStack, MoveSign, Stack, rows};
+use crate::engine::plan::moves::{MoveSign, new_resources};
+use crate::engine::plan::{LazyStack, Stack};
 use crate::identity::Address;
 use crate::inputs::project::StackId;
 
@@ -68,8 +69,7 @@ impl OlderSnapshot {
         if pasted.is_empty() && equal.is_empty() {
             return Vec::new();
         }
-        let blocks =
-            rows::new_resources(old).map(|address| (MoveSign::for_block(&address), address));
+        let blocks = new_resources(old).map(|address| (MoveSign::for_block(&address), address));
         let names = old
             .arriving_signs()
             .into_iter()

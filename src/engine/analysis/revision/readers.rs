@@ -9,7 +9,8 @@ use arcstr::ArcStr;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ManagedId, ObjectKey};
-use crate::engine::plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName, rows};
+use crate::engine::plan::predict::unscoped_id;
+use crate::engine::plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName};
 use crate::identity::Address;
 use crate::identity::stand_in::{find_unknown_part, last_name};
 use crate::inputs::project::StackId;
@@ -139,8 +140,7 @@ impl<'a> ReaderSearch<'a> {
         let (id, missing_scope): (ArcStr, _) = match &read.id {
             Some(id) => (id.clone(), None),
             None => {
-                let (id, key) =
-                    rows::unscoped_id(reader.force(), &self.current.registry, &read.address)?;
+                let (id, key) = unscoped_id(reader.force(), &self.current.registry, &read.address)?;
                 (id, Some(key))
             }
         };

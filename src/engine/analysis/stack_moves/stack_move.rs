@@ -1,7 +1,7 @@
 //! One move between two stacks, and how much is known about it.
 
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
+use crate::engine::plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
 use crate::inputs::project::StackId;
 
 /// All objects that go from one stack to another.

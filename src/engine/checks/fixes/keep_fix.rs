@@ -7,8 +7,8 @@
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::rows::new_addresses;
-use crate::engine::plan::{Action, Move, NewAddress, NewAddresses};
+use crate::engine::plan::Action;
+use crate::engine::plan::moves::{Move, NewAddress, NewAddresses, new_addresses};
 use crate::inputs::project::RowId;
 
 use super::forget_fix::{RemovalEdits, add_to_stack, can_forget, has_keys, is_excluded_instance};

@@ -15,7 +15,8 @@ use std::path::Path;
 use crate::base::text::{count_noun, join_briefly};
 use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, Arrival, LazyStack, Stack};
+use crate::engine::plan::moves::Arrival;
+use crate::engine::plan::{Action, LazyStack, Stack};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::StackId;
 use crate::inputs::terragrunt::UNIT_FILES;
@@ -24,8 +25,9 @@ use super::forget_fix::{append_block, takes_blocks};
 use super::trial::try_edits;
 use super::{Edit, Fix, UnsoundState};
 
-pub(crate) use refusal::MoveRefusal;
 use refusal::{MoveObstacle, Obstacles};
+
+pub(crate) use refusal::MoveRefusal;
 
 /// All moves from one directory to another.
 pub(crate) struct DirectoryMove<'a> {

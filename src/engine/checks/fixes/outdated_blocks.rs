@@ -2,7 +2,7 @@
 
 use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Move;
+use crate::engine::plan::moves::Move;
 use crate::identity::ModulePath;
 use crate::inputs::config::{MoveEndpoint, MovedBlock};
 use crate::inputs::project::{ModuleTree, NodeId};

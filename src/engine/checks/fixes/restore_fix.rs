@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::LiteralEdit;
-use crate::engine::plan::rows::literal_edits;
+use crate::engine::plan::causes::{LiteralEdit, edited_arguments, literal_edits};
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
 use crate::language::syntax::string_literal;
@@ -32,7 +31,7 @@ pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) ->
         return None;
     }
     let recorded = &stack.record(at.row)?.row;
-    let edited = stack.edited_arguments(at.row);
+    let edited = edited_arguments(stack, at.row);
     // The recorded id in place of a reference would keep the row, but not the object with that id.
     let replacement = stack.rows[at.row].change.replacement();
     let is_in_cascade = replacement.is_some_and(|it| it.origin.is_some());

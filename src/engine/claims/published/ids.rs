@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 
 use crate::engine::claims::StackFacts;
-use crate::engine::plan::{Action, OwnedIds, RowMention, StackIds};
+use crate::engine::plan::Action;
+use crate::engine::plan::uses::{OwnedIds, RowMention, StackIds};
 use crate::identity::{IdHash, Mention, MentionKind, Realm};
 use crate::inputs::project::RowId;
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};

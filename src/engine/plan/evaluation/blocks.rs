@@ -120,7 +120,7 @@ impl<'a> Evaluation<'a> {
         value.unwrap_or_else(Value::unknown)
     }
 
-    pub(super) fn scope<'s>(
+    pub(in crate::engine::plan) fn scope<'s>(
         &'s self,
         instance: &'s BlockInstance,
         file: &'s ConfigFile,

@@ -1,11 +1,11 @@
 //! Attributes that a provider computes, where configuration and state make them certain: its
 //! placement, the map of all tags, and the outputs of another state.
 
-use crate::engine::plan::outputs::OutputSource;
-use crate::engine::plan::tag_support::takes_tags;
 use crate::identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
 use crate::language::eval::{Type, Value, ValueData};
 
+use super::output_sources::OutputSource;
+use super::tag_support::takes_tags;
 use super::{BlockInstance, Evaluation, ServingBlock};
 
 /// The attributes of a data source that [`Evaluation::computed_attribute`] knows.

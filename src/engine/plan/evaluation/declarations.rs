@@ -6,10 +6,11 @@ use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId, InstancePaths,
 };
 use crate::engine::plan::model::{Action, Doubt, Exclusion, ResolvedRow};
-use crate::engine::plan::moves::recounted_module;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
 use crate::inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
+
+use super::moved_blocks::recounted_module;
 
 /// Facts about a module instance that all its rows need.
 #[derive(Default)]

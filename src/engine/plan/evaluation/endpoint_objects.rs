@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::config_reader::StackConfigReader;
 use crate::engine::plan::model::{PlannedTags, TagMention};
-use crate::engine::plan::planner::find_tag_mention;
 use crate::identity::{
     Address, EndpointObject, Identity, IdentityRegistry, Mode, PlacementPart, ProviderBehavior,
     ResourceType, StateRow,
@@ -13,7 +11,9 @@ use crate::inputs::project::ResourceId;
 use crate::inputs::state::saved_plan::ResourceAction;
 use crate::language::eval::Value;
 
+use super::config_reader::StackConfigReader;
 use super::planned_object::ConfiguredObject;
+use super::tag_mention::find_tag_mention;
 use super::{BlockInstance, Evaluation, PlacedProvider, PlannedObject};
 
 /// The object of a `resource` or `data` block, with the argument names of the resource.

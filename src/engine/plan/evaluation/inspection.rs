@@ -151,7 +151,7 @@ impl Evaluation<'_> {
         values.collect()
     }
 
-    pub(super) fn list_read_inputs(&self) -> Vec<ReadInput> {
+    pub(in crate::engine::plan) fn list_read_inputs(&self) -> Vec<ReadInput> {
         let symbols = self.symbol_values.borrow();
         let mut variables = Vec::from_iter(symbols.iter().filter_map(|(key, value)| match key {
             (instance, ModuleSymbol::Variable(name)) => Some((*instance, name, value.as_ref()?)),

@@ -59,7 +59,7 @@ pub(super) enum RepetitionKey {
 pub(crate) struct EachObject {
     pub(super) value: Value,
     /// The location of the key in the configuration.
-    pub(super) key_origin: Option<ValueOrigin>,
+    pub(in crate::engine::plan) key_origin: Option<ValueOrigin>,
 }
 
 /// All instances of a block.

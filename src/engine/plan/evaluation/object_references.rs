@@ -97,7 +97,10 @@ impl<'a> Evaluation<'a> {
     }
 
     /// `None` if the key of a module call is unknown.
-    pub(super) fn instance_path(&self, mut instance: InstanceId) -> Option<ModulePath> {
+    pub(in crate::engine::plan) fn instance_path(
+        &self,
+        mut instance: InstanceId,
+    ) -> Option<ModulePath> {
         let mut steps: Vec<ModuleStep> = Vec::new();
         while let Some(call) = self.calling_block(instance) {
             let name = self.tree.nodes()[self.module_node(instance)].name.clone();

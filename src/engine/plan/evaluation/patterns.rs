@@ -105,7 +105,7 @@ fn known_or(value: Option<&Value>, parts: impl FnOnce() -> Option<TextPattern>) 
 }
 
 /// The variable or the local that an expression names.
-pub(super) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
+pub(in crate::engine::plan) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
     let ExpressionKind::Attribute(source, name) = &expression.kind else {
         return None;
     };

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use crate::base::text::Span;
-use crate::engine::plan::outputs::OutputSource;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{ReadableState, StateAddress};
 use crate::language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_doubt};
@@ -11,6 +10,7 @@ use crate::language::syntax::Expression;
 
 use super::addresses::{AddressTime, opaque_address};
 use super::endpoint_objects::recorded_identity;
+use super::output_sources::OutputSource;
 use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation, InstanceId, Repetition};
 

@@ -21,13 +21,13 @@ use super::{Evaluation, InstanceId, ModuleSymbol};
 const STEPS_PER_ENTRY: usize = 20;
 
 /// The scope of an expression in a block of a module instance.
-pub(super) struct EvaluationScope<'a> {
-    pub(super) evaluation: &'a Evaluation<'a>,
-    pub(super) instance: InstanceId,
-    pub(super) repetition: &'a Repetition,
-    pub(super) file: &'a ConfigFile,
+pub(in crate::engine::plan) struct EvaluationScope<'a> {
+    pub(in crate::engine::plan) evaluation: &'a Evaluation<'a>,
+    pub(in crate::engine::plan) instance: InstanceId,
+    pub(in crate::engine::plan) repetition: &'a Repetition,
+    pub(in crate::engine::plan) file: &'a ConfigFile,
     /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
-    pub(super) loop_variables: &'a [ValueEntry],
+    pub(in crate::engine::plan) loop_variables: &'a [ValueEntry],
 }
 
 impl Scope for EvaluationScope<'_> {

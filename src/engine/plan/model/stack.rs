@@ -12,6 +12,7 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
 
 use super::answers::Answers;
+use super::change::Action;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, Footprint};
@@ -118,6 +119,23 @@ impl Stack {
         !self.unidentified.is_empty()
     }
 
+    /// The rows of the resources that the next apply adds. A new resource can also lack a row.
+    pub(in crate::engine::plan) fn arriving_rows(&self) -> impl Iterator<Item = RowId> {
+        let arriving = self
+            .rows
+            .iter_enumerated()
+            .filter(|(_, row)| match row.change.action {
+                Action::Create | Action::Import => true,
+                Action::Replace => self.imports.by_address.contains_key(&row.address),
+                _ => false,
+            });
+        arriving.map(|(id, _)| id)
+    }
+
+    pub(in crate::engine::plan) fn unidentified_blocks(&self) -> impl Iterator<Item = ResourceId> {
+        self.unidentified.iter().map(|instances| instances.block)
+    }
+
     pub(in crate::engine::plan) fn new(
         mut context: StackContext,
         mut plan: StackPlan,
@@ -208,6 +226,30 @@ impl Stack {
     /// The same for one of [`Self::rows`].
     pub(crate) fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[row.config_index? as usize])
+    }
+
+    /// The realms of provider blocks, and of resources that have no row.
+    pub(crate) fn realms_without_row<'a>(
+        &'a self,
+        registry: &'a IdentityRegistry,
+    ) -> impl Iterator<Item = (&'a str, Location)> {
+        let is_supported = |source: Option<&str>| source.is_some_and(|it| registry.supports(it));
+        let providers = self.provider_configs.iter().filter_map(move |provider| {
+            let realm = provider.default_tags.realm.as_realm(provider.scheme)?;
+            is_supported(provider.source.as_deref()).then_some((realm, &provider.block))
+        });
+        let configs = self.resource_configs.iter().filter(|it| it.row.is_none());
+        let resources = configs.filter_map(move |config| {
+            let realm = config.own_tags.realm.as_realm(config.scheme)?;
+            let block = self.resource(config.resource_id).base();
+            let counts = is_supported(config.provider.source.as_deref()) && !block.is_opted_out();
+            counts.then_some((realm, block))
+        });
+        providers
+            .chain(resources)
+            .map(|((realm, location), block)| {
+                (realm, location.unwrap_or_else(|| block.header_location()))
+            })
     }
 
     /// The rows that a resource block declares.

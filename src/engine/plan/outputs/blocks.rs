@@ -30,7 +30,7 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The reads of a stack, sorted by location, and those whose state or name is unknown.
-pub(in crate::engine::plan) fn find_output_reads<'a>(
+pub(super) fn find_output_reads<'a>(
     stack: &'a StackContext,
     tree: &'a ModuleTree,
     evaluations: &Evaluations<'a>,

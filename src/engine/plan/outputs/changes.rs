@@ -10,7 +10,7 @@ use crate::base::text::KeyHash;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
 use crate::engine::plan::model::{Action, Stack, StackContext};
 use crate::engine::plan::overlaps::StackConfiguration;
-use crate::engine::plan::planner::with_evaluations;
+use crate::engine::plan::predict::with_evaluations;
 use crate::inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
 use crate::language::eval::{Type, Value, ValueData};
 

@@ -9,7 +9,7 @@ use arcstr::ArcStr;
 use crate::base::text::Span;
 use crate::engine::plan::evaluation::InstanceId;
 use crate::engine::plan::model::{Doubt, PossibleRead, StackContext};
-use crate::engine::plan::planner::with_evaluations;
+use crate::engine::plan::predict::with_evaluations;
 use crate::inputs::project::StateAddress;
 use crate::inputs::terragrunt::{OutputNeed, Unit};
 use crate::language::eval::{EvalResult, KeyLookup, Location, Value};

@@ -2,7 +2,7 @@
 
 use crate::engine::plan::model::Stack;
 use crate::engine::plan::overlaps::StackConfiguration;
-use crate::engine::plan::planner::with_evaluations;
+use crate::engine::plan::predict::with_evaluations;
 use crate::identity::Mode;
 use crate::identity::overlap::OverlapType;
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};

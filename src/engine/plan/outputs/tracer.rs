@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 
 use crate::base::text::Span;
 use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition,
+    BlockInstance, BlockInstances, Evaluation, InstanceId, OutputSource, Repetition,
 };
 use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
 use crate::identity::{InstanceKey, Mode};
@@ -19,9 +19,9 @@ use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Location, Type, Value, ValueEntry};
 use crate::language::syntax::{Expression, ExpressionKind};
 
+use super::Rehearsal;
 use super::failures::Failures;
 use super::trace::{OutputTrace, RemoteOutputs};
-use super::{OutputSource, Rehearsal};
 
 /// The variable for the current element of a splat. No variable of the user has this name.
 pub(super) const SPLAT_ELEMENT: &str = "*";

@@ -4,7 +4,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::config_reader::StackConfigReader;
+use crate::engine::plan::evaluation::StackConfigReader;
 use crate::engine::plan::model::{IdentityAfter, OverlapUse, ProviderConfig, StackContext, Tag};
 use crate::identity::overlap::OverlapRole;
 use crate::identity::{

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::config_reader::StackConfigReader;
-use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
+use crate::engine::plan::evaluation::{Evaluation, PlannedObject, StackConfigReader};
 use crate::engine::plan::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
 use crate::identity::{
     IdentityRegistry, IdentityResult, OnConflict, RowAttributes, RowTags, StateRow,

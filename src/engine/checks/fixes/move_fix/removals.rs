@@ -8,7 +8,8 @@ use crate::engine::checks::fixes::forget_fix::{
     RemovalEdits, add_to_stack, can_forget, is_excluded_instance, removed_block,
 };
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, Move};
+use crate::engine::plan::Action;
+use crate::engine::plan::moves::Move;
 use crate::identity::{Address, ModulePath};
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};

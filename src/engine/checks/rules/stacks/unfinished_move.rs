@@ -70,10 +70,11 @@ use crate::engine::analysis::{Snapshot, StackMove, UNFINISHED_MOVE};
 use crate::engine::checks::fixes::move_fix::DirectoryMove;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
-use crate::engine::plan::{Arrival, MovedObject};
+use crate::engine::plan::moves::{Arrival, MovedObject};
 use crate::inputs::project::StackId;
 
 use super::harm_wording::describe_change;
+
 use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {

@@ -3,9 +3,10 @@
 use crate::engine::analysis::{Snapshot, StackMove};
 use crate::engine::checks::Severity;
 use crate::engine::claims::{Harm, RowRef};
-use crate::engine::plan::{
-    Arrival, Loss, Mismatch, MoveEvidence, MovedObject, OnConflict, PlacementMatch, object_noun,
+use crate::engine::plan::moves::{
+    Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
 };
+use crate::engine::plan::{OnConflict, object_noun};
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
 

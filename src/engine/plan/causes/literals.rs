@@ -1,0 +1,170 @@
+//! Finds the literals to edit so that an argument evaluates to a given text.
+
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, EvaluationScope, ModuleSymbol, Repetition, named_symbol,
+};
+use crate::engine::plan::model::Stack;
+use crate::identity::Address;
+use crate::language::eval::Location;
+use crate::language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
+
+/// The search visits at most this many expressions.
+const MAX_VISITS: usize = 256;
+
+/// A new text for a literal, or for a part of a template between its interpolations.
+pub(crate) struct LiteralEdit {
+    /// Without the quotes.
+    pub(crate) location: Location,
+    pub(crate) old_text: String,
+    pub(crate) new_text: String,
+}
+
+#[derive(Default)]
+struct LiteralSearch {
+    edits: Vec<LiteralEdit>,
+    visits: usize,
+}
+
+/// The edits of literals that give an argument at an address the wanted text.
+pub(crate) fn literal_edits(
+    stack: &Stack,
+    address: &Address,
+    name: &str,
+    wanted: &str,
+) -> Vec<LiteralEdit> {
+    let edits = stack.tree.as_ref().and_then(|tree| {
+        let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+        Some(find_literal_edits(
+            &evaluation,
+            &evaluation.resource_at(address)?,
+            name,
+            wanted,
+        ))
+    });
+    edits.unwrap_or_default()
+}
+
+/// Each edit alone gives the argument the wanted text. It may change other values too.
+pub(in crate::engine::plan) fn find_literal_edits(
+    evaluation: &Evaluation,
+    resource: &BlockInstance,
+    name: &str,
+    wanted: &str,
+) -> Vec<LiteralEdit> {
+    let mut search = LiteralSearch::default();
+    if let Some(argument) = resource.block.attribute(name) {
+        let scope = evaluation.scope(resource, argument.file);
+        scope.find_edits(&argument.value, wanted, &mut search);
+    } else if let Some((keyword, name)) = name.split_once('.')
+        && let [(file, nested)] = &resource.block.blocks(keyword)[..]
+        && let Some(value) = nested.body.attribute(name)
+    {
+        evaluation
+            .scope(resource, file)
+            .find_edits(value, wanted, &mut search);
+    }
+    search.edits
+}
+
+impl EvaluationScope<'_> {
+    fn find_edits(
+        &self,
+        expression: &Expression,
+        wanted: &str,
+        search: &mut LiteralSearch,
+    ) -> Option<()> {
+        search.visits += 1;
+        let value = self.evaluation.evaluate_in(self, expression);
+        let text = value
+            .to_visible_text()
+            .filter(|_| search.visits <= MAX_VISITS)?;
+        if let Some(origin) = value.origin.as_ref().filter(|origin| !origin.is_computed) {
+            search.add(origin.location.clone(), &text, wanted);
+            return Some(());
+        }
+        match &expression.kind {
+            ExpressionKind::Template(template) => {
+                self.find_edits_in_template(template, wanted, search)
+            }
+            ExpressionKind::Parenthesis(inner) => self.find_edits(inner, wanted, search),
+            ExpressionKind::Conditional(parts) => {
+                let [condition, then, otherwise] = &**parts;
+                let is_true = self.evaluation.evaluate_in(self, condition).as_bool()?;
+                self.find_edits(if is_true { then } else { otherwise }, wanted, search)
+            }
+            _ => self.find_edits_in_definition(&named_symbol(expression)?, wanted, search),
+        }
+    }
+
+    /// Edits a part if the parts before and after it match the start and the end of the wanted
+    /// text.
+    fn find_edits_in_template(
+        &self,
+        template: &Template,
+        wanted: &str,
+        search: &mut LiteralSearch,
+    ) -> Option<()> {
+        let texts = template.parts.iter().map(|part| match part {
+            TemplatePart::Literal(text, _) => Some(text.to_string()),
+            TemplatePart::Interpolation(inner) => {
+                let value = self.evaluation.evaluate_in(self, inner);
+                value.to_visible_text().map(|text| text.to_string())
+            }
+            TemplatePart::If(..) | TemplatePart::For(_) => None,
+        });
+        let texts: Vec<String> = texts.collect::<Option<_>>()?;
+        for (index, part) in template.parts.iter().enumerate() {
+            let rest = wanted.strip_prefix(&texts[..index].concat());
+            let middle = rest.and_then(|rest| rest.strip_suffix(&texts[index + 1..].concat()));
+            match (part, middle) {
+                (TemplatePart::Literal(text, span), Some(middle)) => {
+                    search.add(Location::new(&self.file.path, *span), text, middle);
+                }
+                (TemplatePart::Interpolation(inner), Some(middle)) => {
+                    self.find_edits(inner, middle, search);
+                }
+                _ => {}
+            }
+        }
+        Some(())
+    }
+
+    /// Follows a local, or the input of a called module.
+    fn find_edits_in_definition(
+        &self,
+        symbol: &ModuleSymbol,
+        wanted: &str,
+        search: &mut LiteralSearch,
+    ) -> Option<()> {
+        let evaluation = self.evaluation;
+        match symbol {
+            ModuleSymbol::Local(name) => {
+                let node = &evaluation.tree.nodes()[evaluation.module_node(self.instance)];
+                let local = node.module.local(name)?;
+                let scope = EvaluationScope {
+                    repetition: &Repetition::Single,
+                    file: local.file,
+                    ..*self
+                };
+                scope.find_edits(&local.value, wanted, search)
+            }
+            ModuleSymbol::Variable(name) => {
+                let call = evaluation.calling_block(self.instance)?;
+                let input = call.block.attribute(name)?;
+                let scope = evaluation.scope(&call, input.file);
+                scope.find_edits(&input.value, wanted, search)
+            }
+            ModuleSymbol::Output(_) => None,
+        }
+    }
+}
+
+impl LiteralSearch {
+    fn add(&mut self, location: Location, old_text: &str, new_text: &str) {
+        self.edits.push(LiteralEdit {
+            location,
+            old_text: old_text.to_owned(),
+            new_text: new_text.to_owned(),
+        });
+    }
+}

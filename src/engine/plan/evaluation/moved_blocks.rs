@@ -1,0 +1,325 @@
+//! Applies `moved` blocks to the addresses of a state.
+//!
+//! Like Terraform, it applies block after block before it looks at the configuration:
+//! <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go>.
+
+use std::borrow::Cow;
+use std::collections::{BTreeSet, HashSet};
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::model::StackContext;
+use crate::identity::{Address, InstanceKey, Mode, ModulePath};
+use crate::inputs::config::{AddressIndex, MergedBlock, MovedBlock};
+use crate::inputs::project::{ModuleTree, NodeId, StackTool};
+
+/// The `moved` blocks of a stack, in the order in which they apply.
+pub(in crate::engine::plan) struct Moves<'a> {
+    tree: &'a ModuleTree,
+    stack: &'a StackContext,
+    blocks: Vec<MoveBlock>,
+    /// The positions in `blocks`, by both of their addresses.
+    index: AddressIndex,
+}
+
+/// A `moved` block, and the call path of its module.
+struct MoveBlock {
+    module: Vec<Box<str>>,
+    moved: MovedBlock,
+}
+
+impl<'a> Moves<'a> {
+    pub(crate) fn new(tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
+        let mut unsorted = Vec::new();
+        for (node, it) in tree.nodes().iter_enumerated() {
+            let blocks = it.module.refactorings.iter();
+            let moved = blocks.filter(|block| block.block().keyword == "moved");
+            unsorted.extend(moved.filter_map(|block| {
+                Some(MoveBlock {
+                    module: tree.call_path(node),
+                    moved: MovedBlock::from_block(block)?,
+                })
+            }));
+        }
+        let blocks = sort_by_dependency(unsorted);
+        Self {
+            tree,
+            stack,
+            index: index_blocks(&blocks),
+            blocks,
+        }
+    }
+
+    /// The new address of each row. `None` if it does not move. Addresses that are still declared
+    /// do not move, because Terraform refuses such a block.
+    pub(in crate::engine::plan) fn moved_addresses<'s>(
+        &self,
+        addresses: impl Iterator<Item = &'s Address>,
+        is_declared: &dyn Fn(&Address) -> bool,
+    ) -> Vec<Option<Address>> {
+        let old: Vec<&Address> = addresses.collect();
+        let mut new: Vec<Option<Address>> = vec![None; old.len()];
+        if !self.blocks.is_empty() {
+            self.apply_blocks(&old, &mut new, is_declared);
+        }
+        let unmoved = old.iter().zip(&new).enumerate();
+        let unmoved = unmoved.filter(|(_, (_, new))| new.is_none());
+        // Neighbouring rows usually belong to the same module.
+        let mut last_module: Option<(&ModulePath, Option<NodeId>)> = None;
+        let unmoved = unmoved.filter_map(|(at, (old, _))| {
+            let node = match last_module {
+                Some((path, node)) if *path == old.module => node,
+                _ => self.tree.find(&old.module),
+            };
+            last_module = Some((&old.module, node));
+            Some((at, self.implicit_move(old, node?)?))
+        });
+        let unmoved = unmoved.collect();
+        apply_moves(unmoved, &old, &mut new);
+        apply_moves(self.module_moves(&old, &new), &old, &mut new);
+        new
+    }
+
+    /// Applies each `moved` block to the rows that it may name at that time.
+    fn apply_blocks(
+        &self,
+        old: &[&Address],
+        new: &mut [Option<Address>],
+        is_declared: &dyn Fn(&Address) -> bool,
+    ) {
+        let mut occupied = OccupiedAddresses::default();
+        let mut candidates = vec![BTreeSet::new(); self.blocks.len()];
+        for (row, address) in old.iter().enumerate() {
+            occupied.add(address, 1);
+            for block in self.index.find(address) {
+                candidates[block].insert(row);
+            }
+        }
+        for (position, block) in self.blocks.iter().enumerate() {
+            let rows = std::mem::take(&mut candidates[position]).into_iter();
+            let moved = rows.filter_map(|row| {
+                let from = new[row].as_ref().unwrap_or(old[row]);
+                let to = block.moved.apply(&block.enclosing_module(from)?, from)?;
+                (!is_declared(from) && occupied.is_free(&block.moved, &to)).then_some((row, to))
+            });
+            for (row, to) in Vec::from_iter(moved) {
+                occupied.add(new[row].as_ref().unwrap_or(old[row]), -1);
+                occupied.add(&to, 1);
+                let blocks = self.index.find(&to).into_iter();
+                for later in blocks.filter(|other| *other > position) {
+                    candidates[later].insert(row);
+                }
+                new[row] = Some(to);
+            }
+        }
+    }
+
+    /// The rows that OpenTofu moves, because a module call above them gained or lost `count`.
+    fn module_moves(&self, old: &[&Address], new: &[Option<Address>]) -> Vec<(usize, Address)> {
+        let addresses = old
+            .iter()
+            .zip(new)
+            .map(|(old, new)| new.as_ref().unwrap_or(old));
+        let addresses: Vec<_> = addresses.enumerate().collect();
+        let mut moved = Vec::new();
+        for rows in addresses.chunk_by(|(_, a), (_, b)| a.module == b.module) {
+            if let Some(module) = recounted_module(self.stack, &rows[0].1.module)
+                && self.stack.tool().and_then(StackTool::moves_counted_modules) == Some(true)
+            {
+                moved.extend(rows.iter().map(|(at, address)| {
+                    let module = module.clone();
+                    (
+                        *at,
+                        Address {
+                            module,
+                            ..(*address).clone()
+                        },
+                    )
+                }));
+            }
+        }
+        moved
+    }
+
+    /// The blocks that may name any instance of the resource at an address.
+    fn blocks_of_resource(&self, address: &Address) -> impl Iterator<Item = &MoveBlock> {
+        let modules = address.module.steps().iter();
+        let modules = modules.map(|(name, key)| (&**name, key.as_ref()));
+        let steps: Vec<_> = modules.chain([(&*address.name, None)]).collect();
+        let positions = self.index.find_matching(&steps).into_iter();
+        positions.map(|position| &self.blocks[position])
+    }
+
+    /// The new address of a resource whose block got or lost its `count`. Terraform moves it
+    /// without a `moved` block, unless one mentions the resource.
+    fn implicit_move(&self, address: &Address, node: NodeId) -> Option<Address> {
+        let has_movable_key = matches!(address.key, None | Some(InstanceKey::Index(0)));
+        if !has_movable_key || address.mode != Mode::Managed {
+            return None;
+        }
+        let module = &self.tree.nodes()[node].module;
+        let (resource_type, name) = (&*address.resource_type, &*address.name);
+        let resource = module.resource(address.mode, resource_type, name)?;
+        let key = recounted_key(resource, &address.key)?;
+        let has_move_block = self.blocks_of_resource(address).any(|block| {
+            let block_module = block.enclosing_module(address);
+            block_module
+                .is_some_and(|block_module| block.moved.matches_resource(&block_module, address))
+        });
+        (!has_move_block).then(|| Address {
+            key,
+            ..address.clone()
+        })
+    }
+}
+
+/// The new key of an instance whose block gained or lost `count`. `None` if the key stays.
+fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Option<InstanceKey>> {
+    let has = |name| block.attribute(name).is_some();
+    match key {
+        None if has("count") => Some(Some(InstanceKey::Index(0))),
+        Some(InstanceKey::Index(0)) if !has("count") && !has("for_each") && block.is_complete() => {
+            Some(None)
+        }
+        _ => None,
+    }
+}
+
+/// The new path of a module instance, if calls on the path gained or lost `count`. OpenTofu does
+/// not move a module that has no rows of its own.
+pub(in crate::engine::plan) fn recounted_module(
+    stack: &StackContext,
+    path: &ModulePath,
+) -> Option<ModulePath> {
+    let tree = stack.tree.as_ref()?;
+    let mut steps = Cow::Borrowed(path.steps());
+    let mut node = tree.find(path)?;
+    for (depth, (_, key)) in path.steps().iter().enumerate().rev() {
+        let (caller, call) = tree.nodes()[node].caller.as_ref()?;
+        if let Some(new_key) = recounted_key(call, key)
+            && stack
+                .records()
+                .any(|record| record.row.address.module.steps() == &path.steps()[..=depth])
+        {
+            steps.to_mut()[depth].1 = new_key;
+        }
+        node = *caller;
+    }
+    matches!(steps, Cow::Owned(_)).then(|| steps.iter().cloned().collect())
+}
+
+impl MoveBlock {
+    /// The instance of the block's module that contains an address.
+    fn enclosing_module(&self, address: &Address) -> Option<ModulePath> {
+        let steps = address.module.steps().get(..self.module.len())?;
+        let names = steps.iter().map(|(name, _)| name);
+        names
+            .eq(&self.module)
+            .then(|| steps.iter().cloned().collect())
+    }
+}
+
+/// The number of rows in each module instance, each resource and each resource instance.
+#[derive(Default)]
+struct OccupiedAddresses {
+    modules: FxHashMap<ModulePath, isize>,
+    resources: FxHashMap<Address, isize>,
+    instances: FxHashMap<Address, isize>,
+}
+
+impl OccupiedAddresses {
+    fn add(&mut self, address: &Address, rows: isize) {
+        *self.modules.entry(address.module.clone()).or_default() += rows;
+        *self.resources.entry(without_key(address)).or_default() += rows;
+        *self.instances.entry(address.clone()).or_default() += rows;
+    }
+
+    /// Whether the target of a move has no row. The target is a module, a resource or an instance.
+    fn is_free(&self, block: &MovedBlock, to: &Address) -> bool {
+        let rows = if block.moves_module() {
+            self.modules.get(&to.module)
+        } else if block.moves_instance() {
+            self.instances.get(to)
+        } else {
+            self.resources.get(&without_key(to))
+        };
+        rows.is_none_or(|rows| *rows == 0)
+    }
+}
+
+fn without_key(address: &Address) -> Address {
+    Address {
+        key: None,
+        ..address.clone()
+    }
+}
+
+fn index_blocks(blocks: &[MoveBlock]) -> AddressIndex {
+    let mut index = AddressIndex::default();
+    for (position, block) in blocks.iter().enumerate() {
+        for steps in block.moved.index_steps(&block.module) {
+            index.insert(&steps, position);
+        }
+    }
+    index
+}
+
+/// For each block, the blocks that apply after it.
+fn find_followers(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
+    let scope = |it: &MoveBlock| it.moved.scope(&it.module);
+    let scopes: Vec<_> = blocks.iter().map(scope).collect();
+    let index = index_blocks(blocks);
+    let mut followers = vec![BTreeSet::new(); blocks.len()];
+    for (own, block) in blocks.iter().enumerate() {
+        // Two blocks have an order only if an address of one contains an address of the other.
+        let addresses = block.moved.index_steps(&block.module);
+        let others = addresses.iter().flat_map(|it| index.find_matching(it));
+        for other in others.filter(|other| *other != own) {
+            for (first, second) in [(own, other), (other, own)] {
+                if scopes[second].runs_after(&scopes[first]) {
+                    followers[first].insert(second);
+                }
+            }
+        }
+    }
+    followers
+}
+
+/// Sorts blocks in the order in which they apply: as written, but after the blocks that they depend
+/// on.
+fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
+    let followers = find_followers(&blocks);
+    let mut waiting = vec![0_usize; blocks.len()];
+    for follower in followers.iter().flatten() {
+        waiting[*follower] += 1;
+    }
+    // Ready blocks come first. Terraform refuses a cycle, so any order will do for the others.
+    let mut queue: BTreeSet<_> = (0..blocks.len()).map(|at| (waiting[at] > 0, at)).collect();
+    let mut pending: Vec<Option<MoveBlock>> = blocks.into_iter().map(Some).collect();
+    let mut ordered = Vec::with_capacity(pending.len());
+    while let Some((_, next)) = queue.pop_first() {
+        ordered.extend(pending[next].take());
+        for &follower in &followers[next] {
+            waiting[follower] -= 1;
+            if waiting[follower] == 0 && queue.remove(&(true, follower)) {
+                queue.insert((false, follower));
+            }
+        }
+    }
+    ordered
+}
+
+/// Moves rows to a new address, unless another row occupies it.
+fn apply_moves(mut moved: Vec<(usize, Address)>, old: &[&Address], new: &mut [Option<Address>]) {
+    if moved.is_empty() {
+        return;
+    }
+    let addresses = old.iter().zip(new.iter());
+    let taken: HashSet<_> = addresses
+        .map(|(old, new)| new.as_ref().unwrap_or(old))
+        .collect();
+    moved.retain(|(_, to)| !taken.contains(to));
+    for (at, to) in moved {
+        new[at] = Some(to);
+    }
+}

@@ -1,0 +1,253 @@
+//! The data sources that read the outputs of another state.
+
+use crate::engine::plan::model::{ReadTarget, StackContext};
+use crate::inputs::config::{BackendConfig, MergedBlock};
+use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
+use crate::language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
+use crate::language::syntax::ExpressionKind;
+
+use super::Evaluation;
+use super::blocks::{BlockInstance, ServingBlock};
+
+/// A type of data source that reads the outputs of another state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum OutputSource {
+    RemoteState,
+    TfeOutputs,
+}
+
+impl OutputSource {
+    pub(crate) fn from_type(data_type: &str) -> Option<Self> {
+        let mut all = [Self::RemoteState, Self::TfeOutputs].into_iter();
+        all.find(|source| source.data_type() == data_type)
+    }
+
+    /// `None` also if an ignore comment opts the `data` block out.
+    pub(in crate::engine::plan) fn from_block(block: &MergedBlock) -> Option<Self> {
+        let header = block.base().block();
+        Self::from_type(header.label()?).filter(|_| !header.is_opted_out)
+    }
+
+    pub(in crate::engine::plan) fn data_type(self) -> &'static str {
+        match self {
+            Self::RemoteState => "terraform_remote_state",
+            Self::TfeOutputs => "tfe_outputs",
+        }
+    }
+
+    /// The attributes whose value is an object of outputs.
+    pub(crate) fn attributes(self) -> &'static [&'static str] {
+        match self {
+            Self::RemoteState => &["outputs"],
+            Self::TfeOutputs => &["values", "nonsensitive_values"],
+        }
+    }
+
+    /// The state that one instance of a block reads. `None` if it is unknown.
+    pub(in crate::engine::plan) fn find_state(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> Option<StateAddress> {
+        self.read_location(evaluation, data)?.locate(stack).ok()
+    }
+
+    /// The same for a block with a syntax error, from the arguments that could be parsed.
+    pub(in crate::engine::plan) fn guess_state(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> Option<StateAddress> {
+        let mut location = self.read_arguments(evaluation, data);
+        if data.block.attribute("workspace").is_none() {
+            location.workspace = Value::text(DEFAULT_WORKSPACE);
+        }
+        location.locate(stack).ok()
+    }
+
+    /// The address of an unknown state, with `*` for each unknown part of its arguments.
+    pub(in crate::engine::plan) fn find_state_glob(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> Option<StateAddress> {
+        let mut location = self.read_location(evaluation, data)?;
+        let to_text = |pattern: Option<TextPattern>| {
+            Value::text(&pattern.unwrap_or_else(TextPattern::unknown).to_glob())
+        };
+        if !location.workspace.is_known() {
+            location.workspace = to_text(evaluation.argument_pattern(data, "workspace"));
+        }
+        if let Err(AddressGap::Arguments { unknown, .. }) = location.locate(stack) {
+            let config = Some(&location.config).filter(|config| config.is_known())?;
+            let entries = config.entries().iter().map(|entry| {
+                if unknown.contains(&&*entry.key) {
+                    let pattern = config_pattern(evaluation, data, &entry.key);
+                    ValueEntry::new(&entry.key, to_text(pattern))
+                } else {
+                    entry.clone()
+                }
+            });
+            location.config = Value::object(entries.collect());
+        }
+        location.locate(stack).ok()
+    }
+
+    /// The same as [`Self::find_state`], with the reason for an unknown state.
+    pub(in crate::engine::plan) fn explain_state(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> ReadTarget {
+        let Some(mut location) = self.read_location(evaluation, data) else {
+            return ReadTarget::Unreadable;
+        };
+        match location.locate(stack) {
+            Ok(state) => {
+                location.forget_sensitive_values();
+                let is_sensitive = location.locate(stack).is_err();
+                ReadTarget::Known {
+                    state,
+                    is_sensitive,
+                }
+            }
+            Err(gap) => {
+                let references = evaluation.unknown_references(location.unknown_marks(&gap));
+                ReadTarget::Gap(gap, references)
+            }
+        }
+    }
+
+    fn read_location(self, evaluation: &Evaluation, data: &BlockInstance) -> Option<StateLocation> {
+        // Terraform 0.11 had a `config` block.
+        let is_readable = data.block.is_complete() && !data.block.has_blocks(&["config"]);
+        is_readable.then(|| self.read_arguments(evaluation, data))
+    }
+
+    fn read_arguments(self, evaluation: &Evaluation, data: &BlockInstance) -> StateLocation {
+        let workspace = evaluation.argument(data, "workspace");
+        let (backend, config) = match self {
+            Self::RemoteState => (
+                evaluation.argument(data, "backend"),
+                replace_null(
+                    evaluation.argument(data, "config"),
+                    Value::object(Vec::new()),
+                ),
+            ),
+            Self::TfeOutputs => (
+                Value::text("remote"),
+                tfe_config(evaluation, data, &workspace),
+            ),
+        };
+        StateLocation {
+            backend,
+            config,
+            workspace: replace_null(workspace, Value::text(DEFAULT_WORKSPACE)),
+        }
+    }
+}
+
+/// The arguments of `terraform_remote_state` that locate a state.
+struct StateLocation {
+    backend: Value,
+    config: Value,
+    workspace: Value,
+}
+
+impl StateLocation {
+    fn locate(&self, stack: &StackContext) -> Result<StateAddress, AddressGap> {
+        let unknown = |name| AddressGap::Arguments {
+            missing: Vec::new(),
+            unknown: vec![name],
+        };
+        let kind = self.backend.as_text().ok_or_else(|| unknown("backend"))?;
+        let workspace = self
+            .workspace
+            .as_text()
+            .ok_or_else(|| unknown("workspace"))?;
+        if !self.config.is_known() && self.config.entries().is_empty() {
+            return Err(unknown("config"));
+        }
+        let entries = self.config.entries().iter();
+        let backend = BackendConfig {
+            kind: kind.into(),
+            arguments: entries
+                .map(|it| ((*it.key).into(), value_to_json(&it.value)))
+                .collect(),
+            is_complete: self.config.is_known(),
+        };
+        StateAddress::locate(&backend, workspace, &stack.directory)
+    }
+
+    /// The marks of the values that cause a gap.
+    fn unknown_marks(&self, gap: &AddressGap) -> Marks {
+        let AddressGap::Arguments { unknown, .. } = gap else {
+            return Marks::default();
+        };
+        let entries = self
+            .config
+            .entries()
+            .iter()
+            .filter(|it| unknown.contains(&&*it.key));
+        let values = entries
+            .map(|it| &it.value)
+            .chain([&self.backend, &self.workspace]);
+        values.map(Value::all_marks).collect::<Marks>() | self.config.marks
+    }
+
+    fn forget_sensitive_values(&mut self) {
+        let hide = |value: &Value| {
+            if value.all_marks().is_sensitive() {
+                Value::unknown()
+            } else {
+                value.clone()
+            }
+        };
+        let entries = self.config.entries().iter();
+        let entries = entries.map(|it| ValueEntry::new(&it.key, hide(&it.value)));
+        self.config = hide(&Value::object(entries.collect()).with_marks(self.config.marks));
+        self.workspace = hide(&self.workspace);
+    }
+}
+
+/// The known parts of an entry of `config`. `None` unless the block writes the entry itself.
+fn config_pattern(evaluation: &Evaluation, data: &BlockInstance, key: &str) -> Option<TextPattern> {
+    let config = data.block.attribute("config")?;
+    let ExpressionKind::Object(entries) = &config.value.kind else {
+        return None;
+    };
+    let mut entries = entries.iter();
+    let entry = entries.rfind(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))?;
+    Some(evaluation.pattern_in(
+        data.module_instance,
+        &data.repetition,
+        config.file,
+        &entry.value,
+    ))
+}
+
+/// The provider block has the host, and the default for the organization.
+fn tfe_config(evaluation: &Evaluation, data: &BlockInstance, workspace: &Value) -> Value {
+    let provider = evaluation.provider_of(data);
+    let provider = evaluation.serving_block(data.module_instance, provider.as_ref());
+    let [hostname, organization] = ["hostname", "organization"].map(|name| match &provider {
+        ServingBlock::Known(provider) => evaluation.argument(provider, name),
+        ServingBlock::Implicit => Value::null(Type::Text),
+        ServingBlock::Unknown => Value::unknown(),
+    });
+    let organization = replace_null(evaluation.argument(data, "organization"), organization);
+    let workspaces = Value::object(vec![ValueEntry::new("name", workspace.clone())]);
+    Value::object(vec![
+        ValueEntry::new("hostname", hostname),
+        ValueEntry::new("organization", organization),
+        ValueEntry::new("workspaces", workspaces),
+    ])
+}
+
+fn replace_null(value: Value, default: Value) -> Value {
+    if value.is_null() { default } else { value }
+}

@@ -1,0 +1,102 @@
+//! Finds the server of each row from the endpoints of its provider configuration.
+
+use index_vec::IndexSlice;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::model::{ResolvedRow, RowServers};
+use crate::identity::{CLOUDS, ProviderRules, Server};
+use crate::inputs::config::ProviderRef;
+use crate::inputs::project::{ModuleTree, RowId};
+use crate::language::eval::{Type, Value};
+
+use super::Evaluation;
+use super::blocks::ServingBlock;
+use super::defaults::Evaluations;
+use super::instances::InstanceId;
+
+pub(in crate::engine::plan) fn find_servers(
+    tree: &ModuleTree,
+    evaluations: &Evaluations,
+    rows: &IndexSlice<RowId, [ResolvedRow]>,
+) -> RowServers {
+    if tree.root_module().missing_files.is_some() {
+        return RowServers::default();
+    }
+    if !may_set_endpoints(tree) {
+        return RowServers {
+            usual: Server::Cloud,
+            exceptions: Box::default(),
+        };
+    }
+    let mut likely = ServerFinder::new(evaluations.with_defaults);
+    let mut certain = ServerFinder::new(evaluations.without_defaults);
+    let known = rows.iter_enumerated().filter_map(|(id, row)| {
+        let server = match certain.find(row) {
+            None if evaluations.have_defaults() => {
+                likely.find(row).filter(|_| evaluations.accepts(false))
+            }
+            server => server,
+        };
+        Some((id, server?))
+    });
+    RowServers {
+        usual: Server::Unknown,
+        exceptions: known.collect(),
+    }
+}
+
+fn may_set_endpoints(tree: &ModuleTree) -> bool {
+    let keywords = CLOUDS
+        .iter()
+        .filter_map(|it| it.behavior.endpoints()?.block);
+    let keywords = Vec::from_iter(keywords);
+    let mut blocks = tree.nodes().iter().flat_map(|node| node.module.providers());
+    blocks.any(|block| block.has_blocks(&keywords) || !block.is_complete())
+}
+
+struct ServerFinder<'a> {
+    evaluation: &'a Evaluation<'a>,
+    /// The value of the blocks with endpoints, by the reference to their provider in a module.
+    endpoints: FxHashMap<(InstanceId, ProviderRef), Value>,
+}
+
+impl<'a> ServerFinder<'a> {
+    fn new(evaluation: &'a Evaluation<'a>) -> Self {
+        let endpoints = FxHashMap::default();
+        Self {
+            evaluation,
+            endpoints,
+        }
+    }
+
+    /// `None` if it is unknown.
+    fn find(&mut self, row: &ResolvedRow) -> Option<Server> {
+        let (evaluation, address) = (self.evaluation, row.planned_address());
+        let provider = ProviderRules::for_type(&address.resource_type);
+        let rules = provider.behavior.endpoints()?;
+        let identity = row
+            .recorded_claim()
+            .or(row.planned_claim())
+            .or(row.planned_lookup());
+        let service = (rules.service)(&address.resource_type, identity.map(|it| &*it.id))?;
+        let (instance, configurations) = match evaluation.resource_at(address) {
+            Some(block) => (block.module_instance, vec![evaluation.provider_of(&block)?]),
+            // A row without a block may have had any configuration.
+            None => (InstanceId::ROOT, evaluation.root_configurations(provider)?),
+        };
+        let keyword = rules.block?;
+        let mut servers = configurations.into_iter().map(|wanted| {
+            let blocks = self.endpoints.entry((instance, wanted));
+            let blocks = blocks.or_insert_with_key(|(_, wanted)| {
+                match evaluation.serving_block(instance, Some(wanted)) {
+                    ServingBlock::Known(block) => evaluation.argument_or_blocks(&block, keyword),
+                    ServingBlock::Implicit => Value::null(Type::Unknown),
+                    ServingBlock::Unknown => Value::unknown(),
+                }
+            });
+            rules.find_server(blocks, service)
+        });
+        let first = servers.next().filter(|it| *it != Server::Unknown)?;
+        servers.all(|other| other == first).then_some(first)
+    }
+}

@@ -1,0 +1,39 @@
+//! Evaluates an argument or the instances of a block of a planned stack.
+
+use crate::engine::plan::model::Stack;
+use crate::identity::Address;
+use crate::inputs::project::ResourceId;
+use crate::language::eval::Value;
+
+use super::Evaluation;
+
+/// The value of an argument at each address. `None` where the stack does not have it.
+pub(crate) fn argument_values<'a>(
+    stack: &'a Stack,
+    addresses: impl IntoIterator<Item = &'a Address>,
+    name: &'a str,
+) -> impl Iterator<Item = Option<Value>> {
+    let tree = stack.tree.as_ref();
+    let evaluation = tree.map(|tree| Evaluation::new(tree, &stack.input_variables, stack));
+    addresses.into_iter().map(move |address| {
+        let evaluation = evaluation.as_ref()?;
+        let resource = evaluation.resource_at(address)?;
+        let argument = resource.block.attribute(name);
+        argument.map(|_| evaluation.argument(&resource, name))
+    })
+}
+
+/// The number of instances that a resource block declares. `None` if it is unknown.
+pub(crate) fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
+    // The user may have overridden a default, so a remote state may have instances that were not
+    // read.
+    let inputs =
+        if stack.completeness.state.is_partial() && stack.rows_of_resource(id).next().is_none() {
+            &stack.input_variables.without_defaults(stack.module()?)
+        } else {
+            &*stack.input_variables
+        };
+    let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
+    let modules = evaluation.module_instances(id.module_node)?;
+    evaluation.count_instances(stack.resource(id), &modules)
+}

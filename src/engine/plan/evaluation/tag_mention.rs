@@ -1,0 +1,31 @@
+//! Finds out whether the configuration of a stack can set a gantrycd tag.
+
+use crate::engine::plan::model::TagMention;
+use crate::inputs::config::mentions_gantrycd_tag;
+use crate::inputs::project::{InputVariables, ModuleTree};
+use crate::language::eval::Value;
+
+pub(in crate::engine::plan) fn find_tag_mention(
+    tree: &ModuleTree,
+    inputs: &InputVariables,
+) -> TagMention {
+    let modules = || tree.distinct_modules();
+    if modules().any(|module| module.may_use_gantrycd_tag() || module.may_decode_data())
+        || inputs.values.values().any(value_mentions_gantrycd)
+    {
+        TagMention::InCode
+    } else if modules().any(|it| it.files.iter().any(|file| file.mentions_gantrycd())) {
+        TagMention::WithoutEffect
+    } else {
+        TagMention::None
+    }
+}
+
+fn value_mentions_gantrycd(value: &Value) -> bool {
+    value.as_text().is_some_and(mentions_gantrycd_tag)
+        || value
+            .entries()
+            .iter()
+            .any(|it| mentions_gantrycd_tag(&it.key))
+        || value.children().any(value_mentions_gantrycd)
+}

@@ -1,0 +1,185 @@
+//! Compares recorded objects with new resources, and pairs those that fit best.
+
+use ipnet::IpNet;
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::predict::{NameProof, compare_id};
+use crate::identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
+use crate::identity::overlap::OverlapType;
+use crate::identity::replacement::ArgumentChange;
+use crate::identity::{Address, ResourceType, StateRow};
+use crate::language::eval::Value;
+
+/// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
+const MAX_PAIRS: usize = 20_000;
+
+/// The signs that a new resource or module instance is an old one. A greater value fits better.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Likeness {
+    /// Whether an argument has the recorded name of the object.
+    pub(super) is_named: bool,
+    /// Whether it has the prefix of the recorded name, or the recorded range of addresses.
+    has_rare_value: bool,
+    equal_arguments: usize,
+    has_same_label: bool,
+    has_same_key: bool,
+    /// Whether a name is unknown, so that the apply may replace a moved object.
+    pub(super) has_unknown_name: bool,
+}
+
+impl Likeness {
+    pub(super) fn from_addresses(has_same_label: bool, has_same_key: bool) -> Self {
+        Self {
+            has_same_label,
+            has_same_key,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn named() -> Self {
+        Self {
+            is_named: true,
+            ..Self::default()
+        }
+    }
+
+    /// Whether an unrelated object of the type would hardly fit as well.
+    pub(super) fn is_distinct(&self) -> bool {
+        self.is_named || self.has_rare_value
+    }
+
+    /// Adds the signs that the arguments of a resource give.
+    pub(super) fn add(&mut self, other: Self) {
+        self.is_named |= other.is_named;
+        self.has_rare_value |= other.has_rare_value;
+        self.equal_arguments += other.equal_arguments;
+        self.has_unknown_name |= other.has_unknown_name;
+    }
+}
+
+/// `None` if an argument of the new resource certainly differs from the recorded one.
+pub(super) fn compare_arguments(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    new: &Address,
+) -> Option<Likeness> {
+    let (likely, certain) = (evaluations.with_defaults, evaluations.without_defaults);
+    let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new)) else {
+        return Some(Likeness {
+            has_unknown_name: true,
+            ..Likeness::default()
+        });
+    };
+    let resource = || Some(certain_block.clone());
+    let id_change = compare_id(certain, row, NameProof::KnownParts, resource).change();
+    let mut replacing = certain.compare_arguments(&certain_block, row);
+    if id_change.is_some() || replacing.any(|it| it.change == ArgumentChange::Replaces) {
+        return None;
+    }
+    let mut likeness = Likeness::default();
+    for compared in likely.compare_arguments(&block, row) {
+        likeness.equal_arguments += usize::from(compared.is_confirmed);
+        likeness.has_rare_value |=
+            compared.is_confirmed && is_ip_range(&likely.argument_at(&block, compared.path));
+    }
+    let known = ResourceType::find(&new.resource_type);
+    let names = known.recorded_names(row);
+    for (argument, recorded) in known.recorded_arguments(row) {
+        let is_name = is_name_argument(
+            &new.resource_type,
+            argument.rsplit('.').next().unwrap_or(argument),
+        );
+        let prefix = format!("{argument}_prefix");
+        let has_prefix = is_name && likely.argument_at(&block, argument).is_null();
+        let source = if has_prefix { &prefix } else { argument };
+        let in_id = names.iter().find(|name| name.argument == argument);
+        let fits = |text: &str| match recorded {
+            // The id of a database has its name in lower case, so it can only confirm a name.
+            None if !has_prefix && in_id.is_some_and(|it| id_has_name(it.text, text)) => Some(true),
+            Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
+            Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
+            None if has_prefix => None,
+            None => OverlapType::find(&new.resource_type)?.has_hashed_value(
+                &row.attributes,
+                argument,
+                text,
+            ),
+        };
+        let value = likely.argument_at(&block, source);
+        let is_certain = certain.argument_at(&certain_block, source).is_known();
+        match value
+            .to_visible_text()
+            .filter(|text| !text.is_empty())
+            .and_then(|text| fits(&text))
+        {
+            Some(true) if is_name && !has_prefix => likeness.is_named = true,
+            Some(true) => {
+                likeness.equal_arguments += 1;
+                likeness.has_rare_value |= is_ip_range(&value)
+                    || has_prefix && recorded.is_some_and(|name| is_generated_from(name, &value));
+            }
+            Some(false) if is_certain => return None,
+            Some(false) => likeness.has_unknown_name = true,
+            None => likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive()),
+        }
+    }
+    Some(likeness)
+}
+
+fn is_ip_range(value: &Value) -> bool {
+    let first = value.elements().first().unwrap_or(value);
+    let range = first.as_text().and_then(|text| text.parse::<IpNet>().ok());
+    // Each route and rule can have `0.0.0.0/0`.
+    range.is_some_and(|range| range.prefix_len() > 0)
+}
+
+/// Whether a provider has made a name from this prefix. `logs-` is also the start of written names.
+fn is_generated_from(name: &str, prefix: &Value) -> bool {
+    let suffix = prefix.as_text().and_then(|text| name.strip_prefix(text));
+    suffix.is_some_and(|it| {
+        it.len() >= GENERATED_DIGITS && it.bytes().all(|it| it.is_ascii_hexdigit())
+    })
+}
+
+/// The new item that an old one became.
+pub(super) enum Pairing<'n, New> {
+    None,
+    One(&'n New, Likeness),
+    Unknown,
+}
+
+/// Pairs each old item with a new one, if each of the two fits the other better than all others do.
+pub(super) fn pair<'n, Old, New>(
+    old: &[Old],
+    new: &'n [New],
+    compare: impl Fn(&Old, &New) -> Option<Likeness>,
+) -> Vec<Pairing<'n, New>> {
+    if old.len().saturating_mul(new.len()) > MAX_PAIRS {
+        return old.iter().map(|_| Pairing::Unknown).collect();
+    }
+    let compare_all = |old| Vec::from_iter(new.iter().map(|new| compare(old, new)));
+    let table = Vec::from_iter(old.iter().map(compare_all));
+    let choose = |row: &Vec<Option<Likeness>>| {
+        let best = row
+            .iter()
+            .enumerate()
+            .max_by_key(|(_, likeness)| **likeness);
+        let Some((column, &Some(best))) = best else {
+            return Pairing::None;
+        };
+        let others = table.iter().map(|other| other[column]);
+        let ties = others
+            .clone()
+            .chain(row.iter().copied())
+            .filter(|other| *other == Some(best));
+        // The pair itself counts twice: once in its row and once in its column.
+        if others.max() > Some(Some(best)) {
+            Pairing::None
+        } else if best.has_unknown_name || ties.count() > 2 {
+            Pairing::Unknown
+        } else {
+            Pairing::One(&new[column], best)
+        }
+    };
+    table.iter().map(choose).collect()
+}

@@ -1,0 +1,302 @@
+//! Pairs the objects that one stack gives up with the new resources of another stack.
+
+mod comparison;
+mod instances;
+mod loss;
+mod renamed_blocks;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::model::{Action, Doubt, Stack};
+use crate::engine::plan::predict::{generates_new_values, with_evaluations};
+use crate::identity::{Address, IdentityRegistry};
+use crate::inputs::project::{NodeId, RowId};
+
+use super::moved_object::{Mismatch, MoveEvidence, MovedObject};
+use super::pasted_block::PastedBlock;
+use super::signs::{MoveSign, first_unread_call};
+
+use loss::{find_loss, needs_import};
+
+/// The search between two stacks.
+struct MoveSearch<'a, 'old, 'new> {
+    registry: &'a IdentityRegistry,
+    old: &'a Stack,
+    old_evaluations: Option<&'a Evaluations<'old>>,
+    new: &'a Stack,
+    new_evaluations: &'a Evaluations<'new>,
+    /// The new resources that have no partner yet, each with its row if it has one.
+    free: BTreeMap<Address, Option<RowId>>,
+    /// The blocks whose values the new stack generates again, such as `random_id.suffix`.
+    regenerated: BTreeSet<String>,
+    found: BTreeMap<RowId, MovedObject>,
+}
+
+/// The objects that `old` gives up, and that new resources of `new` may stand for.
+pub(crate) fn moved_objects(
+    old: &Stack,
+    new: &Stack,
+    pasted: &[PastedBlock],
+    registry: &IdentityRegistry,
+) -> Vec<MovedObject> {
+    let objects = with_evaluations(new, |own| {
+        let find = |other: Option<&Evaluations>| {
+            find_moved_objects(own, registry, new, old, other, pasted)
+        };
+        with_evaluations(old, |other| find(Some(other))).unwrap_or_else(|| find(None))
+    });
+    objects.unwrap_or_default()
+}
+
+/// The addresses of the resources that the next apply creates or imports.
+pub(crate) fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
+    let resources = with_evaluations(stack, |it| list_new_resources(it, stack));
+    resources.unwrap_or_default().into_keys()
+}
+
+/// The new resources without an import, except for those whose creation takes an object over intact.
+pub(crate) fn resources_lacking_import(stack: &Stack) -> Vec<Address> {
+    let resources = with_evaluations(stack, |it| {
+        let new = list_new_resources(it, stack).into_keys();
+        Vec::from_iter(new.filter(|new| stack.imports_of(new).is_empty() && needs_import(it, new)))
+    });
+    resources.unwrap_or_default()
+}
+
+/// The objects that may move from `old` to `new`, sorted by their old row. `evaluations` belong
+/// to `new`.
+fn find_moved_objects(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    new: &Stack,
+    old: &Stack,
+    old_evaluations: Option<&Evaluations>,
+    pasted: &[PastedBlock],
+) -> Vec<MovedObject> {
+    let free = list_new_resources(evaluations, new);
+    let created = free
+        .keys()
+        .filter(|it| generates_new_values(evaluations, it))
+        .map(block_name);
+    let mut regenerated = BTreeSet::from_iter(created);
+    // A reference shows no module instance, so it may also mean a recorded block with that name.
+    if !regenerated.is_empty() {
+        for (row, _) in new.records_enumerated() {
+            regenerated.remove(&block_name(new.rows[row].planned_address()));
+        }
+    }
+    let mut search = MoveSearch {
+        registry,
+        old,
+        old_evaluations,
+        new,
+        new_evaluations: evaluations,
+        free,
+        regenerated,
+        found: BTreeMap::new(),
+    };
+    search.pair_by_signs();
+    let mut refuted = search.pair_by_address();
+    search.pair_by_values();
+    refuted.extend(search.pair_pasted_blocks(pasted));
+    refuted.retain(|row| !search.found.contains_key(row));
+    search.drop_contents_of(refuted);
+    search.pair_in_renamed_calls();
+    search.pair_renamed_settings();
+    let found = std::mem::take(&mut search.found).into_values();
+    found.map(|object| search.add_harm(object)).collect()
+}
+
+/// The resources that the next apply creates or imports, each with its row if it has one.
+fn list_new_resources(
+    evaluations: &Evaluations,
+    stack: &Stack,
+) -> BTreeMap<Address, Option<RowId>> {
+    let instances = stack
+        .unidentified_blocks()
+        .flat_map(|block| evaluations.instances(block).0);
+    let addresses = instances.map(|(address, _)| address);
+    let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
+    let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
+    for row in &stack.rows {
+        new.remove(row.planned_address());
+    }
+    new.extend(
+        stack
+            .arriving_rows()
+            .map(|row| (stack.address(row).clone(), Some(row))),
+    );
+    new
+}
+
+/// The reason why a new block may declare an address, although no such instance is known.
+fn explain_unknown_instance(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    new_calls: &[(NodeId, &str)],
+    address: &Address,
+) -> Option<Doubt> {
+    if stack.plan.is_some() || evaluations.is_module_excluded(address) {
+        return None;
+    }
+    if let Some(block) = evaluations.find_resource(address) {
+        let is_new = stack
+            .rows_of_resource(block)
+            .all(|row| stack.record(row).is_none());
+        let is_unknown = evaluations.presence_with_defaults(address, block).is_none();
+        return (is_new && is_unknown).then(|| Doubt::UnknownInstances(block_name(address).into()));
+    }
+    let (caller, call) =
+        first_unread_call(evaluations.tree, address).filter(|it| new_calls.contains(it))?;
+    Some(Doubt::for_unread_call(stack, caller, call))
+}
+
+/// `random_id.suffix`, without modules and keys.
+fn block_name(address: &Address) -> String {
+    format!("{}.{}", address.resource_type, address.name)
+}
+
+impl MoveSearch<'_, '_, '_> {
+    fn add(&mut self, object: MovedObject) {
+        self.free.remove(&object.new_address);
+        self.found.insert(object.old_row, object);
+    }
+
+    /// Returns whether the new resource is free, and can be the object.
+    fn try_pair(&mut self, row: RowId, address: &Address, sign: Option<MoveSign>) -> bool {
+        if !self.free.contains_key(address) {
+            return false;
+        }
+        let Some(object) = self.compare(row, address, sign) else {
+            return false;
+        };
+        self.add(object);
+        true
+    }
+
+    /// The rows without a partner whose address leaves the old stack.
+    fn unpaired_rows(&self) -> Vec<RowId> {
+        let mut rows = Vec::from_iter(self.old.leaving_rows());
+        rows.retain(|row| {
+            !self.found.contains_key(row) && self.old.rows[*row].change.action != Action::Replace
+        });
+        rows
+    }
+
+    fn pair_by_signs(&mut self) {
+        let (old, mut arriving) = (self.old, FxHashMap::<_, BTreeSet<_>>::default());
+        for (sign, address) in self.new.arriving_signs() {
+            arriving.entry(sign).or_default().insert(address);
+        }
+        let mut leaving = Vec::new();
+        for row in old.leaving_rows() {
+            leaving.extend(old.leaving_signs(row).into_iter().map(|sign| (sign, row)));
+        }
+        leaving.sort_unstable();
+        for (sign, row) in leaving {
+            let Some(addresses) = arriving.get(&sign) else {
+                continue;
+            };
+            // Objects in several regions can have one name, so the old address is tried first.
+            let same = addresses.get(old.rows[row].planned_address());
+            for address in same.into_iter().chain(addresses) {
+                if self.found.contains_key(&row) {
+                    break;
+                }
+                self.try_pair(row, address, Some(sign));
+            }
+        }
+    }
+
+    /// Returns the rows whose address stands for another object in the new stack.
+    fn pair_by_address(&mut self) -> Vec<RowId> {
+        let rows = self.unpaired_rows().into_iter();
+        let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
+        let targets = Vec::from_iter(targets);
+        let compare = |search: &Self, row, address: &Address| {
+            search.compare(row, address, Some(MoveSign::for_block(address)))
+        };
+        let refuted = self.pair_instances(&targets, compare);
+        self.pair_unknown_instances(&targets, compare);
+        refuted
+    }
+
+    /// Pairs the remaining rows with their targets, if the instances or the module there are unknown.
+    fn pair_unknown_instances(
+        &mut self,
+        targets: &[(RowId, Address)],
+        compare: impl Fn(&Self, RowId, &Address) -> Option<MovedObject>,
+    ) {
+        let new_calls = self.new.new_unread_calls();
+        for (row, address) in targets {
+            if !self.found.contains_key(row)
+                && !self.free.contains_key(address)
+                && let Some(doubt) =
+                    explain_unknown_instance(self.new_evaluations, self.new, &new_calls, address)
+                && let Some(object) = compare(self, *row, address)
+            {
+                let doubt = Some(doubt);
+                self.add(MovedObject { doubt, ..object });
+            }
+        }
+    }
+
+    /// If the new VPC has another range, its route tables are new too, although nothing in their own
+    /// blocks shows that.
+    fn drop_contents_of(&mut self, mut refuted: Vec<RowId>) {
+        while !refuted.is_empty() {
+            let records = refuted.drain(..).filter_map(|row| self.old.record(row));
+            let ids = FxHashSet::from_iter(records.flat_map(|record| record.row.own_ids()));
+            self.found.retain(|row, object| {
+                if object.is_certain() || !self.old.used_ids(*row).any(|id| ids.contains(&id)) {
+                    return true;
+                }
+                // A new network does not make the loss of a pasted database intended.
+                if object.evidence >= MoveEvidence::Arguments
+                    && find_loss(self.new_evaluations, &object.new_address).is_some()
+                {
+                    object.mismatch = Some(Mismatch::OtherValues);
+                    return true;
+                }
+                refuted.push(*row);
+                false
+            });
+        }
+    }
+
+    /// If a table goes from `module.db` to `module.orders`, so does the key beside it.
+    fn pair_in_renamed_calls(&mut self) {
+        let modules = self.found.values().map(|object| {
+            let old = self.old.rows[object.old_row].planned_address();
+            (old.module.steps(), object.new_address.module.clone())
+        });
+        let modules = FxHashMap::from_iter(modules);
+        for row in self.unpaired_rows() {
+            let old = self.old.rows[row].planned_address();
+            let steps = old.module.steps();
+            for depth in (0..=steps.len()).rev() {
+                let Some(outer) = modules.get(&steps[..depth]) else {
+                    continue;
+                };
+                let module = outer
+                    .steps()
+                    .iter()
+                    .chain(&steps[depth..])
+                    .cloned()
+                    .collect();
+                self.try_pair(
+                    row,
+                    &Address {
+                        module,
+                        ..old.clone()
+                    },
+                    None,
+                );
+                break;
+            }
+        }
+    }
+}

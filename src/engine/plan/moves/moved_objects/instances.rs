@@ -1,0 +1,115 @@
+//! Pairs the instances of an old block with those of a new one, also if `count` became `for_each`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
+
+use crate::engine::plan::moves::moved_object::{Mismatch, MovedObject};
+use crate::engine::plan::moves::pasted_block::block_labels;
+use crate::identity::{Address, InstanceKey};
+use crate::inputs::project::RowId;
+
+use super::MoveSearch;
+use super::loss::find_loss;
+
+/// Without a key to go by, an object is compared with at most this many instances.
+const MAX_GUESSES: usize = 16;
+
+impl MoveSearch<'_, '_, '_> {
+    /// `targets` has each row with an address of its new block. Returns the rows for which `compare`
+    /// refutes the instance with their keys.
+    pub(super) fn pair_instances(
+        &mut self,
+        targets: &[(RowId, Address)],
+        compare: impl Fn(&Self, RowId, &Address) -> Option<MovedObject>,
+    ) -> Vec<RowId> {
+        let mut blocks = BTreeMap::<_, (Vec<RowId>, Vec<Address>)>::new();
+        for (row, target) in targets {
+            blocks.entry(block_labels(target)).or_default().0.push(*row);
+        }
+        let types = BTreeSet::from_iter(targets.iter().map(|(_, it)| &it.resource_type));
+        let free = self
+            .free
+            .keys()
+            .filter(|it| types.contains(&it.resource_type));
+        let free = Vec::from_iter(free.cloned());
+        for address in &free {
+            if let Some((_, instances)) = blocks.get_mut(&block_labels(address)) {
+                instances.push(address.clone());
+            }
+        }
+        let mut refuted = Vec::new();
+        for (rows, instances) in blocks.values() {
+            let by_keys = BTreeMap::from_iter(instances.iter().map(|it| (spell_keys(it), it)));
+            let mut others = Vec::new();
+            for &row in rows {
+                let old = self.old.rows[row].planned_address();
+                match by_keys.get(&spell_keys(old)) {
+                    Some(address) if self.free.contains_key(address) => {
+                        match compare(self, row, address) {
+                            Some(object) => self.add(object),
+                            None => refuted.push(row),
+                        }
+                    }
+                    Some(_) => {}
+                    None => others.push(row),
+                }
+            }
+            self.guess_instances(&others, instances, &compare);
+        }
+        refuted
+    }
+
+    fn guess_instances(
+        &mut self,
+        rows: &[RowId],
+        instances: &[Address],
+        compare: impl Fn(&Self, RowId, &Address) -> Option<MovedObject>,
+    ) {
+        let free_count = instances
+            .iter()
+            .filter(|it| self.free.contains_key(it))
+            .count();
+        let is_ambiguous = rows.len() > 1 || free_count > 1;
+        for &row in rows {
+            // Within one kind of repetition, another key stands for another object.
+            let old = self.old.rows[row].planned_address();
+            let free = instances.iter().filter(|it| self.free.contains_key(it));
+            let candidates = free.filter(|new| !have_same_kinds_of_keys(old, new));
+            let found = candidates
+                .take(MAX_GUESSES)
+                .find_map(|it| compare(self, row, it));
+            let Some(mut object) = found else {
+                continue;
+            };
+            if is_ambiguous {
+                // A guess stops the fix, so only a loss is worth it.
+                if find_loss(self.new_evaluations, &object.new_address).is_none() {
+                    continue;
+                }
+                object.mismatch.get_or_insert(Mismatch::EqualBlocks);
+            }
+            self.add(object);
+        }
+    }
+}
+
+/// The keys of the module calls above a resource, and its own.
+fn list_keys(address: &Address) -> impl Iterator<Item = &InstanceKey> {
+    let calls = address.module.steps().iter().map(|(_, key)| key);
+    calls.chain([&address.key]).flatten()
+}
+
+/// `[0]` and `["0"]` have one spelling.
+fn spell_keys(address: &Address) -> Vec<String> {
+    let spell = |key: &InstanceKey| match key {
+        InstanceKey::Index(index) => index.to_string(),
+        InstanceKey::Name(name) => name.to_string(),
+    };
+    list_keys(address).map(spell).collect()
+}
+
+fn have_same_kinds_of_keys(old: &Address, new: &Address) -> bool {
+    list_keys(old)
+        .map(discriminant)
+        .eq(list_keys(new).map(discriminant))
+}

@@ -1,0 +1,49 @@
+//! Decides whether a new object lacks something that the old one has.
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::moves::moved_object::Loss;
+use crate::engine::plan::predict::on_conflict;
+use crate::identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
+
+/// The ending of the arguments whose value is in no state.
+const WRITE_ONLY_ENDING: &str = "_wo";
+
+/// `None` if the block at an address describes its whole object.
+pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<Loss> {
+    let known = ResourceType::find(&address.resource_type);
+    if known.is_irreplaceable() {
+        return Some(Loss::Data);
+    }
+    if let Some(content) = known.loses {
+        return Some(Loss::Content(content));
+    }
+    if ImportEffects::find(&address.resource_type).is_some_and(|it| it.generates_secret) {
+        return Some(Loss::Content("its credentials"));
+    }
+    find_outside_value(evaluations, address).map(Loss::OutsideValue)
+}
+
+/// Whether a new resource gets an existing object intact only through an import. The creation of a
+/// topic takes it over.
+pub(super) fn needs_import(evaluations: &Evaluations, address: &Address) -> bool {
+    let adopts = on_conflict(evaluations, address).is_some_and(|it| it != OnConflict::Fails);
+    !adopts || find_outside_value(evaluations, address).is_some()
+}
+
+/// An argument whose value a person or another program may set, because Terraform does not
+/// compare it.
+fn find_outside_value(evaluations: &Evaluations, address: &Address) -> Option<Box<str>> {
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    let tags = TagScheme::for_type(&address.resource_type);
+    let is_tags = |name: &str| name == tags.own || Some(name) == tags.all;
+    let ignored = resource.block.ignored_arguments().into_iter();
+    let mut written = resource.block.attribute_names().into_iter();
+    let write_only = written.find(|name| {
+        name.ends_with(WRITE_ONLY_ENDING)
+            && !evaluations
+                .with_defaults
+                .argument(&resource, name)
+                .is_null()
+    });
+    ignored.chain(write_only).find(|name| !is_tags(name))
+}

@@ -1,0 +1,146 @@
+//! Pairs the objects whose block has another label in the new stack, or gives them another name.
+
+use std::collections::BTreeMap;
+
+use crate::engine::plan::moves::likeness::{Likeness, Pairing, compare_arguments, pair};
+use crate::engine::plan::moves::moved_object::{
+    Mismatch, MoveEvidence, MovedObject, PlacementMatch,
+};
+use crate::engine::plan::moves::pasted_block::{BlockLikeness, PastedBlock};
+use crate::identity::{Address, PlacementPart};
+use crate::inputs::project::RowId;
+
+use super::MoveSearch;
+use super::loss::find_loss;
+
+impl MoveSearch<'_, '_, '_> {
+    /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns the
+    /// rows whose block gives another object in the new stack. `pasted` has the likest blocks first.
+    pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
+        // Most rows are paired by now, and a split can have thousands of blocks.
+        let (unpaired, mut refuted) = (self.unpaired_rows(), Vec::new());
+        for block in pasted {
+            if block.likeness == BlockLikeness::OtherDescription {
+                self.doubt_addresses_in(block);
+                continue;
+            }
+            let mut targets = Vec::new();
+            for &row in unpaired.iter().filter(|row| !self.found.contains_key(row)) {
+                let old = self.old.rows[row].planned_address();
+                targets.extend(block.find_new_address(old).map(|new| (row, new)));
+            }
+            if targets.is_empty() {
+                continue;
+            }
+            let compare = |search: &Self, row, address: &Address| {
+                let mut object = search.compare_pasted(row, address, block.likeness)?;
+                if block.is_ambiguous {
+                    object.mismatch.get_or_insert(Mismatch::EqualBlocks);
+                }
+                Some(object)
+            };
+            refuted.extend(self.pair_instances(&targets, compare));
+            self.pair_unknown_instances(&targets, compare);
+        }
+        refuted
+    }
+
+    /// Labels such as `this` are too common to outweigh another description.
+    fn doubt_addresses_in(&mut self, block: &PastedBlock) {
+        for object in self.found.values_mut() {
+            if object.evidence == MoveEvidence::Address && block.declares(&object.new_address) {
+                object.evidence = MoveEvidence::Company;
+            }
+        }
+    }
+
+    fn compare_pasted(
+        &self,
+        row: RowId,
+        address: &Address,
+        likeness: BlockLikeness,
+    ) -> Option<MovedObject> {
+        let evidence = match likeness {
+            BlockLikeness::OtherDescription | BlockLikeness::Common => MoveEvidence::Company,
+            BlockLikeness::Imported => MoveEvidence::Import,
+            BlockLikeness::Likely | BlockLikeness::Same => MoveEvidence::Arguments,
+        };
+        if let Some(object) = self.compare(row, address, None) {
+            return Some(MovedObject { evidence, ..object });
+        }
+        // The same text gives another object, as beside another `local.prefix`. That is no move to
+        // finish, but the user may not expect to lose the data.
+        if likeness != BlockLikeness::Same || find_loss(self.new_evaluations, address).is_none() {
+            return None;
+        }
+        let recorded = &self.old.record(row)?.row;
+        let scope = self.compare_placement(recorded, address, PlacementPart::Account);
+        if scope >= PlacementMatch::Unlikely {
+            // One change can take a block from one environment, and add it to another.
+            return None;
+        }
+        Some(MovedObject {
+            mismatch: Some(Mismatch::OtherValues),
+            ..self.describe_pair(row, recorded, address, evidence)
+        })
+    }
+
+    /// Pairs the resources that have a value which few objects share: the name, the prefix of the
+    /// name, or a range of addresses. The state has too few of the other values to tell objects apart.
+    pub(super) fn pair_by_values(&mut self) {
+        let rows = self.unpaired_rows();
+        for (row, address, likeness) in self.pair_by_type(rows, |it| it.is_distinct()) {
+            let Some(mut object) = self.compare(row, &address, None) else {
+                continue;
+            };
+            if object.placement <= PlacementMatch::Unknown {
+                object.evidence = if likeness.is_named {
+                    MoveEvidence::Name
+                } else {
+                    MoveEvidence::Arguments
+                };
+                self.add(object);
+            }
+        }
+    }
+
+    /// Pairs the remaining parts of the moved objects.
+    pub(super) fn pair_renamed_settings(&mut self) {
+        let parts = (self.old).destroyed_parts(&self.found.keys().copied().collect());
+        for (row, address, _) in self.pair_by_type(parts, |_| true) {
+            self.try_pair(row, &address, None);
+        }
+    }
+
+    /// Each row with the free resource of its type that fits it better than all others do.
+    fn pair_by_type(
+        &self,
+        rows: impl IntoIterator<Item = RowId>,
+        is_enough: fn(&Likeness) -> bool,
+    ) -> Vec<(RowId, Address, Likeness)> {
+        let mut by_type = BTreeMap::<&str, (Vec<RowId>, Vec<&Address>)>::new();
+        for row in rows {
+            let resource_type = &self.old.address(row).resource_type;
+            by_type.entry(resource_type).or_default().0.push(row);
+        }
+        for address in self.free.keys() {
+            if let Some((_, free)) = by_type.get_mut(&*address.resource_type) {
+                free.push(address);
+            }
+        }
+        let mut pairs = Vec::new();
+        for (rows, free) in by_type.values() {
+            let pairings = pair(rows, free, |row, address| {
+                let recorded = &self.old.record(*row)?.row;
+                let likeness = compare_arguments(self.new_evaluations, recorded, address);
+                likeness.filter(|it| is_enough(it) && self.compare(*row, address, None).is_some())
+            });
+            for (row, pairing) in rows.iter().zip(pairings) {
+                if let Pairing::One(address, likeness) = pairing {
+                    pairs.push((*row, (*address).clone(), likeness));
+                }
+            }
+        }
+        pairs
+    }
+}

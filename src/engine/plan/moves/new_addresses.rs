@@ -1,0 +1,352 @@
+//! Finds the resources and module calls that the user renamed without a `moved` block.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::model::{Action, Stack};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::overlap::{OverlapEffect, OverlapRole};
+use crate::identity::{Address, Mode, ModulePath};
+use crate::inputs::project::{ResourceId, RowId};
+
+use super::likeness::{Likeness, Pairing, compare_arguments, pair};
+
+/// The destroyed rows of a stack, and the new resources of their types.
+struct AddressSearch<'a> {
+    evaluations: &'a Evaluations<'a>,
+    stack: &'a Stack,
+    destroyed: Vec<RowId>,
+    created: BTreeSet<Address>,
+    /// The new resource that certainly gets the id or the name of a destroyed row.
+    namesakes: FxHashMap<RowId, &'a Address>,
+}
+
+/// A destroyed row without an entry is not created again.
+pub(crate) type NewAddresses = BTreeMap<RowId, NewAddress>;
+
+/// The new address of a resource whose old one is gone.
+#[derive(Clone, Debug)]
+pub(crate) enum NewAddress {
+    /// The new resource has the recorded name, or a new module call declares the same resources.
+    Evident(Move),
+    /// The object has no name, and only this new resource fits it.
+    Likely(Move),
+    /// Several new resources fit the object, or the name of one is unknown.
+    Unknown,
+}
+
+/// The addresses of a `moved` block in the root module: two resources, or two module calls.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Move {
+    pub(crate) from: Arc<str>,
+    pub(crate) to: Arc<str>,
+}
+
+impl Move {
+    pub(crate) fn to_block(&self) -> String {
+        format!("moved {{\n  from = {}\n  to   = {}\n}}", self.from, self.to)
+    }
+
+    pub(crate) fn new(from: &impl Display, to: &impl Display) -> Self {
+        Self {
+            from: from.to_string().into(),
+            to: to.to_string().into(),
+        }
+    }
+}
+
+/// The addresses at which the next apply recreates destroyed objects.
+pub(crate) fn new_addresses<'a>(stack: &'a Stack) -> &'a NewAddresses {
+    stack.answers.get_or_init(|| {
+        let stack = &stack.temporary();
+        with_evaluations(stack, |it| find_new_addresses(it, stack)).unwrap_or_default()
+    })
+}
+
+fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses {
+    let destroyed = stack.records_enumerated().filter(|(id, record)| {
+        let row = &stack.rows[*id];
+        row.change.action == Action::Destroy
+            && row.extras.refactoring_block.is_none()
+            && record.row.deposed.is_none()
+    });
+    let destroyed = Vec::from_iter(destroyed.map(|(id, _)| id));
+    let mut search = AddressSearch {
+        evaluations,
+        stack,
+        created: created_resources(evaluations, stack, &destroyed),
+        namesakes: find_namesakes(stack, &destroyed),
+        destroyed,
+    };
+    let mut found = search.take_renamed_calls();
+    found.extend(search.renamed_resources());
+    found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
+    found
+}
+
+/// The new resources that have the type of a destroyed row.
+fn created_resources(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    destroyed: &[RowId],
+) -> BTreeSet<Address> {
+    let types = destroyed
+        .iter()
+        .map(|id| &*stack.address(*id).resource_type);
+    let types = FxHashSet::from_iter(types);
+    let planned = stack
+        .rows
+        .iter()
+        .filter(|row| row.change.action == Action::Create);
+    let mut created = BTreeSet::from_iter(planned.map(|row| row.address.clone()));
+    for (module_node, node) in evaluations
+        .tree
+        .current_nodes()
+        .filter(|_| stack.plan.is_none())
+    {
+        for (resource, block) in node.module.resources().iter().enumerate() {
+            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                && types.contains(resource_type)
+            {
+                let (instances, _) = evaluations.instances(ResourceId::new(module_node, resource));
+                created.extend(instances.into_iter().map(|(address, _)| address));
+            }
+        }
+    }
+    for (id, _) in stack.records_enumerated() {
+        created.remove(stack.rows[id].planned_address());
+    }
+    created.retain(|address| {
+        types.contains(&*address.resource_type) && stack.imports_of(address).is_empty()
+    });
+    created
+}
+
+/// The destroyed rows whose slot a new resource of another type cannot fill while their object exists.
+/// Neither a `moved` block nor a `removed` block alone lets that apply succeed.
+fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
+    let slots = |action| {
+        let uses = stack.overlap_uses.iter();
+        uses.filter(move |it| it.action == action && it.role() == OverlapRole::Slot)
+    };
+    let type_of = |row| &stack.address(row).resource_type;
+    let failing = slots(Action::Create).filter(|it| it.effect == OverlapEffect::Fails);
+    let new_types = FxHashMap::from_iter(failing.map(|it| (it.key, type_of(it.row))));
+    slots(Action::Destroy)
+        .filter(move |it| {
+            new_types
+                .get(&it.key)
+                .is_some_and(|new| *new != type_of(it.row))
+        })
+        .map(|used| used.row)
+}
+
+fn find_namesakes<'a>(stack: &'a Stack, destroyed: &[RowId]) -> FxHashMap<RowId, &'a Address> {
+    let created = stack
+        .rows
+        .iter()
+        .filter(|row| row.change.action == Action::Create);
+    let by_id = created.filter_map(|row| {
+        Some((
+            (&row.planned_claim()?.id, &row.address.resource_type),
+            &row.address,
+        ))
+    });
+    let by_id = FxHashMap::from_iter(by_id);
+    let find = |row: RowId| {
+        let id = &stack.rows[row].recorded_claim()?.id;
+        let resource_type = &stack.address(row).resource_type;
+        // A successor without a row has no predicted id, so its name decides.
+        let mut with_name = stack.unplanned_successors(id);
+        let with_id = by_id.get(&(id, resource_type)).copied();
+        with_id.or_else(|| with_name.find(|new| new.resource_type == *resource_type))
+    };
+    destroyed
+        .iter()
+        .filter_map(|row| Some((*row, find(*row)?)))
+        .collect()
+}
+
+impl AddressSearch<'_> {
+    fn old_address(&self, row: RowId) -> &Address {
+        self.stack.rows[row].planned_address()
+    }
+
+    /// Pairs the module instances that are gone with new ones. Their resources leave the search.
+    fn take_renamed_calls(&mut self) -> NewAddresses {
+        let (gone, new) = self.changed_modules();
+        let pairings = pair(&gone, &new, |(old, rows), new| {
+            self.compare_modules(old, rows, new)
+        });
+        let pairs = gone.iter().zip(pairings);
+        let pairs = Vec::from_iter(pairs.map(|((old, rows), pairing)| match pairing {
+            Pairing::One(new, _) => (old, rows, Some(new)),
+            Pairing::None | Pairing::Unknown => (old, rows, None),
+        }));
+        let mut found = NewAddresses::new();
+        for instances in pairs.chunk_by(|a, b| without_key(a.0) == without_key(b.0)) {
+            let whole_call =
+                self.move_whole_call(instances.iter().map(|(old, _, new)| (*old, *new)));
+            for (old, rows, new) in instances {
+                let Some(new) = new else { continue };
+                let moved = whole_call.clone().unwrap_or_else(|| Move::new(old, new));
+                for row in *rows {
+                    self.created
+                        .remove(&with_module(self.old_address(*row), old, new));
+                    found.insert(*row, NewAddress::Evident(moved.clone()));
+                }
+            }
+        }
+        self.destroyed.retain(|row| !found.contains_key(row));
+        found
+    }
+
+    /// The outermost module instances that are gone, with their rows, and those that are new.
+    fn changed_modules(&self) -> (Vec<(ModulePath, Vec<RowId>)>, Vec<ModulePath>) {
+        let mut has_staying_row = FxHashMap::<_, bool>::default();
+        let rows = self
+            .stack
+            .records_enumerated()
+            .map(|(id, _)| &self.stack.rows[id]);
+        for row in rows.filter(|row| row.address.mode == Mode::Managed) {
+            for module in enclosing_modules(row.planned_address()) {
+                *has_staying_row.entry(module).or_default() |= row.keeps_object();
+            }
+        }
+        let is_gone = |module: &ModulePath| {
+            has_staying_row.get(module) == Some(&false)
+                && !self.evaluations.has_module_instance(module)
+        };
+        let mut gone = BTreeMap::<_, Vec<_>>::new();
+        for row in &self.destroyed {
+            if let Some(module) = enclosing_modules(self.old_address(*row)).find(is_gone) {
+                gone.entry(module).or_default().push(*row);
+            }
+        }
+        let modules = self.created.iter().flat_map(enclosing_modules);
+        let new =
+            BTreeSet::from_iter(modules.filter(|module| !has_staying_row.contains_key(module)));
+        (Vec::from_iter(gone), Vec::from_iter(new))
+    }
+
+    /// `None` unless the new module instance declares each row of the old one again.
+    fn compare_modules(
+        &self,
+        old: &ModulePath,
+        rows: &[RowId],
+        new: &ModulePath,
+    ) -> Option<Likeness> {
+        let key = |module: &ModulePath| module.steps().last().map(|(_, key)| key.clone());
+        let mut likeness = Likeness::from_addresses(false, key(old) == key(new));
+        for row in rows {
+            let address = self
+                .created
+                .get(&with_module(self.old_address(*row), old, new))?;
+            likeness.add(self.compare_resources(*row, address)?);
+        }
+        Some(likeness)
+    }
+
+    /// One move for all instances of a deleted call, if each keeps its key in the same new call.
+    fn move_whole_call<'m>(
+        &self,
+        mut instances: impl Iterator<Item = (&'m ModulePath, Option<&'m ModulePath>)> + Clone,
+    ) -> Option<Move> {
+        let (old, new) = instances.clone().next()?;
+        let (from, to) = (without_key(old), without_key(new?));
+        let keeps_key = |old: &ModulePath, new: &ModulePath| {
+            let key = |module: &ModulePath| module.steps().last().map(|(_, key)| key.clone());
+            without_key(new) == to && key(old) == key(new)
+        };
+        let is_whole = self.evaluations.tree.find(&from).is_none()
+            && instances.all(|(old, new)| new.is_some_and(|new| keeps_key(old, new)));
+        is_whole.then(|| Move::new(&from, &to))
+    }
+
+    fn renamed_resources(&self) -> NewAddresses {
+        let mut found = NewAddresses::new();
+        let mut by_type = BTreeMap::<&str, (Vec<RowId>, Vec<&Address>)>::new();
+        for &row in &self.destroyed {
+            let old = self.old_address(row);
+            match self.namesakes.get(&row) {
+                Some(new) => _ = found.insert(row, self.new_address(row, new, true)),
+                None => by_type.entry(&old.resource_type).or_default().0.push(row),
+            }
+        }
+        let taken = FxHashSet::from_iter(self.namesakes.values().copied());
+        for new in self.created.iter().filter(|new| !taken.contains(new)) {
+            by_type.entry(&new.resource_type).or_default().1.push(new);
+        }
+        for (rows, new) in by_type.values() {
+            let pairings = pair(rows, new, |row, new| {
+                let (old, likeness) = (self.old_address(*row), self.compare_resources(*row, new)?);
+                let is_near = old.module == new.module || old.name == new.name;
+                (likeness.is_named || is_near).then_some(likeness)
+            });
+            found.extend(
+                rows.iter()
+                    .zip(pairings)
+                    .filter_map(|(row, pairing)| match pairing {
+                        Pairing::One(new, likeness) => {
+                            Some((*row, self.new_address(*row, new, likeness.is_named)))
+                        }
+                        Pairing::Unknown => Some((*row, NewAddress::Unknown)),
+                        Pairing::None => None,
+                    }),
+            );
+        }
+        found
+    }
+
+    fn new_address(&self, row: RowId, new: &Address, is_named: bool) -> NewAddress {
+        let (resolved, old) = (&self.stack.rows[row], self.old_address(row));
+        // Terraform refuses to move a whole block that is still declared.
+        let is_declared = resolved.resource_id.is_some() && old.key.is_none() && new.key.is_none();
+        // A `moved` block turns off the move that follows from a new `count`.
+        let is_recounted = resolved.address.key != old.key && resolved.address.name == old.name;
+        match (is_declared || is_recounted, is_named) {
+            (true, _) => NewAddress::Unknown,
+            (false, true) => NewAddress::Evident(Move::new(old, new)),
+            (false, false) => NewAddress::Likely(Move::new(old, new)),
+        }
+    }
+
+    /// `None` if the new resource certainly is another object.
+    fn compare_resources(&self, row: RowId, new: &Address) -> Option<Likeness> {
+        let old = self.old_address(row);
+        let mut likeness = Likeness::from_addresses(old.name == new.name, old.key == new.key);
+        likeness.add(match self.namesakes.get(&row) {
+            Some(namesake) => (*namesake == new).then(Likeness::named)?,
+            None => compare_arguments(self.evaluations, &self.stack.record(row)?.row, new)?,
+        });
+        Some(likeness)
+    }
+}
+
+/// The module instances around a resource, the outermost first.
+fn enclosing_modules(address: &Address) -> impl Iterator<Item = ModulePath> {
+    let steps = address.module.steps();
+    (1..=steps.len()).map(|length| steps[..length].iter().cloned().collect())
+}
+
+/// The call of a module instance.
+fn without_key(module: &ModulePath) -> ModulePath {
+    let mut steps = module.steps().to_vec();
+    if let Some((_, key)) = steps.last_mut() {
+        *key = None;
+    }
+    steps.into_iter().collect()
+}
+
+/// An address below the module instance `old`, as it is below `new`.
+fn with_module(address: &Address, old: &ModulePath, new: &ModulePath) -> Address {
+    let inner = &address.module.steps()[old.steps().len()..];
+    Address {
+        module: new.steps().iter().chain(inner).cloned().collect(),
+        ..address.clone()
+    }
+}

@@ -1,0 +1,277 @@
+//! Hashes that an old and a new resource share if an object moves between their stacks.
+//!
+//! The outline of each stack has its signs, so only two stacks with a common sign are planned and
+//! compared.
+
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, Hash};
+
+use rustc_hash::FxBuildHasher;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
+use crate::identity::naming::id_segments;
+use crate::identity::overlap::OverlapRole;
+use crate::identity::stand_in::has_stand_in;
+use crate::identity::{Address, Identity, Mode};
+use crate::inputs::project::{ModuleTree, NodeId, RowId};
+
+/// The strongest kind comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum MoveSign {
+    /// An identity, a short id or a slot.
+    Id(u64),
+    /// The `id` of an `import` block, which mostly lacks the account.
+    ImportId(u64),
+    /// The last part of an id whose account is unknown.
+    Name(u64),
+    /// The address of a `resource` or `module` block, without keys.
+    Block(u64),
+    /// The type of a resource. Only its values can show that it has a new label.
+    Type(u64),
+}
+
+/// The signs of one stack, each list sorted.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct MoveSigns {
+    pub leaving: Box<[MoveSign]>,
+    pub arriving: Box<[MoveSign]>,
+}
+
+fn hash(value: impl Hash) -> u64 {
+    FxBuildHasher.hash_one(value)
+}
+
+/// `kubernetes_namespace_v1` has the objects of `kubernetes_namespace`.
+fn unversioned_type(address: &Address) -> &str {
+    match address.resource_type.rsplit_once("_v") {
+        Some((name, version)) if version.parse::<u8>().is_ok() => name,
+        _ => &address.resource_type,
+    }
+}
+
+impl MoveSign {
+    fn for_identity(address: &Address, identity: &Identity) -> Self {
+        let realm = identity.realm.as_ref();
+        Self::Id(hash((&address.resource_type, &identity.id, realm)))
+    }
+
+    fn for_name(address: &Address, id: &str) -> Self {
+        Self::Name(hash((&address.resource_type, id_segments(id).next_back())))
+    }
+
+    pub(crate) fn for_import(address: &Address, id: &str) -> Self {
+        Self::ImportId(hash((unversioned_type(address), id)))
+    }
+
+    /// `labels` are those of the module calls above the block, and then its own.
+    fn for_labels<'a>(labels: impl Iterator<Item = &'a str>) -> Self {
+        Self::Block(labels.fold(0, |outer, label| hash((outer, label))))
+    }
+
+    pub(crate) fn for_block(address: &Address) -> Self {
+        let calls = address.module.steps().iter().map(|(name, _)| &**name);
+        Self::for_labels(calls.chain([&*address.resource_type, &*address.name]))
+    }
+
+    fn for_type(resource_type: &str) -> Self {
+        Self::Type(hash(resource_type))
+    }
+
+    pub(crate) fn is_type(&self) -> bool {
+        matches!(self, Self::Type(_))
+    }
+
+    pub(crate) fn is_block(&self) -> bool {
+        matches!(self, Self::Block(_))
+    }
+}
+
+impl MoveSigns {
+    pub(in crate::engine::plan) fn new(stack: &Stack) -> Self {
+        let mut leaving = Vec::new();
+        for row in stack.leaving_rows() {
+            leaving.extend(stack.leaving_signs(row));
+            let address = stack.rows[row].planned_address();
+            leaving.push(MoveSign::for_block(address));
+            leaving.push(MoveSign::for_type(&address.resource_type));
+            let calls = address.module.steps().iter().map(|(name, _)| &**name);
+            let depths = 1..=calls.len();
+            leaving.extend(depths.map(|depth| MoveSign::for_labels(calls.clone().take(depth))));
+        }
+        let mut arriving = stack.new_block_signs();
+        arriving.extend(stack.arriving_signs().into_iter().map(|(sign, _)| sign));
+        // Without a state each resource looks new, and most stacks have some of the common types.
+        if stack.knows_all_rows() {
+            arriving.extend(stack.new_type_signs());
+        }
+        let [leaving, arriving] = [leaving, arriving].map(|mut signs| {
+            signs.sort_unstable();
+            signs.dedup();
+            signs.into()
+        });
+        Self { leaving, arriving }
+    }
+}
+
+impl Stack {
+    /// The rows whose object the next apply destroys or forgets for good. A stack without a
+    /// configuration may be deleted, and then gives up all.
+    pub(crate) fn leaving_rows(&self) -> impl Iterator<Item = RowId> {
+        let has_only_state = self.has_only_state();
+        let leaving = self.records_enumerated().filter(move |(id, record)| {
+            let change = &self.rows[*id].change;
+            let is_given_up = matches!(
+                change.action,
+                Action::Destroy | Action::Replace | Action::Forget
+            ) && change.identity_after != IdentityAfter::Unchanged;
+            // A default VPC has no import and probably stays, so it must not stop the fix.
+            let row = &self.rows[*id];
+            let is_in_doubt = row.has_open_removal()
+                && (row.extras.refactoring_block.is_some()
+                    || record.row.compared_import_id().is_some());
+            (is_given_up || has_only_state || is_in_doubt)
+                && record.row.address.mode == Mode::Managed
+                && record.row.deposed.is_none()
+        });
+        leaving.map(|(id, _)| id)
+    }
+
+    /// The signs of the object of a leaving row, the strongest first.
+    pub(in crate::engine::plan) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
+        let (address, claim) = (self.address(row), self.rows[row].recorded_claim());
+        let mut signs = Vec::from_iter(claim.map(|it| MoveSign::for_identity(address, it)));
+        if let Some(record) = self.record(row) {
+            signs.extend(
+                record
+                    .row
+                    .own_ids()
+                    .map(|id| MoveSign::Id(hash((&address.resource_type, id)))),
+            );
+            let actions: &[_] = if self.has_only_state() {
+                &[Action::Keep, Action::Unknown]
+            } else {
+                &[Action::Destroy, Action::Forget]
+            };
+            signs.extend(self.slot_signs(row, actions));
+            signs.extend(
+                record
+                    .row
+                    .compared_import_id()
+                    .map(|id| MoveSign::for_import(address, &id)),
+            );
+        }
+        signs.extend(claim.map(|claim| MoveSign::for_name(address, &claim.id)));
+        signs
+    }
+
+    /// The signs of the objects that the next apply creates or imports.
+    pub(crate) fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
+        let mut signs = Vec::new();
+        for id in self.arriving_rows() {
+            let row = &self.rows[id];
+            let mut add = |sign| signs.push((sign, &row.address));
+            // A real plan has a replaced import in its prior state.
+            if let Some(claim) = row.recorded_claim().or(row.planned_claim()) {
+                add(MoveSign::for_identity(&row.address, claim));
+                if has_stand_in(&claim.id) {
+                    add(MoveSign::for_name(&row.address, &claim.id));
+                }
+            }
+            if let Some(short_id) = row.extras.short_id {
+                add(MoveSign::Id(hash((&row.address.resource_type, short_id))));
+            }
+            self.slot_signs(id, &[Action::Create, Action::Import])
+                .for_each(add);
+        }
+        for (address, import) in &self.imports.by_address {
+            let ids = import.id.iter();
+            signs.extend(ids.map(|id| (MoveSign::for_import(address, id), address)));
+        }
+        for new in &self.new_names {
+            if let UniqueName::Id { id, .. } = &new.name {
+                signs.push((MoveSign::for_name(&new.address, id), &new.address));
+            }
+        }
+        signs
+    }
+
+    fn slot_signs(&self, row: RowId, actions: &[Action]) -> impl Iterator<Item = MoveSign> {
+        let resource_type = unversioned_type(self.address(row));
+        let uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
+        uses.filter(|used| used.role() == OverlapRole::Slot && actions.contains(&used.action))
+            .map(move |used| MoveSign::Id(hash((resource_type, used.key))))
+    }
+
+    /// The blocks with new instances, and the calls of unread modules, which may have some.
+    fn new_block_signs(&self) -> Vec<MoveSign> {
+        let with_rows = self
+            .arriving_rows()
+            .map(|row| MoveSign::for_block(self.address(row)));
+        let mut signs = Vec::from_iter(with_rows);
+        let Some(tree) = self.tree.as_ref().filter(|_| self.plan.is_none()) else {
+            return signs;
+        };
+        let mut add = |node: NodeId, labels: &[&str]| {
+            let calls = tree.call_path(node);
+            let calls = calls.iter().map(|name| &**name);
+            signs.push(MoveSign::for_labels(calls.chain(labels.iter().copied())));
+        };
+        for block in self.unidentified_blocks() {
+            if let Some((_, resource_type, name)) = self.resource(block).base().resource() {
+                add(block.module_node, &[resource_type, name]);
+            }
+        }
+        for (caller, call) in self.new_unread_calls() {
+            add(caller, &[call]);
+        }
+        signs
+    }
+
+    fn new_type_signs(&self) -> impl Iterator<Item = MoveSign> {
+        let with_rows = (self.arriving_rows()).map(|row| &*self.address(row).resource_type);
+        let blocks = self.unidentified_blocks();
+        let others = blocks.filter_map(|block| Some(self.resource(block).base().resource()?.1));
+        with_rows.chain(others).map(MoveSign::for_type)
+    }
+
+    /// The calls whose module was not read, and that have no recorded rows. Each has its caller.
+    pub(crate) fn new_unread_calls(&self) -> Vec<(NodeId, &str)> {
+        let Some(tree) = &self.tree else {
+            return Vec::new();
+        };
+        let mut calls = BTreeSet::new();
+        for (id, node) in tree.nodes().iter_enumerated() {
+            let unread = node
+                .module
+                .calls
+                .names()
+                .filter(|call| tree.child(id, call).is_none());
+            calls.extend(unread.map(|call| (id, call)));
+        }
+        for row in self.rows.iter().take(self.record_count()) {
+            if calls.is_empty() {
+                break;
+            }
+            if let Some(call) = first_unread_call(tree, row.planned_address()) {
+                calls.remove(&call);
+            }
+        }
+        Vec::from_iter(calls)
+    }
+}
+
+/// The outermost call above an address that has no module in the tree, with its caller.
+pub(in crate::engine::plan) fn first_unread_call<'a>(
+    tree: &ModuleTree,
+    address: &'a Address,
+) -> Option<(NodeId, &'a str)> {
+    let mut node = NodeId::ROOT;
+    for (call, _) in address.module.steps() {
+        match tree.child(node, call) {
+            Some(child) => node = child,
+            None => return Some((node, call)),
+        }
+    }
+    None
+}

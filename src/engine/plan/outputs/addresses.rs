@@ -1,0 +1,36 @@
+//! Finds the outputs of a stack that have the address of a cluster or a server.
+//!
+//! This needs neither its plan nor another stack. So all stacks can still be planned in any order.
+
+use std::sync::Arc;
+
+use crate::engine::plan::evaluation::{AddressTime, Evaluation};
+use crate::engine::plan::model::StackContext;
+use crate::engine::plan::predict::with_evaluations;
+use crate::inputs::project::{AddressOutputs, ModuleTree, StackInput};
+use crate::language::eval::{Value, ValueEntry};
+
+pub(crate) fn with_address_outputs(input: StackInput) -> StackInput {
+    let Some(tree) = input.tree.clone().filter(|tree| may_offer_address(tree)) else {
+        return input;
+    };
+    let find = |evaluation: &Evaluation| {
+        let names = tree.root_module().outputs.names();
+        let outputs = names.filter_map(|it| Some(ValueEntry::new(it, evaluation.root_output(it)?)));
+        AddressOutputs::find(&Value::object(outputs.collect()))
+    };
+    let stack = StackContext::without_observed_types(input);
+    let found = with_evaluations(&stack, |evaluations| {
+        let following = evaluations.with_addresses(AddressTime::Lasting);
+        evaluations.prove_in(following.each_ref(), |_| false, find)
+    });
+    StackInput {
+        address_outputs: found.flatten().map(Arc::new),
+        ..stack.input
+    }
+}
+
+fn may_offer_address(tree: &ModuleTree) -> bool {
+    tree.root_module().outputs.names().next().is_some()
+        && tree.distinct_modules().any(|it| it.has_endpoint_object)
+}

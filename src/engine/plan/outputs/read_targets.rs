@@ -1,0 +1,79 @@
+//! Explains which state each instance of a data source reads, or why that is unknown.
+
+use crate::engine::plan::evaluation::{Evaluations, OutputSource};
+use crate::engine::plan::model::{ReadTarget, Stack, StackContext};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::Address;
+use crate::inputs::project::ResourceId;
+
+/// The state that each instance of a data source reads. The address is `None` for unknown instances.
+pub(crate) fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
+    let has_rows = stack.rows_of_resource(block).next().is_some();
+    with_evaluations(stack, |it| explain_targets(it, block, has_rows)).unwrap_or_default()
+}
+
+impl StackContext {
+    /// The blocks that read the outputs of a state, without those that opt out.
+    pub(crate) fn state_readers(&self) -> impl Iterator<Item = ResourceId> {
+        let nodes = self
+            .tree
+            .iter()
+            .flat_map(|tree| tree.nodes().iter_enumerated());
+        nodes.flat_map(|(module_node, node)| {
+            let blocks = node.module.data_sources();
+            let readers = blocks.filter(|(_, block)| OutputSource::from_block(block).is_some());
+            readers.map(move |(resource, _)| ResourceId::new(module_node, resource))
+        })
+    }
+}
+
+/// The target of each instance of a block. The address is `None` for unknown instances.
+fn explain_targets(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    has_rows: bool,
+) -> Vec<(Option<Address>, ReadTarget)> {
+    let (evaluation, block) = (evaluations.with_defaults, evaluations.resource(id));
+    let Some(source) = OutputSource::from_block(block) else {
+        return Vec::new();
+    };
+    if evaluations.tree.nodes()[id.module_node].is_outdated {
+        return vec![(None, ReadTarget::OutdatedModule)];
+    }
+    evaluation.collect_unknown_references();
+
+    let (instances, are_all_known) = evaluations.instances(id);
+    let targets = instances.into_iter().map(|(address, instance)| {
+        (
+            Some(address),
+            source.explain_state(evaluations.stack, evaluation, &instance),
+        )
+    });
+    let mut targets: Vec<_> = targets.collect();
+    if !are_all_known {
+        targets.push((
+            None,
+            unknown_instances_target(evaluations, id, source, has_rows),
+        ));
+    }
+    targets
+}
+
+fn unknown_instances_target(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    source: OutputSource,
+    has_rows: bool,
+) -> ReadTarget {
+    let evaluation = evaluations.with_defaults;
+    let data = evaluation.any_resource_instance(id);
+    let causes = ["count", "for_each"].map(|name| evaluation.argument(&data, name).all_marks());
+    let causes = evaluation.unknown_references(causes.into_iter().collect());
+
+    match source.explain_state(evaluations.stack, evaluation, &data) {
+        // Recorded rows show that the block has instances.
+        ReadTarget::Known { .. } if !has_rows => ReadTarget::UnknownInstances(causes),
+        ReadTarget::Gap(gap, references) => ReadTarget::Gap(gap, [causes, references].concat()),
+        target => target,
+    }
+}

@@ -1,0 +1,92 @@
+//! Finds the states whose outputs the data sources of a stack read.
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, OutputSource};
+use crate::engine::plan::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPlan};
+use crate::identity::{Address, Mode};
+use crate::inputs::project::{ResourceId, RowId, StateAddress};
+
+use super::blocks::find_output_reads;
+
+/// Recorded rows, by their address after `moved` blocks.
+type RowsByAddress = FxHashMap<Address, RowId>;
+
+/// Evaluates all these data sources, and adds a row for each instance without one.
+pub(in crate::engine::plan) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan) {
+    let blocks = evaluations.stack.state_readers();
+    let blocks = blocks.filter(|id| !evaluations.tree.nodes()[id.module_node].is_outdated);
+    let mut recorded = None;
+    for resource_id in blocks {
+        let recorded = recorded.get_or_insert_with(|| recorded_data_sources(evaluations, plan));
+        let rows = recorded.remove(&resource_id).unwrap_or_default();
+        plan_remote_state(evaluations, resource_id, rows, plan);
+    }
+    // A block whose state is unknown can still have doubtful reads.
+    if evaluations.stack.state_readers().next().is_some() {
+        (plan.output_reads, plan.possible_reads) =
+            find_output_reads(evaluations.stack, evaluations.tree, evaluations);
+    }
+}
+
+fn plan_remote_state(
+    evaluations: &Evaluations,
+    resource_id: ResourceId,
+    mut recorded: RowsByAddress,
+    plan: &mut StackPlan,
+) {
+    let (instances, _) = evaluations.instances(resource_id);
+    let has_instances = !instances.is_empty() || !recorded.is_empty();
+    let mut found = Vec::new();
+    for (address, instance) in instances {
+        let row = recorded.remove(&address);
+        if let Some(state) = read_state(evaluations, &instance) {
+            found.push((row.or(Some(plan.rows.next_idx())), state));
+            if row.is_none() {
+                let change = PlannedOutcome::kept(PlanReason::DataSource).change;
+                plan.rows
+                    .push(ResolvedRow::planned(address, change, Some(resource_id)));
+            }
+        }
+    }
+    // If all instances read the same state, uncertain and removed instances read it too.
+    if !has_instances || !recorded.is_empty() {
+        let instance = evaluations.with_defaults.any_resource_instance(resource_id);
+        if let Some(state) = read_state(evaluations, &instance) {
+            let rows = recorded.into_values().map(Some);
+            let rows = rows.chain((!has_instances).then_some(None));
+            found.extend(rows.map(|row| (row, state.clone())));
+        }
+    }
+    let found = found.into_iter();
+    plan.remote_states
+        .extend(found.map(|(row, address)| RemoteState { row, address }));
+}
+
+/// The recorded rows of each `data` block.
+fn recorded_data_sources(
+    evaluations: &Evaluations,
+    plan: &StackPlan,
+) -> FxHashMap<ResourceId, RowsByAddress> {
+    let mut blocks: FxHashMap<_, RowsByAddress> = FxHashMap::default();
+    for (at, row) in plan
+        .rows
+        .iter_enumerated()
+        .take(evaluations.stack.record_count())
+    {
+        let address = row.planned_address();
+        if let (Some(block), Mode::Data) = (row.resource_id, address.mode) {
+            blocks.entry(block).or_default().insert(address.clone(), at);
+        }
+    }
+    blocks
+}
+
+/// The state that one instance of the block reads. `None` if it is unknown.
+fn read_state(evaluations: &Evaluations, data: &BlockInstance) -> Option<StateAddress> {
+    OutputSource::from_block(data.block)?.find_state(
+        evaluations.stack,
+        evaluations.with_defaults,
+        data,
+    )
+}

@@ -1,0 +1,140 @@
+//! What does the next apply do to each row of a stack?
+//!
+//! The [`Planner`] compares the state with the configuration, or follows a real plan.
+
+mod assumptions;
+mod data_sources;
+mod existing_resources;
+mod explanations;
+mod gaps;
+mod given_plan;
+mod ids;
+mod import_risks;
+mod imported_objects;
+mod imports;
+mod lookup_names;
+mod moved_readers;
+mod new_resources;
+mod object_names;
+mod overlap_uses;
+mod recorded_rows;
+mod removal;
+mod replacement_signs;
+mod replacements;
+mod short_ids;
+mod successors;
+
+use crate::engine::plan::evaluation::{
+    Evaluation, Evaluations, StackConfigReader, find_servers, find_tag_mention,
+};
+use crate::engine::plan::model::{ProviderConfig, StackContext, StackPlan, TagMention};
+use crate::engine::plan::real_plan::inputs_of_plan;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::ModuleTree;
+
+pub(crate) use assumptions::{
+    assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id,
+};
+pub(crate) use explanations::{declared_config, find_endpoint, planned_outcome};
+pub(super) use ids::{NameProof, compare_id, has_predictable_id, on_conflict, own_placement};
+pub(super) use import_risks::find_import_risks;
+pub(super) use imported_objects::{
+    explain_regenerated_name, explain_replacement, generates_new_values,
+};
+pub(super) use imports::passes_providers;
+pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
+pub(super) use object_names::name_argument;
+pub(super) use successors::successors_in_unread_modules;
+
+/// Runs `action` with a planner. `None` for a stack without configuration.
+pub(super) fn with_planner<T>(
+    stack: &StackContext,
+    registry: &IdentityRegistry,
+    action: impl FnOnce(Planner) -> T,
+) -> Option<T> {
+    with_evaluations(stack, |evaluations| {
+        let (tree, evaluation) = (evaluations.tree, evaluations.with_defaults);
+        action(Planner {
+            stack: evaluations.stack,
+            tree,
+            registry,
+            evaluations,
+            evaluation,
+            reader: StackConfigReader::new(tree, evaluation),
+            without_defaults: evaluations.without_defaults,
+            reader_without_defaults: StackConfigReader::new(tree, evaluations.without_defaults),
+            tag_mention: find_tag_mention(tree, evaluation.inputs),
+        })
+    })
+}
+
+/// Runs `action` with the evaluations of a stack. `None` for a stack without configuration.
+pub(super) fn with_evaluations<T>(
+    stack: &StackContext,
+    action: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
+) -> Option<T> {
+    let tree = stack.tree.as_ref()?;
+    // A real plan has the variables of the pipeline. In a unit, they may be outputs that change.
+    let plan = stack.saved_plan().filter(|_| stack.unit.is_none());
+    let given = plan.map(|plan| inputs_of_plan(stack, plan));
+    let inputs = given.as_ref().unwrap_or(&stack.input_variables);
+    let known_inputs = inputs.without_defaults(tree.root_module());
+    let evaluation = &Evaluation::new(tree, inputs, stack);
+    let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));
+    let both = [evaluation, other.as_ref().unwrap_or(evaluation)];
+    Some(action(&Evaluations::new(both, ids::has_other_id)))
+}
+
+/// Plans one stack that has a configuration.
+pub(super) struct Planner<'a> {
+    stack: &'a StackContext,
+    tree: &'a ModuleTree,
+    registry: &'a IdentityRegistry,
+    pub(super) evaluations: &'a Evaluations<'a>,
+    /// The one of `evaluations` with the defaults of root variables.
+    evaluation: &'a Evaluation<'a>,
+    reader: StackConfigReader<'a>,
+    /// The other one. For an existing row, the state is stronger evidence than a default.
+    without_defaults: &'a Evaluation<'a>,
+    reader_without_defaults: StackConfigReader<'a>,
+    tag_mention: TagMention,
+}
+
+impl<'a> Planner<'a> {
+    /// Whether the checks need the tags of all resources.
+    fn needs_tags(&self) -> bool {
+        self.tag_mention != TagMention::None
+    }
+
+    /// Plans every row.
+    pub(super) fn plan_rows(&mut self) -> StackPlan {
+        match self.stack.saved_plan() {
+            Some(saved) => self.follow_plan(saved),
+            None => self.predict_rows(),
+        }
+    }
+
+    /// The evaluated tags of all provider blocks.
+    pub(super) fn provider_configs(&mut self) -> Vec<ProviderConfig> {
+        let nodes = self.tree.nodes().indices();
+        Vec::from_iter(nodes.flat_map(|node| self.reader.provider_configs(node)))
+    }
+
+    fn predict_rows(&mut self) -> StackPlan {
+        let mut plan = self.plan_recorded_rows();
+        plan.successors = self.successors(&plan.rows);
+        self.plan_imports(&mut plan);
+        let without_identity = self.plan_new_instances(&mut plan);
+        self.plan_overlaps(without_identity, &mut plan);
+        for row in plan.rows.iter_mut().skip(self.stack.record_count()) {
+            let doubt = self.evaluations.find_unread_block(row);
+            row.extras.update(|it| it.doubt = doubt);
+        }
+        self.drop_unassumed_removals(&mut plan);
+        plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);
+        plan
+    }
+}
+
+#[cfg(test)]
+mod tests;

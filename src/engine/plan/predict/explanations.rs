@@ -1,0 +1,50 @@
+//! Plans one resource again, to show the configuration behind its change.
+
+use index_vec::IndexVec;
+
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::engine::plan::model::{PlannedOutcome, ResourceConfig, ResourceEndpoint, Stack};
+use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::real_plan::inputs_of_plan;
+use crate::identity::{Address, IdentityRegistry, ProviderRules};
+use crate::inputs::project::RowId;
+
+use super::{with_evaluations, with_planner};
+
+/// The stored change of a row, with the configuration behind it.
+pub(crate) fn planned_outcome(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    at: RowId,
+) -> PlannedOutcome {
+    let outcome = with_planner(stack, registry, |mut it| {
+        it.explain_outcome(at, &stack.rows[at])
+    });
+    outcome.unwrap_or_else(|| stack.rows[at].change.clone().into())
+}
+
+/// The configuration of a resource instance without a row. `None` if no block declares it.
+pub(crate) fn declared_config(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    address: &Address,
+) -> Option<ResourceConfig> {
+    with_planner(stack, registry, |mut it| it.declared_config(address))?
+}
+
+/// `None` unless the scope of the resource is a cluster or a server.
+pub(crate) fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
+    ProviderRules::for_type(&address.resource_type).endpoint()?;
+    let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {
+        return with_evaluations(stack, |it| explain_endpoint(it, address))?;
+    };
+    let inputs = inputs_of_plan(stack, plan);
+    let evaluation = Evaluation::new(tree, &inputs, stack);
+    let evaluations = Evaluations::new([&evaluation; 2], |_, _, _| false);
+    StackConfiguration::new(stack, &stack.rows, &evaluations, false).explain_endpoint(address)
+}
+
+fn explain_endpoint(evaluations: &Evaluations, address: &Address) -> Option<ResourceEndpoint> {
+    StackConfiguration::new(evaluations.stack, &IndexVec::new(), evaluations, false)
+        .explain_endpoint(address)
+}

@@ -1,0 +1,196 @@
+//! Compares a block with the values that an import records, which are not all that the old state has.
+
+use std::cmp::Reverse;
+
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::engine::plan::model::{ImportRisks, PendingImport, UnreadUse};
+use crate::identity::template::{at_path, split_path};
+use crate::identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
+use crate::language::eval::{KeyLookup, Type, Value, ValueData};
+
+/// The result of one argument after an import. The worst comes last.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ArgumentVerdict {
+    Harmless,
+    Unknown,
+    Harmful,
+}
+
+/// `recorded` is the row of the object in another stack. It only stands in for unknown values.
+pub(in crate::engine::plan) fn find_import_risks(
+    evaluations: &Evaluations,
+    address: &Address,
+    recorded: Option<&StateRow>,
+) -> ImportRisks {
+    let mut risks = ImportRisks::default();
+    let effects = ImportEffects::find(&address.resource_type);
+    // A module that was not read has its own gap.
+    let Some((effects, id)) = effects.zip(evaluations.find_resource(address)) else {
+        return risks;
+    };
+    let block = evaluations.resource(id);
+    for argument in effects.unread() {
+        if argument.ignored_paths().all(|it| block.may_ignore_path(it)) {
+            continue;
+        }
+        if is_password_of_resource(evaluations, id, argument) {
+            risks.unconfirmed.push(argument.path);
+            continue;
+        }
+        let judge = |evaluation: &Evaluation| judge_argument(evaluation, address, argument);
+        let is_known = |verdict: &ArgumentVerdict| *verdict != ArgumentVerdict::Unknown;
+        let was_harmful = recorded.and_then(|row| argument.is_harmful_in(row));
+        let is_certain = match (evaluations.prove(is_known, judge), was_harmful) {
+            (ArgumentVerdict::Harmful, _) => !argument.rule.may,
+            // The old stack got another value than the default, so the new one may get it too.
+            (_, Some(true)) if judge(evaluations.without_defaults) == ArgumentVerdict::Unknown => {
+                false
+            }
+            (ArgumentVerdict::Harmless, _) | (ArgumentVerdict::Unknown, Some(_)) => continue,
+            (ArgumentVerdict::Unknown, None) => {
+                // The value is as likely to be one that the import records.
+                if argument.has_harmless_values()
+                    || judge(evaluations.with_defaults) == ArgumentVerdict::Harmless
+                {
+                    risks.unconfirmed.push(argument.path);
+                    continue;
+                }
+                false
+            }
+        };
+        risks.unread.push(UnreadUse {
+            argument,
+            is_certain,
+        });
+    }
+    (risks.unread).sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
+    if let Some(resource) = evaluations.with_defaults.resource_at(address) {
+        for &path in &effects.unconfirmed {
+            let (name, rest) = split_path(path);
+            let outer = evaluations
+                .with_defaults
+                .argument_or_blocks(&resource, name);
+            if !is_unset(&outer)
+                && !at_path(&outer, rest).is_empty()
+                && !block.may_ignore_path(path)
+            {
+                risks.unconfirmed.push(path);
+            }
+        }
+    }
+    risks
+}
+
+/// Terraform owns a password such as `random_password.db.result`, and writes the same one again.
+/// `ignore_changes` would keep its next rotation from the object.
+fn is_password_of_resource(
+    evaluations: &Evaluations,
+    id: ResourceId,
+    argument: UnreadArgument,
+) -> bool {
+    let (rule, module) = (argument.rule, evaluations.stack.node_module(id.module_node));
+    let written = evaluations.resource(id).attribute(argument.path);
+    rule.effect == ImportEffect::Overwrites
+        && rule.may
+        && written.is_some_and(|it| module.refers_to_resource(&it.value))
+}
+
+/// A real plan shows each replacement, so it refutes or confirms the table. It does not show
+/// whether an update writes a secret.
+pub(super) fn add_planned_risks(
+    evaluations: &Evaluations,
+    entry: &ResourceChange,
+    import: &mut PendingImport,
+) {
+    let mut unread = find_import_risks(evaluations, &entry.address, None).unread;
+    let replaces = |path: &str| {
+        let mut names = entry.replacing_arguments.iter();
+        names.any(|name| name == split_path(path).0)
+    };
+    unread.retain_mut(|used| match used.argument.rule.effect {
+        ImportEffect::Overwrites => entry.action != ResourceAction::Keep,
+        ImportEffect::Replaces => {
+            used.is_certain = true;
+            replaces(used.argument.path)
+        }
+    });
+    let is_unread = |name: &str| {
+        let mut paths = unread.iter().map(|it| it.argument.path);
+        paths.any(|path| split_path(path).0 == name)
+    };
+    let names = &entry.replacing_arguments;
+    if !names.is_empty() && names.iter().all(|name| is_unread(name)) {
+        // The block fits the object, so other values would not help.
+        import.replacement = None;
+    }
+    unread.sort_by_key(|it| Reverse((it.is_certain, it.argument.rule.effect)));
+    import.risks.unread = unread;
+}
+
+fn judge_argument(
+    evaluation: &Evaluation,
+    address: &Address,
+    argument: UnreadArgument,
+) -> ArgumentVerdict {
+    let Some(resource) = evaluation.resource_at(address) else {
+        return ArgumentVerdict::Unknown;
+    };
+    let (name, rest) = split_path(argument.path);
+    let outer = evaluation.argument_or_blocks(&resource, name);
+    let verdict = judge_blocks(&outer, rest, argument);
+    let Some(switch) = argument.rule.with else {
+        return verdict;
+    };
+    let switch = evaluation.argument(&resource, switch);
+    match switch.as_bool() {
+        Some(true) => verdict,
+        None if !switch.is_null() => verdict.min(ArgumentVerdict::Unknown),
+        Some(false) | None => ArgumentVerdict::Harmless,
+    }
+}
+
+/// Judges the value at a path below one block, or below each of several.
+fn judge_blocks(blocks: &Value, path: &str, argument: UnreadArgument) -> ArgumentVerdict {
+    if path.is_empty() {
+        return judge_value(blocks, argument);
+    }
+    let (name, rest) = split_path(path);
+    match (&blocks.data, blocks.get(name)) {
+        (ValueData::Null(_), _) => ArgumentVerdict::Harmless,
+        (ValueData::Tuple(all) | ValueData::List(_, all) | ValueData::Set(_, all), _) => {
+            let verdicts = all.iter().map(|block| judge_blocks(block, path, argument));
+            verdicts.max().unwrap_or(ArgumentVerdict::Harmless)
+        }
+        (_, KeyLookup::Entry(entry)) => judge_blocks(&entry.value, rest, argument),
+        (_, KeyLookup::Absent) => judge_blocks(&Value::null(Type::Unknown), rest, argument),
+        (_, KeyLookup::Unknown) => ArgumentVerdict::Unknown,
+    }
+}
+
+fn judge_value(value: &Value, argument: UnreadArgument) -> ArgumentVerdict {
+    let is_harmful = if is_unset(value) {
+        argument.rule.omitted
+    } else if !value.is_known() {
+        return ArgumentVerdict::Unknown;
+    } else {
+        let text = value.to_nonsensitive().to_visible_text();
+        text.is_none_or(|text| !argument.is_imported(&text))
+    };
+    if is_harmful {
+        ArgumentVerdict::Harmful
+    } else {
+        ArgumentVerdict::Harmless
+    }
+}
+
+/// Providers take an empty text, list or map for null.
+fn is_unset(value: &Value) -> bool {
+    match &value.data {
+        ValueData::Text(text) => text.is_empty(),
+        ValueData::Bool(_) | ValueData::Number(_) => false,
+        ValueData::Unknown(_) | ValueData::Partial(_) => false,
+        _ => value.children().next().is_none(),
+    }
+}

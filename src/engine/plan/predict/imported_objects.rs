@@ -1,0 +1,295 @@
+//! Finds the object that an `import` block names, and whether its `resource` block replaces it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::identity::naming::{id_has_name, is_name_argument};
+use crate::identity::overlap::{OverlapRole, OverlapType};
+use crate::identity::search::SearchType;
+use crate::identity::template::at_path;
+use crate::identity::{
+    Address, IdSource, PlacementPart, ProviderRules, RecordedName, ResourceType, RowAttributes,
+    StateRow,
+};
+use crate::language::eval::{Type, Value, ValueData};
+
+use super::Planner;
+use super::ids::{IdChange, NameProof, compare_id};
+use super::import_risks::find_import_risks;
+
+/// Stands for an unknown account or region where only the names in an id are compared.
+const ANY_PLACEMENT: &str = "any";
+
+/// The known `id` or `identity` of an `import` block.
+pub(super) struct ImportedObject {
+    /// `id`, or else the id, the ARN or the name in `identity`.
+    pub id: Option<Arc<str>>,
+    identity: BTreeMap<ArcStr, ArcStr>,
+    /// The attributes of the object, if the block has its full id.
+    pub attributes: RowAttributes,
+}
+
+impl ImportedObject {
+    /// An id can end with `@` and the `region` of its resource.
+    pub(super) fn from_id(address: &Address, id: &Value, region: Option<&str>) -> Option<Self> {
+        let written = read_text(id)?;
+        let id = match written.rsplit_once('@') {
+            Some((id, suffix)) if Some(suffix) == region => id,
+            _ => &written,
+        };
+        Some(Self {
+            id: Some(id.into()),
+            identity: BTreeMap::new(),
+            attributes: ResourceType::find(&address.resource_type).attributes_with_id(id),
+        })
+    }
+
+    pub(super) fn from_identity(address: &Address, identity: &Value) -> Option<Self> {
+        if !identity.is_wholly_known() || identity.is_sensitive() {
+            return None;
+        }
+        let entries = identity.entries().iter();
+        let entries =
+            entries.map(|entry| Some((ArcStr::from(&*entry.key), read_text(&entry.value)?)));
+        let identity: BTreeMap<_, _> = entries.collect::<Option<_>>()?;
+        let source = IdSource::for_type(&address.resource_type, address.mode);
+        let attribute = |name: &str| identity.get(name).cloned();
+        let mut names = identity
+            .iter()
+            .filter(|(key, _)| is_name_argument(&address.resource_type, key));
+        Some(Self {
+            id: names.next().map(|(_, id)| id.as_str().into()),
+            attributes: RowAttributes::with_id(source, attribute, Some(identity.clone())),
+            identity,
+        })
+    }
+
+    /// The argument whose value the import takes in place of a full id, and that value.
+    fn name(&self, address: &Address) -> Option<(&'static str, &str)> {
+        let argument = ResourceType::find(&address.resource_type).imported_name()?;
+        // Such an id is a full one, or has several parts.
+        Some((
+            argument,
+            self.id
+                .as_deref()
+                .filter(|id| !id.contains([':', '|', ',']))?,
+        ))
+    }
+
+    /// The attributes with the full id, if the import has only a part of it. `fallback` stands for an
+    /// unknown account or region.
+    fn expand(
+        &self,
+        evaluation: &Evaluation,
+        address: &Address,
+        fallback: Option<&str>,
+    ) -> Option<RowAttributes> {
+        let (name, id) = self.name(address)?;
+        let instance = evaluation.resource_at(address);
+        let configured = |argument: &str| match &instance {
+            Some(instance) => evaluation.argument_or_blocks(instance, argument),
+            None => Value::null(Type::Unknown),
+        };
+        // The arguments of the block then decide the id.
+        if configured(name)
+            .as_text()
+            .is_some_and(|name| has_name(id, name))
+        {
+            return None;
+        }
+        let provider = evaluation.provider_at(address)?;
+        if provider.may_be_emulated && fallback.is_none() {
+            return None;
+        }
+        let arguments = |argument: &str| match self.identity.get(argument) {
+            _ if argument == name => Value::text(id),
+            Some(text) if !text.is_empty() => Value::text(text),
+            _ => configured(argument),
+        };
+        let placement = |part| match evaluation.placement(&provider, part) {
+            None if part != PlacementPart::Partition => fallback.map(Arc::from),
+            placement => placement,
+        };
+        let known = ResourceType::find(&address.resource_type);
+        known.fill_generated_id(&arguments, &placement).or_else(|| {
+            (provider.rules.behavior).predict_id(&address.resource_type, &arguments, &placement)
+        })
+    }
+}
+
+/// Whether an import id is a name, or has it as one part: `bus/rule`, `orders@eu-west-1`.
+fn has_name(id: &str, name: &str) -> bool {
+    let ends = id.match_indices(['/', '@']).map(|(end, _)| end);
+    ends.chain([id.len()])
+        .any(|end| id_has_name(&id[..end], name))
+}
+
+fn read_text(value: &Value) -> Option<ArcStr> {
+    match &value.data {
+        // Terraform refuses sensitive values in an import.
+        _ if value.is_sensitive() => None,
+        ValueData::Text(text) => Some(ArcStr::from(&**text)),
+        ValueData::Number(number) => Some(number.to_string().into()),
+        ValueData::Bool(flag) => Some(flag.to_string().into()),
+        ValueData::Null(_) => Some(ArcStr::new()),
+        _ => None,
+    }
+}
+
+impl Planner<'_> {
+    /// The attributes with the full id of the object that an import names by a part of that id.
+    pub(super) fn expand_import_id(
+        &self,
+        address: &Address,
+        object: &ImportedObject,
+    ) -> Option<RowAttributes> {
+        (self.evaluations).prove(Option::is_some, |it| object.expand(it, address, None))
+    }
+
+    /// Like [`Self::explain_replacement`], if only the `import` block describes the object.
+    pub(super) fn explain_replaced_import(
+        &self,
+        address: &Address,
+        object: &ImportedObject,
+    ) -> Option<String> {
+        let source = self.evaluation.provider_at(address)?.source.as_str().into();
+        let mut row = StateRow::new(address.clone(), source, object.attributes.clone());
+        if ResourceType::find(&address.resource_type)
+            .recorded_names(&row)
+            .is_empty()
+        {
+            let (argument, name) = object.name(address)?;
+            row.attributes = object.expand(self.evaluation, address, Some(ANY_PLACEMENT))?;
+            row.attributes.others.insert(argument, name);
+            // Only the template proves that an import of this type takes the name.
+            if row.compared_import_id()? != name {
+                return None;
+            }
+        }
+        explain_replacement(self.evaluations, &row, address)
+    }
+}
+
+/// Why the block at an address certainly replaces an imported object, as a clause after "because".
+pub(in crate::engine::plan) fn explain_replacement(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Option<String> {
+    let argument = evaluations.prove(Option::is_some, |evaluation| {
+        if ResourceType::find(&row.address.resource_type)
+            .recorded_names(row)
+            .is_empty()
+        {
+            return find_other_slot(evaluation, row, address);
+        }
+        match compare_id(evaluation, row, NameProof::KnownParts, || {
+            evaluation.resource_at(address)
+        })
+        .change()
+        {
+            Some(IdChange::Replaces(argument)) => Some(argument),
+            _ => None,
+        }
+    });
+    let argument = argument.or_else(|| find_other_scope(evaluations, row, address))?;
+    Some(format!("{argument} changes"))
+}
+
+/// The argument by which a block names another project than the object has.
+fn find_other_scope(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+) -> Option<&'static str> {
+    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+    let argument = behavior.placement_argument(PlacementPart::Account)?;
+    let resource = evaluations.without_defaults.resource_at(address)?;
+    let scope = evaluations
+        .without_defaults
+        .argument(&resource, argument)
+        .to_visible_text()?;
+    let differs = behavior.is_scope_id(&scope) && *scope != *row.object_scope()?;
+    (differs && !resource.block.may_ignore_path(argument)).then_some(argument)
+}
+
+/// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
+pub(in crate::engine::plan) fn generates_new_values(
+    evaluations: &Evaluations,
+    address: &Address,
+) -> bool {
+    if !ResourceType::find(&address.resource_type).is_generated {
+        return false;
+    }
+    if evaluations.stack.imports_of(address).is_empty() {
+        return true;
+    }
+    let risks = find_import_risks(evaluations, address, None);
+    risks.unread.iter().any(|used| used.is_certain)
+}
+
+/// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
+/// unknown, but cannot be the old one if the same apply creates that block.
+pub(in crate::engine::plan) fn explain_regenerated_name(
+    evaluations: &Evaluations,
+    row: &StateRow,
+    address: &Address,
+    regenerated: &BTreeSet<String>,
+) -> Option<String> {
+    if regenerated.is_empty() {
+        return None;
+    }
+    // The values that the planner has computed so far lack the marks of their references.
+    let evaluation = evaluations
+        .with_defaults
+        .with_inputs(&evaluations.stack.input_variables);
+    evaluation.collect_unknown_references();
+    let resource = evaluation.resource_at(address)?;
+    let known = ResourceType::find(&address.resource_type);
+    for RecordedName { argument, .. } in known.recorded_names(row) {
+        let value = evaluation.argument(&resource, argument);
+        if value.is_known()
+            || known.renames.contains(&argument)
+            || resource.block.may_ignore_path(argument)
+        {
+            continue;
+        }
+        for cause in evaluation.unknown_references(value.all_marks()) {
+            let block = Vec::from_iter(cause.reference.split(['.', '[']).take(2)).join(".");
+            if regenerated.contains(&block) {
+                return Some(format!("{argument} gets a new value from {block}"));
+            }
+        }
+    }
+    None
+}
+
+/// For an object with a generated id: the argument that replaces it, such as the name of a security
+/// group or the range of a subnet.
+fn find_other_slot(
+    evaluation: &Evaluation,
+    row: &StateRow,
+    address: &Address,
+) -> Option<&'static str> {
+    let known = OverlapType::find(&address.resource_type)?;
+    let resource = evaluation.resource_at(address)?;
+    let rules = known.rules.iter().map(|id| id.rule());
+    let slots = rules.filter(|rule| rule.role == OverlapRole::Slot && rule.replaces());
+    // In a cloud, other arguments can have several spellings.
+    let is_cloud = ProviderRules::for_type(&address.resource_type).has_identities();
+    let searched = SearchType::find(&address.resource_type).into_iter();
+    let exact = Vec::from_iter(searched.flat_map(SearchType::attributes));
+    slots
+        .flat_map(|rule| rule.naming_arguments())
+        .find(|argument| {
+            let old = OverlapType::recorded_values(&row.attributes, argument);
+            let new = at_path(&evaluation.argument_at(&resource, argument), "");
+            let [old, new] = [old, new].map(|values| known.normalize(argument, values));
+            (!is_cloud || exact.contains(argument))
+                && matches!((&old[..], &new[..]), ([Some(old)], [Some(new)]) if old != new)
+                && !resource.block.may_ignore_path(argument)
+        })
+}

@@ -1,0 +1,343 @@
+//! Plans rows that the next apply will create, as far as their identity is known.
+
+use std::cell::LazyCell;
+use std::sync::Arc;
+
+use index_vec::IndexSlice;
+use rustc_hash::{FxHashMap, FxHashSet};
+use smallvec::SmallVec;
+
+use crate::engine::plan::evaluation::{
+    BlockInstance, InstancePaths, is_repeated, shows_tags, takes_tags,
+};
+use crate::engine::plan::model::{
+    Action, Change, GapReason, IdentityAfter, IdentityGap, PendingImports, PlanReason,
+    PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan, UnidentifiedInstances,
+};
+use crate::identity;
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
+use crate::inputs::config::{MergedBlock, Module};
+use crate::inputs::project::{ResourceId, RowId};
+
+use super::Planner;
+use super::data_sources::{configured_id, lookup_argument, planned_identity};
+use super::ids::{has_predictable_id, on_conflict, predict_attributes};
+
+/// The results for the instances that have no row, by kind.
+#[derive(Default)]
+struct NewRows {
+    /// Data sources that will certainly read a known object.
+    readers: Vec<ResolvedRow>,
+    /// The tags of resources, each with a row if it will certainly claim a known object.
+    resources: Vec<(ResourceConfig, Option<ResolvedRow>)>,
+    /// Resources that may have names, and that need a row only if they have a key for overlaps.
+    without_identity: Vec<ResolvedRow>,
+    unidentified: Vec<UnidentifiedInstances>,
+}
+
+impl NewRows {
+    /// Counts a new instance whose identity is unknown. The first one of a block gives the reason.
+    fn count_unidentified(&mut self, block: ResourceId, explain: impl FnOnce() -> IdentityGap) {
+        match self.unidentified.last_mut() {
+            Some(last) if last.block == block => last.count += 1,
+            _ => self.unidentified.push(UnidentifiedInstances {
+                block,
+                count: 1,
+                gap: explain(),
+            }),
+        }
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// Adds the instances that have no row, if they will certainly claim or read a known object.
+    /// Returns the other new resources that may have keys for overlaps.
+    pub(super) fn plan_new_instances(&mut self, plan: &mut StackPlan) -> Vec<ResolvedRow> {
+        let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows));
+        for (module_node, node) in self.tree.current_nodes() {
+            let evaluation = self.evaluation;
+            let modules = LazyCell::new(|| evaluation.module_instances(module_node));
+            for (resource, block) in node.module.resources().iter().enumerate() {
+                let id = ResourceId::new(module_node, resource);
+                let rows = blocks.get(&id).map_or(&[][..], |rows| rows);
+                if !self.needs_instances(block)
+                    || self.keeps_all_instances(block, rows, &modules)
+                    || repeats_label(&node.module, resource)
+                {
+                    continue;
+                }
+                let (instances, are_all_known) = self.evaluations.instances_in(block, &modules);
+                if instances.is_empty() && rows.is_empty() && !are_all_known {
+                    self.plan_unknown_instances(id, &mut new);
+                }
+                let taken: FxHashSet<_> = rows.iter().map(|row| row.planned_address()).collect();
+                for (address, instance) in instances {
+                    match address.mode {
+                        _ if taken.contains(&address) => {}
+                        Mode::Data if reads_slot(&address.resource_type) => {
+                            let change = PlannedOutcome::kept(PlanReason::DataSource).change;
+                            new.without_identity.push(ResolvedRow::planned(
+                                address,
+                                change,
+                                Some(id),
+                            ));
+                        }
+                        Mode::Data => new
+                            .readers
+                            .extend(self.plan_new_reader(id, address, &instance)),
+                        Mode::Managed => self.plan_new_resource(
+                            id,
+                            (address, &instance),
+                            &plan.imports,
+                            &mut new,
+                        ),
+                    }
+                }
+            }
+        }
+        drop(blocks);
+        plan.unidentified = new.unidentified;
+        plan.rows.extend(new.readers);
+        for (config, row) in new.resources {
+            let row = row.map(|row| plan.rows.push(row));
+            plan.resource_configs.push(ResourceConfig { row, ..config });
+        }
+        new.without_identity
+    }
+
+    /// Whether the new instances of a block count for the coverage, or may get a row.
+    fn needs_instances(&self, block: &MergedBlock) -> bool {
+        match block.base().resource() {
+            Some((Mode::Managed, ..)) => true,
+            Some((Mode::Data, data_type, _)) if reads_slot(data_type) => {
+                self.may_have_names(data_type)
+            }
+            Some((Mode::Data, data_type, _)) => {
+                self.stack.completeness.is_root_module()
+                    && !self.stack.completeness.lacks_var_files()
+                    && !block.base().is_opted_out()
+                    && (lookup_argument(block).is_some_and(|name| block.contains_word(name))
+                        || ResourceType::find(data_type).has_short_id())
+            }
+            None => false,
+        }
+    }
+
+    fn may_have_names(&self, resource_type: &str) -> bool {
+        let completeness = self.stack.completeness;
+        completeness.is_deployed()
+            && completeness.is_root_module()
+            && (OverlapType::find(resource_type).is_some() || has_predictable_id(resource_type))
+    }
+
+    /// Whether each instance of a block has a row that certainly stays as it is. This holds for
+    /// nearly all blocks, and is faster to see than their addresses.
+    fn keeps_all_instances(
+        &self,
+        block: &MergedBlock,
+        rows: &[&ResolvedRow],
+        modules: &Option<InstancePaths>,
+    ) -> bool {
+        let kept = rows.iter().filter(|row| {
+            row.change.action == Action::Keep
+                && row.change.identity_after == IdentityAfter::Unchanged
+        });
+        let count = |modules: &InstancePaths| {
+            if is_repeated(block) {
+                self.evaluation.count_instances(block, modules)
+            } else {
+                Some(modules.len())
+            }
+        };
+        !rows.is_empty() && modules.as_ref().and_then(count) == Some(kept.count())
+    }
+
+    /// The coverage and the checks of tags also need the resources whose instances are unknown.
+    fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
+        let Some((Mode::Managed, ..)) = self.evaluations.resource(id).base().resource() else {
+            return;
+        };
+        new.count_unidentified(id, || GapReason::UnknownValue.into());
+        if self.needs_tags() {
+            let instance = self.evaluation.any_resource_instance(id);
+            new.resources
+                .push((self.reader.instance_config(id, &instance, None), None));
+        }
+    }
+
+    fn plan_new_reader(
+        &mut self,
+        id: ResourceId,
+        address: Address,
+        instance: &BlockInstance,
+    ) -> Option<ResolvedRow> {
+        // Any default counts here: a dependency harms no stack, and `lookup_name` needs no default.
+        let Some(object) = configured_id(self.evaluation, instance) else {
+            return self.plan_short_id_reader(id, address);
+        };
+        let configured = self.reader.instance_config(id, instance, None);
+        let source = configured.provider.source.as_deref()?;
+        let has_tags = shows_tags(self.stack, &address.resource_type, source);
+        let identity = planned_identity(self.registry, &address, &configured, (&object, has_tags))?;
+        let change = Change::predicted(
+            Action::Keep,
+            IdentityAfter::Reads(Some(identity)),
+            PlanReason::IdArgument,
+        );
+        let mut row = ResolvedRow::planned(address, change, Some(id));
+        let lookup_name = self.lookup_name(&row, None);
+        row.extras.update(|it| it.lookup_name = lookup_name);
+        Some(row)
+    }
+
+    fn plan_new_resource(
+        &mut self,
+        id: ResourceId,
+        (address, instance): (Address, &BlockInstance),
+        imports: &PendingImports,
+        new: &mut NewRows,
+    ) {
+        let attributes = predict_attributes(self.evaluations, &address);
+        if attributes.is_some() || self.needs_tags() {
+            let configured = self.reader.instance_config(id, instance, None);
+            let claim = if self.stack.completeness.lacks_var_files() {
+                self.claim_without_defaults(id, &address, attributes)
+            } else {
+                self.declared_claim(&address, &configured, attributes)
+            };
+            if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
+                let change = Change {
+                    on_conflict: on_conflict(self.evaluations, &address),
+                    ..new_claim(claim, imports.by_address.contains_key(&address))
+                };
+                return new.resources.push((
+                    configured,
+                    Some(ResolvedRow::planned(address, change, Some(id))),
+                ));
+            }
+            new.resources.push((configured, None));
+        }
+        if !self.is_scope_turned_off(instance) {
+            new.count_unidentified(id, || self.explain_missing_identity(&address, instance));
+        }
+        if self.may_have_names(&address.resource_type) {
+            let action = if self.stack.imports_of(&address).is_empty() {
+                Action::Create
+            } else {
+                Action::Import
+            };
+            let change = Change::predicted(action, IdentityAfter::UnknownId, PlanReason::OnlyKeys);
+            new.without_identity
+                .push(ResolvedRow::planned(address, change, Some(id)));
+        }
+    }
+
+    /// The identity that a new resource will claim, whichever values the variables get.
+    fn claim_without_defaults(
+        &mut self,
+        id: ResourceId,
+        address: &Address,
+        attributes: Option<RowAttributes>,
+    ) -> Option<Identity> {
+        let reader = &mut self.reader_without_defaults;
+        let configured = reader.resource_config(id, address, None);
+        let claim = self.declared_claim(address, &configured, attributes);
+        claim.filter(|_| self.evaluations.is_declared(address))
+    }
+
+    /// The identity that a new resource will claim: a declared id, or the id in `attributes`.
+    pub(super) fn declared_claim(
+        &self,
+        address: &Address,
+        configured: &ResourceConfig,
+        attributes: Option<RowAttributes>,
+    ) -> Option<Identity> {
+        let source = configured.provider.source.clone()?;
+        let (own, all) = configured.planned_tags(None).ok()?;
+        if attributes.is_none() && own.identity.is_none() {
+            return None;
+        }
+        let ignored = self.stack.is_ignored(Some(configured.resource_id));
+        self.new_resource_claim(address, source, attributes, (own, all), ignored)
+    }
+
+    /// The identity that a new resource will claim, from its imported id and its tags.
+    pub(super) fn new_resource_claim(
+        &self,
+        address: &Address,
+        provider: Arc<str>,
+        attributes: Option<RowAttributes>,
+        (own, all): (identity::RowTags, identity::RowTags),
+        ignored: bool,
+    ) -> Option<Identity> {
+        let takes_tags_map = takes_tags(self.stack, &address.resource_type, &provider);
+        let (tags, tags_all) = supported_tags(takes_tags_map, attributes.is_some(), own, all)?;
+        let attributes = RowAttributes {
+            tags: tags.map(Into::into),
+            tags_all: tags_all.map(Into::into),
+            ..attributes.unwrap_or_default()
+        };
+        let row = identity::StateRow::new(address.clone(), (&*provider).into(), attributes);
+        self.registry.claim(&row, ignored).ok()
+    }
+}
+
+fn reads_slot(data_type: &str) -> bool {
+    OverlapType::find(data_type).is_some_and(|known| !known.readers.is_empty())
+}
+
+/// Whether another block has the address of this one. Terraform refuses such a module, and an address
+/// would give both blocks the arguments of one.
+fn repeats_label(module: &Module, position: usize) -> bool {
+    let label = module.resources()[position].base().resource();
+    let first = label.and_then(|(mode, kind, name)| module.resource_index(mode, kind, name));
+    first.is_some_and(|first| first != position)
+}
+
+/// The rows of each block.
+fn group_by_block(
+    rows: &IndexSlice<RowId, [ResolvedRow]>,
+) -> FxHashMap<ResourceId, SmallVec<[&ResolvedRow; 2]>> {
+    let mut blocks: FxHashMap<_, SmallVec<_>> = FxHashMap::default();
+    for row in rows {
+        if let Some(id) = row.resource_id {
+            blocks.entry(id).or_default().push(row);
+        }
+    }
+    blocks
+}
+
+/// The tags that a new row will have. `None` if it depends on whether the type takes tags, and this
+/// is unknown.
+fn supported_tags(
+    takes_tags_map: Option<bool>,
+    has_id: bool,
+    own: identity::RowTags,
+    all: identity::RowTags,
+) -> Option<(Option<identity::RowTags>, Option<identity::RowTags>)> {
+    let has_no_tags = all == identity::RowTags::default();
+    match takes_tags_map {
+        Some(true) => Some((Some(own), Some(all))),
+        Some(false) if has_id => Some((None, None)),
+        Some(false) => None,
+        // The `tags` argument shows that the type takes tags.
+        None if !has_id || own != identity::RowTags::default() => Some((Some(own), Some(all))),
+        None => has_no_tags.then_some((None, None)),
+    }
+}
+
+/// The change of a resource that starts to claim an object.
+pub(super) fn new_claim(claim: Identity, is_imported: bool) -> Change {
+    let action = if is_imported {
+        Action::Import
+    } else {
+        Action::Create
+    };
+    let reason = match claim.origin {
+        IdOrigin::Discovered if is_imported => PlanReason::Imported,
+        IdOrigin::Discovered => PlanReason::Named,
+        IdOrigin::Declared | IdOrigin::Inventory => PlanReason::Declared,
+    };
+    Change::predicted(action, IdentityAfter::Changed(Ok(claim)), reason)
+}

@@ -1,0 +1,141 @@
+//! Evaluates the name in the block of a reader or a successor, also if it is only partly known.
+
+use arcstr::ArcStr;
+
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, Evaluations, InstanceId, Repetition,
+};
+use crate::engine::plan::model::Doubt;
+use crate::identity::naming::is_name_argument;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackInput;
+use crate::language::eval::{TextPattern, Value};
+use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+
+/// A name with more expressions than this gets no template. This also ends a cycle of locals.
+const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
+
+/// The argument that names the object of a block, and its value. If there are several, `name` wins.
+pub(in crate::engine::plan) fn name_argument(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+) -> Option<(Box<str>, Value)> {
+    let resource_type = instance.block.base().block().label()?;
+    instance
+        .block
+        .attribute_names()
+        .into_iter()
+        .filter(|name| is_name_argument(resource_type, name))
+        .filter_map(|name| {
+            let value = evaluation.argument(instance, &name);
+            (!value.is_null()).then_some((name, value))
+        })
+        .min_by_key(|(name, _)| **name != *"name")
+}
+
+/// Everything that the configuration shows of a name whose value is unknown.
+pub(super) struct UnknownName {
+    pub pattern: TextPattern,
+    /// The name as `${var.env}-pages`, if only root variables make it unknown.
+    pub template: Option<ArcStr>,
+    pub doubt: Doubt,
+}
+
+/// Evaluates an unknown name without the defaults of variables. `resource` is the address for
+/// messages.
+pub(super) fn unknown_name(
+    evaluations: &Evaluations,
+    instance: &BlockInstance,
+    (resource, argument): (&str, &str),
+) -> UnknownName {
+    let evaluation = evaluations.without_defaults;
+    let mut writer = TemplateWriter {
+        stack: evaluations.stack,
+        evaluation,
+        text: String::new(),
+        first_variable: None,
+        expression_count: 0,
+    };
+    let scope = (instance.module_instance, &instance.repetition);
+    let name = instance.block.attribute(argument);
+    let written = name.and_then(|name| writer.write(scope, name.file, &name.value));
+    let pattern = evaluation.argument_pattern(instance, argument);
+    UnknownName {
+        pattern: pattern.unwrap_or_else(TextPattern::unknown),
+        template: written.map(|()| writer.text.into()),
+        doubt: match writer.first_variable {
+            Some(variable) => Doubt::UnknownVariable(variable),
+            None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
+        },
+    }
+}
+
+/// Writes a name with its known values in place, and follows locals and the inputs of modules.
+struct TemplateWriter<'a> {
+    stack: &'a StackInput,
+    evaluation: &'a Evaluation<'a>,
+    text: String,
+    first_variable: Option<ArcStr>,
+    expression_count: usize,
+}
+
+impl TemplateWriter<'_> {
+    /// `None` if the expression has an unknown part that is no root variable.
+    fn write(
+        &mut self,
+        scope @ (instance, repetition): (InstanceId, &Repetition),
+        file: &ConfigFile,
+        expression: &Expression,
+    ) -> Option<()> {
+        self.expression_count += 1;
+        if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {
+            return None;
+        }
+        let evaluation = self.evaluation;
+        let value = evaluation.evaluate_expression(instance, repetition, file, expression);
+        if value.is_known() {
+            self.text += &value.to_visible_text()?;
+            return Some(());
+        }
+        match &expression.kind {
+            ExpressionKind::Parenthesis(inner) => self.write(scope, file, inner),
+            ExpressionKind::Template(template) => {
+                template.parts.iter().try_for_each(|part| match part {
+                    TemplatePart::Literal(text, _) => {
+                        self.text += text;
+                        Some(())
+                    }
+                    TemplatePart::Interpolation(inner) => self.write(scope, file, inner),
+                    TemplatePart::If(..) | TemplatePart::For(_) => None,
+                })
+            }
+            ExpressionKind::Attribute(source, name) => match &source.kind {
+                ExpressionKind::Variable(root) => self.write_symbol(instance, root, &name.text),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    fn write_symbol(&mut self, instance: InstanceId, root: &str, name: &str) -> Option<()> {
+        let evaluation = self.evaluation;
+        match (root, evaluation.calling_block(instance)) {
+            ("local", _) => {
+                let module = self.stack.node_module(evaluation.module_node(instance));
+                let local = module.local(name)?;
+                self.write((instance, &Repetition::Single), local.file, &local.value)
+            }
+            ("var", Some(call)) => {
+                let input = call.block.attribute(name)?;
+                let scope = (call.module_instance, &call.repetition);
+                self.write(scope, input.file, &input.value)
+            }
+            ("var", None) => {
+                self.text.extend(["${var.", name, "}"]);
+                self.first_variable.get_or_insert_with(|| name.into());
+                Some(())
+            }
+            _ => None,
+        }
+    }
+}

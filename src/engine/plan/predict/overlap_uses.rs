@@ -1,0 +1,225 @@
+//! Adds the slots, lists and parents of a stack to its predicted rows.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use index_vec::IndexVec;
+use rustc_hash::FxHashSet;
+
+use crate::engine::plan::model::{
+    Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
+};
+use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
+use crate::identity::overlap::OverlapRole;
+use crate::inputs::project::{ResourceId, RowId};
+
+use super::Planner;
+use super::successors::successors_in_unread_modules;
+
+impl Planner<'_> {
+    /// Finds the uses of all rows. Adds those of the rows `without_identity` that have a use.
+    pub(super) fn plan_overlaps(
+        &self,
+        mut without_identity: Vec<ResolvedRow>,
+        plan: &mut StackPlan,
+    ) {
+        let (stack, uses) = (self.stack, &mut plan.overlap_uses);
+        let configuration = StackConfiguration::new(
+            stack,
+            &plan.rows,
+            self.evaluations,
+            self.tag_mention == TagMention::InCode,
+        );
+        let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
+        plan.new_names = self.find_new_names(&mut finder, &without_identity);
+        let blocks =
+            FxHashSet::from_iter(without_identity.iter().filter_map(|row| row.resource_id));
+        let mut add_uses = |id: RowId, row: &ResolvedRow| {
+            let (count, is_new) = (uses.len(), stack.record(id).is_none());
+            finder.add_uses(&OverlapRow::new(stack, id, row), uses);
+            if is_new && uses.len() > count && !self.evaluations.is_certainly_created(&row.address)
+            {
+                uses.truncate(count);
+            }
+            // A new resource without a use gets no row, so its block takes the reason.
+            if is_new
+                && uses.len() == count
+                && finder.gaps.by_row.remove(&id) == Some(Some(GapReason::UnknownEndpoint))
+                && let Ok(at) = plan
+                    .unidentified
+                    .binary_search_by_key(&row.resource_id, |it| Some(it.block))
+            {
+                plan.unidentified[at].gap = GapReason::UnknownEndpoint.into();
+            }
+            self.mark_unread_uses(row, &mut uses[count..]);
+            self.end_excluded_contents(row, &mut uses[count..]);
+            uses.len() > count
+        };
+        for (id, row) in plan.rows.iter_enumerated() {
+            add_uses(id, row);
+        }
+        let mut next = plan.rows.next_idx();
+        without_identity.retain(|row| {
+            let has_uses = add_uses(next, row);
+            next += usize::from(has_uses);
+            has_uses
+        });
+        if self.without_defaults.needs_objects() {
+            self.resolve_foreign_parents(&mut finder, &plan.rows, uses);
+        }
+        let unknown = plan
+            .unidentified
+            .iter()
+            .map(|it| it.block)
+            .filter(|it| !blocks.contains(it));
+        self.add_unknown_slots(&mut finder, uses, unknown);
+        plan.key_gaps = finder.finish(uses);
+        plan.shown_scopes
+            .extend(self.evaluations.find_shown_scopes());
+        plan.rows.extend(without_identity);
+        self.mark_parents_from_outputs(plan);
+    }
+
+    /// Adds a doubt to each new content that may take its parent from an output of another stack.
+    fn mark_parents_from_outputs(&self, plan: &mut StackPlan) {
+        let Some(evaluation) = self.evaluation.without_outputs() else {
+            return;
+        };
+        for used in &mut plan.overlap_uses {
+            let address = plan.rows[used.row].planned_address();
+            if used.action == Action::Create
+                && used.role() == OverlapRole::Content
+                && let Some(resource) = evaluation.resource_at(address)
+                && let Some(path) = used
+                    .rule()
+                    .naming_attributes()
+                    .find(|path| !evaluation.argument_at(&resource, path).is_wholly_known())
+            {
+                used.doubt =
+                    Some(Doubt::UnknownArgument(format!("{address}.{path}").into()).into());
+            }
+        }
+    }
+
+    /// Finds the contents that leave a parent of another stack through a reference, such as
+    /// `topic_arn = data.aws_sns_topic.other.arn`. Most parents are in the same stack, and are skipped.
+    fn resolve_foreign_parents(
+        &self,
+        finder: &mut OverlapFinder,
+        rows: &IndexVec<RowId, ResolvedRow>,
+        uses: &mut Vec<OverlapUse>,
+    ) {
+        let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content;
+        let parents = uses
+            .iter()
+            .filter(|used| used.role() == OverlapRole::Parent);
+        let parents = FxHashSet::from_iter(parents.map(|used| used.key));
+        let foreign = uses.iter().filter(|used| {
+            matches!(used.action, Action::Keep | Action::Update | Action::Replace)
+                && is_content(used)
+                && !parents.contains(&used.key)
+        });
+        let mut edited = BTreeMap::new();
+        for id in BTreeSet::from_iter(foreign.map(|used| used.row)) {
+            let row = OverlapRow {
+                resolves_references: true,
+                ..OverlapRow::new(self.stack, id, &rows[id])
+            };
+            let mut found = Vec::new();
+            finder.add_uses(&row, &mut found);
+            found.retain(is_content);
+            if !found.iter().all(OverlapUse::stays) {
+                edited.insert(id, found);
+            }
+        }
+        if !edited.is_empty() {
+            uses.retain(|used| !is_content(used) || !edited.contains_key(&used.row));
+            uses.extend(edited.into_values().flatten());
+            uses.sort_by_key(|used| used.row);
+        }
+    }
+
+    /// An unread module, or one of the `blocks` with unknown instances, may fill a destroyed slot again.
+    fn add_unknown_slots(
+        &self,
+        finder: &mut OverlapFinder,
+        uses: &[OverlapUse],
+        blocks: impl Iterator<Item = ResourceId>,
+    ) {
+        let destroyed = uses
+            .iter()
+            .filter(|it| it.action == Action::Destroy && it.role() == OverlapRole::Slot);
+        let types = BTreeSet::from_iter(destroyed.map(|used| &*used.rule().resource_type));
+        if types.is_empty() {
+            return;
+        }
+        for successor in successors_in_unread_modules(self.evaluations, &types) {
+            if let Some(doubt) = successor.doubt {
+                finder.add_unknown_slots(&successor.resource_type, || doubt.clone());
+            }
+        }
+        for (_, resource_type, name) in
+            blocks.filter_map(|id| self.evaluations.resource(id).base().resource())
+        {
+            finder.add_unknown_slots(resource_type, || {
+                Doubt::UnknownInstances(format!("{resource_type}.{name}").into())
+            });
+        }
+    }
+
+    /// Sorted by block.
+    fn find_new_names(
+        &self,
+        finder: &mut OverlapFinder,
+        without_identity: &[ResolvedRow],
+    ) -> Vec<NewName> {
+        let mut names = Vec::new();
+        // None of these rows is recorded.
+        let position = RowId::new(self.stack.record_count());
+        for row in without_identity {
+            if row.change.action == Action::Create {
+                let count = names.len();
+                finder.add_new_names(&OverlapRow::new(self.stack, position, row), &mut names);
+                if names.len() > count && !self.evaluations.is_certainly_created(&row.address) {
+                    names.truncate(count);
+                }
+            }
+        }
+        names.sort_by_key(|name| name.block);
+        names
+    }
+
+    /// A resource that a default turns off leaves its parents. That is too weak to prove a harm, but
+    /// the owner of the parent still has to wait for this stack.
+    fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+        let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
+        if uses.iter().any(is_content) && self.evaluations.is_excluded_by_default(row) {
+            let does_default_count = self.evaluations.accepts(false);
+            for used in uses.iter_mut().filter(|used| is_content(used)) {
+                if does_default_count {
+                    used.action = Action::Destroy;
+                } else {
+                    let address = row.planned_address().to_string();
+                    used.doubt = Some(Doubt::UnknownInstances(address.into()).into());
+                }
+            }
+        }
+    }
+
+    /// Adds a doubt to the uses of a recorded row whose block cannot be read.
+    fn mark_unread_uses(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+        if uses.is_empty() || row.change.action != Action::Unknown {
+            return;
+        }
+        let doubt = self.evaluations.find_unread_block(row).map(Arc::new);
+        let is_excluded =
+            doubt.is_some() && self.evaluations.is_module_excluded(row.planned_address());
+        for used in uses {
+            used.doubt = doubt.clone().or(used.doubt.take());
+            if is_excluded {
+                // The use ends, but the unread block may protect the object.
+                used.action = Action::Forget;
+            }
+        }
+    }
+}

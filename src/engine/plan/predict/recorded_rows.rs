@@ -1,0 +1,279 @@
+//! Plans the rows that are in the state, and explains the change of any row.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::engine::plan::evaluation::{Moves, find_ignored_removal};
+use crate::engine::plan::model::{
+    Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, Replacement, ResolvedRow,
+    ResourceConfig, StackPlan,
+};
+use crate::identity::{Address, Mode, ProviderRules};
+use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::state::RecordedRow;
+
+use super::Planner;
+use super::data_sources::{configured_id, planned_identity};
+use super::existing_resources::ExistingResource;
+
+impl Planner<'_> {
+    pub(super) fn plan_recorded_rows(&mut self) -> StackPlan {
+        let (stack, mut plan) = (self.stack, StackPlan::default());
+        plan.rows.reserve(stack.record_count());
+        let old = stack.records().map(|record| &record.row.address);
+        let mut moved = Moves::new(self.tree, stack)
+            .moved_addresses(old, &|it| self.evaluations.is_declared(it));
+        self.add_moved_readers(&mut moved);
+        let mut moved = moved.into_iter();
+        let mut doubts = Vec::new();
+        for (at, record) in stack.records_enumerated() {
+            let (row, config, doubt) =
+                self.plan_recorded_row(at, record, moved.next().flatten(), None);
+            plan.rows.push(row);
+            plan.resource_configs.extend(config);
+            doubts.extend(doubt.map(|doubt| (at, doubt)));
+        }
+        let replacements = self.find_replacements(&plan.rows, &doubts);
+        self.replace_rows(&replacements.certain, &mut plan, &mut doubts);
+        self.drop_settled_doubts(&plan.rows, &mut doubts);
+        for (at, doubt) in doubts {
+            plan.rows[at].extras.update(|it| it.doubt = Some(doubt));
+        }
+        replacements.spread_doubts(&mut plan.rows);
+        plan
+    }
+
+    /// Plans some rows again, because an argument replaces their objects.
+    fn replace_rows(
+        &mut self,
+        replacements: &BTreeMap<RowId, Replacement>,
+        plan: &mut StackPlan,
+        doubts: &mut Vec<(RowId, Doubt)>,
+    ) {
+        if replacements.is_empty() {
+            return;
+        }
+        let stack = self.stack;
+        doubts.retain(|(at, _)| !replacements.contains_key(at));
+        (plan.resource_configs)
+            .retain(|it| it.row.is_none_or(|at| !replacements.contains_key(&at)));
+        for (at, record) in stack.records_enumerated() {
+            if let Some(replacement) = replacements.get(&at) {
+                let moved_to = plan.rows[at].extras.moved_to.as_deref().cloned();
+                let replacement = Arc::new(replacement.clone());
+                let (row, config, doubt) =
+                    self.plan_recorded_row(at, record, moved_to, Some(&replacement));
+                plan.rows[at] = row;
+                plan.resource_configs.extend(config);
+                doubts.extend(doubt.map(|doubt| (at, doubt)));
+            }
+        }
+        plan.resource_configs.sort_by_key(|config| config.row);
+    }
+
+    fn plan_recorded_row(
+        &mut self,
+        at: RowId,
+        record: &RecordedRow,
+        moved_to: Option<Address>,
+        replacement: Option<&Arc<Replacement>>,
+    ) -> (ResolvedRow, Option<ResourceConfig>, Option<Doubt>) {
+        let resource_id = self
+            .evaluations
+            .find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
+        let mut row = ResolvedRow::recorded(
+            self.registry,
+            record,
+            resource_id,
+            self.stack.is_ignored(resource_id),
+        );
+        row.extras.update(|it| it.moved_to = moved_to.map(Box::new));
+        if resource_id.is_none() {
+            let refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
+            row.extras
+                .update(|it| it.refactoring_block = refactoring_block);
+        }
+        let outcome = self.planned_outcome(at, record, &row, replacement);
+        row.change = outcome.change;
+        let ignored_removal = find_ignored_removal(
+            self.stack,
+            self.registry,
+            self.without_defaults,
+            (record, &row),
+        );
+        row.extras.update(|it| it.ignored_removal = ignored_removal);
+        let lookup_name = self.lookup_name(&row, Some(record));
+        row.extras.update(|it| it.lookup_name = lookup_name);
+        let short_id = self.find_unrecorded_short_id(&row);
+        row.extras.update(|it| it.short_id = short_id);
+        (row, outcome.config, outcome.doubt)
+    }
+
+    fn planned_outcome(
+        &mut self,
+        at: RowId,
+        record: &RecordedRow,
+        row: &ResolvedRow,
+        replacement: Option<&Arc<Replacement>>,
+    ) -> PlannedOutcome {
+        let address = row.planned_address();
+        let mut outcome = match row.resource_id {
+            Some(resource_id) => self.declared_outcome(&ExistingResource {
+                at,
+                record,
+                row,
+                address,
+                resource_id,
+                replacement,
+            }),
+            None if row.extras.refactoring_block.is_some() => {
+                PlannedOutcome::destroyed(PlanReason::Removed)
+            }
+            None if self.evaluations.is_undeclared(address) => {
+                PlannedOutcome::destroyed(PlanReason::Undeclared)
+            }
+            None => PlannedOutcome::unknown(
+                PlanReason::BlockNotFound(self.evaluations.missing_files()),
+                self.evaluations.explain_unread_files(address),
+            ),
+        };
+        if record.row.deposed.is_some() {
+            outcome = PlannedOutcome {
+                config: outcome.config,
+                ..PlannedOutcome::destroyed(PlanReason::Deposed)
+            };
+        }
+        if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
+            self.limit_removal(record, row, &mut outcome.change);
+            outcome.doubt =
+                (outcome.change.action == Action::Unknown).then_some(Doubt::UnknownRemoval);
+        }
+        if row.resource_id.is_some() {
+            outcome.doubt = self.evaluations.find_unread_block(row).or(outcome.doubt);
+        }
+        outcome
+    }
+
+    /// The outcome of a recorded row that has a block.
+    fn declared_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
+        let &ExistingResource {
+            record,
+            address,
+            resource_id,
+            ..
+        } = resource;
+        if self.tree.nodes()[resource_id.module_node].is_outdated {
+            return PlannedOutcome::unknown(
+                PlanReason::OutdatedModule,
+                self.evaluations.explain_unread_files(address),
+            );
+        }
+        let presence = self.evaluations.instance_presence(address, resource_id);
+        if presence == Some(false) {
+            return self.excluded_outcome(address, resource_id);
+        }
+        let mut outcome = match address.mode {
+            Mode::Data => self
+                .data_source_outcome(record, address, resource_id)
+                .unwrap_or_else(|| PlannedOutcome::kept(PlanReason::DataSource)),
+            Mode::Managed => self.existing_outcome(resource),
+        };
+        // An unknown `count` or `for_each` may exclude the instance.
+        if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
+            outcome.change.action = Action::Unknown;
+            if !self
+                .evaluations
+                .is_declared_with_defaults(address, resource_id)
+            {
+                outcome.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
+            }
+        }
+        outcome
+    }
+
+    /// The outcome of a recorded instance that its block or a module call excludes.
+    fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
+        if self.tree.has_unread_files_above(resource_id.module_node) {
+            PlannedOutcome::unknown(
+                PlanReason::UnreadFiles(self.evaluations.missing_files()),
+                self.evaluations.explain_unread_files(address),
+            )
+        } else if self.evaluations.may_move_with_module(address) {
+            PlannedOutcome::unknown(PlanReason::UnknownTool, Doubt::UnknownRemoval)
+        } else {
+            PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
+                self.evaluations.find_exclusion(address, resource_id),
+            ))
+        }
+    }
+
+    /// The stored change of any row, always with its configuration.
+    pub(crate) fn explain_outcome(&mut self, at: RowId, row: &ResolvedRow) -> PlannedOutcome {
+        self.evaluation.collect_unknown_references();
+        let (stack, address) = (self.stack, row.planned_address());
+        let change = row.change.clone();
+        let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
+            // The planned tags behind a prediction are not stored.
+            Some(record) => {
+                let mut outcome = self.planned_outcome(at, record, row, change.replacement());
+                if outcome.change.reason() == Some(PlanReason::Configured) {
+                    (outcome.planned_row).get_or_insert_with(|| record.row.clone().into());
+                }
+                PlannedOutcome { change, ..outcome }
+            }
+            None => change.into(),
+        };
+        if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {
+            outcome.config = Some(self.reader.resource_config(resource_id, address, Some(at)));
+        }
+        outcome
+    }
+
+    /// The configuration of a resource instance without a row. `None` if no block declares it.
+    pub(crate) fn declared_config(&mut self, address: &Address) -> Option<ResourceConfig> {
+        self.evaluation.collect_unknown_references();
+        let resource_id = self.evaluations.find_resource(address)?;
+        let mut keys = address.module.steps().iter().map(|(_, key)| key);
+        let has_key = address.key.is_some() || keys.any(Option::is_some);
+        // Without a key, the address stands for any instance.
+        if has_key && self.evaluations.instance_presence(address, resource_id) == Some(false) {
+            return None;
+        }
+        Some(self.reader.resource_config(resource_id, address, None))
+    }
+
+    /// The outcome of a recorded data source that will certainly read another object.
+    fn data_source_outcome(
+        &mut self,
+        record: &RecordedRow,
+        address: &Address,
+        resource_id: ResourceId,
+    ) -> Option<PlannedOutcome> {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let verdict = record.inventory_verdict.as_ref();
+        let recorded_id = match verdict.and_then(|it| it.looks_up.as_ref()) {
+            Some(identity) => &identity.id,
+            None => record.row.attributes.text(behavior.lookup_argument()?)?,
+        };
+        let instance = self
+            .evaluations
+            .instance_without_defaults(address, resource_id)?;
+
+        let id = configured_id(self.without_defaults, &instance)?;
+        if self.stack.is_ignored(Some(resource_id))
+            || !behavior.names_other_object(&id, recorded_id)
+        {
+            return None;
+        }
+        let configured = self
+            .reader_without_defaults
+            .resource_config(resource_id, address, None);
+        let shows_tags = record.row.attributes.tags.is_some();
+        let identity = planned_identity(self.registry, address, &configured, (&id, shows_tags));
+        Some(PlannedOutcome::new(
+            Action::Keep,
+            IdentityAfter::Reads(identity),
+            PlanReason::IdArgument,
+        ))
+    }
+}

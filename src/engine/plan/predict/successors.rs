@@ -1,0 +1,269 @@
+//! Finds the new objects that a reader may find in place of those that the next apply removes.
+
+use std::collections::BTreeSet;
+
+use index_vec::IndexSlice;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations};
+use crate::engine::plan::model::{
+    Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
+};
+use crate::identity::naming::id_segments;
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
+use crate::inputs::project::{NodeId, ResourceId, RowId};
+use crate::inputs::state::RecordedRow;
+
+use super::Planner;
+use super::object_names::{name_argument, unknown_name};
+
+/// A name that a new object may get, with the reason why that is not certain.
+type PossibleName = (SuccessorName, Option<Doubt>);
+
+/// Recorded rows, by their address after `moved` blocks.
+type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
+
+/// Whether the new object of a row is in another region, where no reader of the old one looks.
+fn leaves_region(row: &ResolvedRow) -> bool {
+    let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
+    let argument = behavior.placement_argument(PlacementPart::Region);
+    argument.is_some_and(|name| row.change.reason() == Some(PlanReason::Replaced(name)))
+}
+
+impl Planner<'_> {
+    /// The possible successors of all objects that the next apply removes.
+    pub(super) fn successors(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Vec<Successor> {
+        let types = removed_types(rows);
+        if types.is_empty() {
+            return Vec::new();
+        }
+        let mut successors = successors_in_unread_modules(self.evaluations, &types);
+        let recorded = rows.iter().zip(self.stack.records());
+        let recorded: RecordsByAddress = recorded
+            .filter(|(row, _)| types.contains(&*row.address.resource_type))
+            .map(|(row, record)| (row.planned_address(), (row, record)))
+            .collect();
+        for (module_node, node) in self.tree.current_nodes() {
+            for (resource, block) in node.module.resources().iter().enumerate() {
+                if let Some((Mode::Managed, resource_type, name)) = block.base().resource()
+                    && types.contains(resource_type)
+                {
+                    let id = ResourceId::new(module_node, resource);
+                    self.add_successors(id, (resource_type, name), &recorded, &mut successors);
+                }
+            }
+        }
+        successors
+    }
+
+    /// Replaces the unknown names of a real plan by the parts that their blocks show.
+    pub(super) fn narrow_successors(&self, successors: Vec<Successor>) -> Vec<Successor> {
+        let evaluation = self.without_defaults;
+        let narrow = |successor: &Successor| {
+            let address = successor.address.as_ref();
+            let address = address.filter(|_| successor.doubt.is_some())?;
+            let id = self.evaluations.find_resource(address)?;
+            let instance = evaluation.resource_at(address)?;
+            let (argument, _) = name_argument(evaluation, &instance)?;
+            let pattern = evaluation.argument_pattern(&instance, &argument)?;
+            let is_current = !self.tree.nodes()[id.module_node].is_outdated;
+            is_current.then_some(SuccessorName::Pattern(pattern))
+        };
+        let narrowed = successors.into_iter().map(|successor| Successor {
+            name: narrow(&successor).unwrap_or(successor.name),
+            ..successor
+        });
+        narrowed.collect()
+    }
+
+    /// Adds the instances of a block that get a new object or a new name.
+    fn add_successors(
+        &self,
+        id: ResourceId,
+        (resource_type, block_name): (&str, &str),
+        recorded: &RecordsByAddress,
+        successors: &mut Vec<Successor>,
+    ) {
+        let mut add =
+            |address: Option<&Address>, names: Vec<PossibleName>, doubt: Option<Doubt>| {
+                successors.extend(names.into_iter().map(|(name, name_doubt)| Successor {
+                    resource_type: resource_type.into(),
+                    address: address.cloned(),
+                    name,
+                    doubt: doubt.clone().or(name_doubt),
+                }));
+            };
+        let (instances, are_all_known) = self.evaluations.instances(id);
+        for (address, _) in instances {
+            let replaced = recorded.get(&address).copied();
+            if replaced
+                .is_some_and(|(row, _)| !row.change.action.removes_object() || leaves_region(row))
+            {
+                continue;
+            }
+            let resource = address.to_string();
+            let mut names = self.possible_names(id, Some(&address), &resource);
+            if let Some(replaced) = replaced {
+                names = self.names_after_replacement(names, replaced);
+            }
+            let exists = replaced.is_some() || self.evaluations.is_certainly_created(&address);
+            let doubt = (!exists).then(|| Doubt::UnknownInstances(resource.into()));
+            // The facts know a moved row by its recorded address.
+            let address = replaced.map_or(&address, |(row, _)| &row.address);
+            add(Some(address), names, doubt);
+        }
+        if !are_all_known {
+            let resource = format!("{resource_type}.{block_name}");
+            let names = self.possible_names(id, None, &resource);
+            let is_complete = self.evaluations.resource(id).is_complete();
+            let doubt = is_complete.then(|| Doubt::UnknownInstances(resource.into()));
+            add(None, names, doubt);
+        }
+    }
+
+    /// The names that an instance of a block may get; without an address, any instance. Empty if
+    /// the provider generates the name, because no reader asks for such a name yet.
+    fn possible_names(
+        &self,
+        id: ResourceId,
+        address: Option<&Address>,
+        resource: &str,
+    ) -> Vec<PossibleName> {
+        if !self.evaluations.resource(id).is_complete() {
+            return vec![(
+                SuccessorName::any(),
+                Some(self.evaluations.explain_broken_block(id)),
+            )];
+        }
+        let evaluation = self.without_defaults;
+        let instance = find_instance(evaluation, id, address);
+        let Some((argument, name)) = name_argument(evaluation, &instance) else {
+            return Vec::new();
+        };
+        if let Some(name) = name.to_visible_text() {
+            return vec![(SuccessorName::Known(name), None)];
+        }
+        let unknown = unknown_name(self.evaluations, &instance, (resource, &argument));
+        let likely = self.evaluations.prove(Option::is_some, |evaluation| {
+            let instance = find_instance(evaluation, id, address);
+            evaluation.argument(&instance, &argument).to_visible_text()
+        });
+        let likely = likely.map(SuccessorName::Known);
+        let likely = likely.or(unknown.template.map(SuccessorName::Template));
+        let possible = (SuccessorName::Pattern(unknown.pattern), Some(unknown.doubt));
+        Vec::from_iter(
+            likely
+                .map(|name| (name, None))
+                .into_iter()
+                .chain([possible]),
+        )
+    }
+
+    /// Resolves the unknown name of a resource that gets a new object at the same address.
+    fn names_after_replacement(
+        &self,
+        mut names: Vec<PossibleName>,
+        (row, record): (&ResolvedRow, &RecordedRow),
+    ) -> Vec<PossibleName> {
+        let evaluation = self.without_defaults;
+        let instance = evaluation.resource_at(row.planned_address());
+        let name = instance.and_then(|instance| name_argument(evaluation, &instance));
+        let Some((argument, _)) = name.filter(|(_, name)| name.to_visible_text().is_none()) else {
+            return names;
+        };
+        if matches!(
+            row.change.reason(),
+            Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
+        ) {
+            // If the unknown name causes the change, it certainly differs from the old name.
+            names.retain(|(_, doubt)| doubt.is_none());
+        } else {
+            // As for a resource that stays, the state is the best evidence for an unknown name.
+            let recorded = record.row.attributes.text(&argument).map(|name| &**name);
+            let in_id = || id_segments(&row.recorded_claim()?.id).next_back();
+            let name = recorded.or_else(in_id);
+            names.extend(name.map(|name| (SuccessorName::Known(name.into()), None)));
+        }
+        names
+    }
+}
+
+/// A module that is outdated may create any object, and so may an unread one without rows. An
+/// unread module with rows may create objects of their types.
+pub(in crate::engine::plan) fn successors_in_unread_modules(
+    evaluations: &Evaluations,
+    types: &BTreeSet<&str>,
+) -> Vec<Successor> {
+    let mut doubts = FxHashMap::default();
+    let mut applied = None;
+    for (id, node) in evaluations.tree.nodes().iter_enumerated() {
+        if node.is_outdated {
+            for resource_type in types {
+                let doubt = || Doubt::for_outdated_module(evaluations.stack, id);
+                doubts.entry(resource_type).or_insert_with(doubt);
+            }
+        }
+        for call in unread_calls(evaluations, id) {
+            let applied = applied.get_or_insert_with(|| types_in_unread_modules(evaluations));
+            let recorded = applied.get(&(id, call));
+            for resource_type in types {
+                if recorded.is_none_or(|recorded| recorded.contains(resource_type)) {
+                    let doubt = || Doubt::for_unread_call(evaluations.stack, id, call);
+                    doubts.entry(resource_type).or_insert_with(doubt);
+                }
+            }
+        }
+    }
+    let successors = types.iter().filter_map(|resource_type| {
+        Some(Successor {
+            resource_type: (*resource_type).into(),
+            address: None,
+            name: SuccessorName::any(),
+            doubt: Some(doubts.remove(resource_type)?),
+        })
+    });
+    successors.collect()
+}
+
+/// The calls in a module that may have instances, and whose modules were not read.
+fn unread_calls<'a>(evaluations: &Evaluations<'a>, node: NodeId) -> impl Iterator<Item = &'a str> {
+    let evaluation = evaluations.without_defaults;
+    let calls = evaluations.tree.nodes()[node].module.calls.iter();
+    let unread = calls.filter(move |(name, call)| {
+        evaluations.tree.child(node, name).is_none()
+            && !matches!(
+                evaluation.block_instances(evaluation.any_instance(node), call),
+                BlockInstances::Known(known) if known.all.is_empty()
+            )
+    });
+    unread.map(|(name, _)| name)
+}
+
+/// The recorded types below each call whose module was not read.
+fn types_in_unread_modules<'a>(
+    evaluations: &Evaluations<'a>,
+) -> FxHashMap<(NodeId, &'a str), BTreeSet<&'a str>> {
+    let mut types: FxHashMap<_, BTreeSet<&str>> = FxHashMap::default();
+    for RecordedRow { row, .. } in evaluations.stack.records() {
+        let mut node = NodeId::ROOT;
+        for (call, _) in row.address.module.steps() {
+            let Some(child) = evaluations.tree.child(node, call) else {
+                let of_call = types.entry((node, &**call)).or_default();
+                let is_managed = row.address.mode == Mode::Managed;
+                of_call.extend(is_managed.then_some(&*row.address.resource_type));
+                break;
+            };
+            node = child;
+        }
+    }
+    types
+}
+
+fn find_instance<'a>(
+    evaluation: &Evaluation<'a>,
+    id: ResourceId,
+    address: Option<&Address>,
+) -> BlockInstance<'a> {
+    let instance = address.and_then(|address| evaluation.resource_at(address));
+    instance.unwrap_or_else(|| evaluation.any_resource_instance(id))
+}

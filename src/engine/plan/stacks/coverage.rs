@@ -1,0 +1,326 @@
+//! Counts the resources of one stack that are compared, and gives a reason for each other one.
+//!
+//! A resource is compared if it has an identity or a key, and its next apply is predicted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::evaluation::{ModuleCall, find_unread_call};
+use crate::engine::plan::model::{
+    Doubt, GapReason, IdentityAfter, PendingImport, ResolvedRow, Stack, UnidentifiedInstances,
+    overlap_uses_of_row,
+};
+use crate::identity::overlap::RuleId;
+use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
+use crate::inputs::config::{ConfigFile, MissingFiles, Module};
+use crate::inputs::project::{ModuleTree, ResourceId, RowId, is_editable, relative};
+
+/// The coverage of one stack, if its state is current.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct StackCoverage {
+    pub compared: usize,
+    pub gaps: BTreeMap<GapReason, GapExtent>,
+    /// The compared rows that the next apply may replace. Those that other stacks need are a gap.
+    pub doubtful_rows: Vec<(RowId, Address)>,
+    /// The contents whose state hides the name of their parent. They are a gap while another stack
+    /// removes such a parent.
+    pub hidden_parents: Vec<(RuleId, Address)>,
+}
+
+/// The resources and modules that are not compared for one reason.
+#[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct GapExtent {
+    /// A module without known resources counts as one.
+    pub resources: usize,
+    /// The module calls that were not read, with the root modules of Terragrunt units.
+    pub modules: usize,
+    /// The variables, files, providers, scopes or types that cause the gap.
+    pub causes: BTreeSet<Box<str>>,
+}
+
+impl GapExtent {
+    pub(crate) fn add_cause(&mut self, cause: &str) {
+        if !self.causes.contains(cause) {
+            self.causes.insert(cause.into());
+        }
+    }
+}
+
+/// The coverage of one resource.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ResourceCoverage {
+    Compared,
+    NotCompared(GapReason),
+    /// It has nothing to compare, or the user opts it out.
+    LeftOut,
+}
+
+impl ResourceCoverage {
+    pub(crate) fn gap(self) -> Option<GapReason> {
+        match self {
+            Self::NotCompared(reason) => Some(reason),
+            Self::Compared | Self::LeftOut => None,
+        }
+    }
+}
+
+impl StackCoverage {
+    pub(in crate::engine::plan) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+        let mut coverage = Self {
+            hidden_parents: stack.key_gaps.hidden_parents.clone(),
+            ..Self::default()
+        };
+        let mut calls_with_rows = FxHashSet::default();
+        for (id, row) in stack.rows.iter_enumerated() {
+            match stack.row_coverage(id, registry) {
+                ResourceCoverage::Compared => {
+                    coverage.compared += 1;
+                    if row.extras.replacement_doubt.is_some() {
+                        coverage.doubtful_rows.push((id, row.address.clone()));
+                    }
+                }
+                ResourceCoverage::NotCompared(reason) => {
+                    coverage.add_resources(reason, &row.address.resource_type, 1);
+                    let tree = stack.tree.as_deref();
+                    calls_with_rows
+                        .extend(tree.and_then(|it| find_unread_call(it, row.planned_address())));
+                }
+                ResourceCoverage::LeftOut => {}
+            }
+        }
+        for instances in &stack.unidentified {
+            if let Some(reason) = stack.block_coverage(instances.block, registry).gap() {
+                let resource_type = stack.resource_type(instances.block);
+                let count = stack.count_without_row(instances);
+                coverage.add_resources(reason, resource_type, count);
+                if count > 0 && reason == instances.gap.reason {
+                    let gap = coverage.gap(reason);
+                    (instances.gap.causes.iter()).for_each(|cause| gap.add_cause(cause));
+                }
+            }
+        }
+        for (address, import) in &stack.imports.by_address {
+            if stack.is_unconfirmed(import) {
+                let gap = coverage.gap(GapReason::UnconfirmedImport);
+                for path in &import.risks.unconfirmed {
+                    gap.add_cause(&format!("{}.{path}", address.resource_type));
+                }
+            }
+        }
+        let endpoints = &stack.key_gaps.missing_scopes;
+        if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownEndpoint) {
+            endpoints.iter().for_each(|key| gap.add_cause(key.as_str()));
+        }
+        // A real plan has all modules, files and variables.
+        if let Some(tree) = stack.tree.as_deref().filter(|_| stack.plan.is_none()) {
+            coverage.add_unread_modules(stack, tree, &calls_with_rows);
+            coverage.add_unreadable_files(stack, tree);
+            coverage.add_outside_reads(stack);
+            for name in &stack.footprint.unset_variables {
+                let gap = coverage.gap(GapReason::UnknownValue);
+                gap.add_cause(&format!("var.{name}"));
+            }
+        }
+        coverage
+    }
+
+    fn gap(&mut self, reason: GapReason) -> &mut GapExtent {
+        self.gaps.entry(reason).or_default()
+    }
+
+    fn add_resources(&mut self, reason: GapReason, resource_type: &str, count: usize) {
+        if count == 0 {
+            return;
+        }
+        let gap = self.gap(reason);
+        gap.resources += count;
+        match reason {
+            GapReason::NoRule => gap.add_cause(resource_type),
+            GapReason::UnsupportedProvider => gap.add_cause(first_word(resource_type)),
+            _ => {}
+        }
+    }
+
+    fn add_unread_modules(
+        &mut self,
+        stack: &Stack,
+        tree: &ModuleTree,
+        calls_with_rows: &FxHashSet<ModuleCall>,
+    ) {
+        if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
+            let has_resources = self.compared > 0 || !tree.root_module().resources().is_empty();
+            let gap = self.gap(gap.into());
+            gap.modules += 1;
+            gap.resources = gap.resources.max(usize::from(!has_resources));
+        }
+        for (id, node) in tree.current_nodes() {
+            for call in node.module.calls.names().map(|name| (id, name)) {
+                if let Some(doubt) = Doubt::for_call(stack, id, call.1) {
+                    let gap = self.gap(doubt.gap());
+                    gap.modules += 1;
+                    gap.resources += usize::from(!calls_with_rows.contains(&call));
+                }
+            }
+        }
+    }
+
+    fn add_outside_reads(&mut self, stack: &Stack) {
+        let of_unit = stack.unit.iter().flat_map(|unit| &unit.outside_readers);
+        for reader in stack.footprint.outside_readers.iter().chain(of_unit) {
+            let reader = relative(&stack.root, reader);
+            let cause = format!("{reader} reads a file outside of the repository");
+            self.gap(GapReason::UnknownValue).add_cause(&cause);
+        }
+    }
+
+    fn add_unreadable_files(&mut self, stack: &Stack, tree: &ModuleTree) {
+        let mut seen = FxHashSet::default();
+        let modules = tree.current_nodes().map(|(_, node)| &node.module);
+        let modules = modules.filter(|module| seen.insert(Arc::as_ptr(module)));
+        for module in modules {
+            let mut paths = Vec::from_iter(find_broken_files(module).map(|file| &file.path));
+            // The workspace lists only the unreadable files of the user.
+            let lacks_file = module.missing_files == Some(MissingFiles::Unreadable);
+            if lacks_file && paths.is_empty() && !is_editable(&module.directory) {
+                paths.push(&module.directory);
+            }
+            for path in paths {
+                let gap = self.gap(GapReason::UnreadableFile);
+                gap.add_cause(&relative(&stack.root, path));
+            }
+        }
+    }
+}
+
+impl Stack {
+    pub(crate) fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
+        let (row, record) = (&self.rows[id], self.record(id));
+        let is_deposed = record.is_some_and(|it| it.row.deposed.is_some());
+        if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
+            return ResourceCoverage::LeftOut;
+        }
+        // Its cluster alone does not show a second resource for the same object.
+        let uses = overlap_uses_of_row(&self.overlap_uses, id).iter();
+        let uses = uses.filter(|used| !used.rule().is_for_host());
+        let has_id =
+            row.recorded_claim().or(row.planned_claim()).is_some() || row.extras.short_id.is_some();
+        let has_only_lookups = !has_id && uses.clone().all(|used| used.has_lookup());
+        let mut gap = has_only_lookups.then_some(GapReason::NoState);
+        if !has_id && uses.count() == 0 {
+            let resource_type = &row.address.resource_type;
+            let source = match record {
+                Some(record) => record.row.provider.clone(),
+                None => self.provider_source(row.resource_id, resource_type),
+            };
+            gap = match (registry.support(resource_type, &source), refusal(row)) {
+                (Support::NothingToCompare, _) | (_, Some(NoIdentity::OptedOutByTag(_))) => {
+                    return ResourceCoverage::LeftOut;
+                }
+                (Support::NoRules, _) => {
+                    return ResourceCoverage::NotCompared(GapReason::UnsupportedProvider);
+                }
+                (Support::Rules, Some(NoIdentity::OlderInventory)) => Some(GapReason::OldState),
+                (
+                    Support::Rules,
+                    Some(NoIdentity::MalformedRealm(_) | NoIdentity::IdentityInDefaultTags(_)),
+                ) => Some(GapReason::InvalidTag),
+                (Support::Rules, _) => match self.key_gaps.by_row.get(&id) {
+                    Some(None) => return ResourceCoverage::LeftOut,
+                    Some(reason) => *reason,
+                    None => Some(GapReason::NoRule),
+                },
+            };
+        }
+        let gap = match row.extras.doubt.as_ref().map(Doubt::gap) {
+            // A value would not help a resource that lacks an id or a key.
+            Some(GapReason::UnknownValue) => gap.or(Some(GapReason::UnknownValue)),
+            Some(unread) => Some(unread),
+            None => gap.or_else(|| *self.key_gaps.by_row.get(&id)?),
+        };
+        let import = self.imports.by_address.get(&row.address);
+        if gap.is_none() && import.is_some_and(|it| self.is_unconfirmed(it)) {
+            return ResourceCoverage::NotCompared(GapReason::UnconfirmedImport);
+        }
+        gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
+    }
+
+    /// Without a state, the import is probably applied, and the stack has a gap anyway.
+    fn is_unconfirmed(&self, import: &PendingImport) -> bool {
+        !import.risks.unconfirmed.is_empty() && self.knows_all_rows()
+    }
+
+    /// The coverage of the new instances of a block that have no row.
+    pub(crate) fn block_coverage(
+        &self,
+        id: ResourceId,
+        registry: &IdentityRegistry,
+    ) -> ResourceCoverage {
+        let position = self.unidentified.binary_search_by_key(&id, |it| it.block);
+        let Some(position) = position.ok().filter(|_| !self.is_ignored(Some(id))) else {
+            return ResourceCoverage::LeftOut;
+        };
+        let resource_type = self.resource_type(id);
+        let source = self.provider_source(Some(id), resource_type);
+        ResourceCoverage::NotCompared(match registry.support(resource_type, &source) {
+            Support::NothingToCompare => return ResourceCoverage::LeftOut,
+            Support::NoRules => GapReason::UnsupportedProvider,
+            Support::Rules if self.resource(id).is_complete() => {
+                self.unidentified[position].gap.reason
+            }
+            Support::Rules => GapReason::UnreadableFile,
+        })
+    }
+
+    fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
+        let rows = self.rows_of_resource(instances.block);
+        let with_keys = rows.filter(|row| self.rows[*row].has_only_keys());
+        instances.count.saturating_sub(with_keys.count())
+    }
+
+    fn resource_type(&self, id: ResourceId) -> &str {
+        self.resource(id).base().block().label().unwrap_or_default()
+    }
+
+    /// The provider of a new resource. If its block does not show it, the type does.
+    fn provider_source(&self, block: Option<ResourceId>, resource_type: &str) -> ArcStr {
+        let configured = block.and_then(|id| {
+            let module = &self.tree.as_ref()?.nodes()[id.module_node].module;
+            module.provider_source(&module.provider_of(self.resource(id))?.name)
+        });
+        let source = configured.or_else(|| ProviderRules::for_type(resource_type).public_source());
+        let implied = || {
+            format!(
+                "registry.terraform.io/hashicorp/{}",
+                first_word(resource_type)
+            )
+        };
+        source.unwrap_or_else(implied).into()
+    }
+}
+
+/// Parsing a whole downloaded module is slow, so only its data sources are checked here. A broken
+/// resource has its own gap.
+fn find_broken_files(module: &Module) -> impl Iterator<Item = &Arc<ConfigFile>> {
+    let files = module.files.iter().filter(|file| {
+        !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()
+    });
+    let readers = module.data_sources().filter(|(_, it)| !it.is_complete());
+    files.chain(readers.map(|(_, block)| &block.base().file))
+}
+
+/// Why a row has no identity, now or after the next apply.
+fn refusal(row: &ResolvedRow) -> Option<&NoIdentity> {
+    match (&row.change.identity_after, &row.claim) {
+        (IdentityAfter::Changed(Err(reason)), _) | (_, Some(Err(reason))) => Some(reason),
+        _ => None,
+    }
+}
+
+/// The usual name of the provider of a type.
+fn first_word(resource_type: &str) -> &str {
+    resource_type.split('_').next().unwrap_or_default()
+}

@@ -1,0 +1,217 @@
+//! A stack that is planned when it is first needed.
+
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use crate::base::cache::Digest;
+use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::model::{
+    Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext,
+};
+use crate::engine::plan::uses::{find_possible_ids, find_written_ids};
+use crate::identity::IdentityRegistry;
+use crate::inputs::config::PossibleIds;
+use crate::inputs::project::{StackInput, Toolchain};
+
+use super::outline::StackOutline;
+use super::planning::plan_in_context;
+
+/// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
+/// a query needs its rows.
+#[derive(Clone)]
+pub(crate) struct LazyStack {
+    input: StackInput,
+    pub(crate) outline: StackOutline,
+    /// Stands for everything that planning reads. `None` if its results cannot be cached.
+    pub(crate) digest: Option<Digest>,
+    /// The number of read paths that the digest covers.
+    digested_paths: usize,
+    planning: Planning,
+    /// The results of slow queries. The cache can have them without a plan.
+    pub(crate) answers: Arc<Answers>,
+}
+
+/// The ids that the arguments of a stack may have in any scope.
+struct WrittenIds(PossibleIds);
+
+#[derive(Clone)]
+enum Planning {
+    Done(Arc<Stack>),
+    /// The plan read no file except those that name the toolchain. So a later plan has the same result.
+    Deferred {
+        registry: Arc<IdentityRegistry>,
+        toolchain: Toolchain,
+        stack: OnceLock<Arc<Stack>>,
+    },
+}
+
+/// The fields of the input can be used without a plan.
+impl Deref for LazyStack {
+    type Target = StackInput;
+
+    fn deref(&self) -> &StackInput {
+        &self.input
+    }
+}
+
+impl LazyStack {
+    pub(crate) fn planned(
+        stack: Stack,
+        registry: &IdentityRegistry,
+        digest: Option<Digest>,
+    ) -> Self {
+        let (input, outline) = (stack.input.clone(), StackOutline::new(&stack, registry));
+        Self::new(input, outline, digest, Planning::Done(stack.into()))
+    }
+
+    pub(crate) fn deferred(
+        input: StackInput,
+        (outline, digest): (StackOutline, Digest),
+        registry: &Arc<IdentityRegistry>,
+        toolchain: Toolchain,
+    ) -> Self {
+        let planning = Planning::Deferred {
+            registry: registry.clone(),
+            toolchain,
+            stack: OnceLock::new(),
+        };
+        Self::new(input, outline, Some(digest), planning)
+    }
+
+    fn new(
+        input: StackInput,
+        outline: StackOutline,
+        digest: Option<Digest>,
+        planning: Planning,
+    ) -> Self {
+        Self {
+            digested_paths: input.read_log.path_count(),
+            input,
+            outline,
+            digest,
+            planning,
+            answers: Arc::default(),
+        }
+    }
+
+    /// Plans the stack if that has not happened yet.
+    pub(crate) fn force(&self) -> &Arc<Stack> {
+        match &self.planning {
+            Planning::Done(stack) => stack,
+            Planning::Deferred {
+                registry,
+                toolchain,
+                stack,
+            } => stack.get_or_init(|| {
+                let context = StackContext::new(self.input.clone(), None).with_toolchain(toolchain);
+                let stack = plan_in_context(context, registry);
+                stack.drop_root_bodies();
+                stack.into_packed(registry).into()
+            }),
+        }
+    }
+
+    pub(crate) fn if_planned(&self) -> Option<&Arc<Stack>> {
+        match &self.planning {
+            Planning::Done(stack) => Some(stack),
+            Planning::Deferred { stack, .. } => stack.get(),
+        }
+    }
+
+    /// The same stack without its unpacked rows.
+    pub(crate) fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
+        if let Planning::Done(stack) = self.planning {
+            let stack = Arc::unwrap_or_clone(stack).into_packed(registry);
+            self.planning = Planning::Done(stack.into());
+        }
+        self
+    }
+
+    /// Drops the parsed bodies of its root module, unless the user is editing the stack.
+    pub(crate) fn drop_inactive_bodies(&self) {
+        if self.if_planned().is_none_or(|stack| stack.rows.is_packed()) {
+            self.drop_root_bodies();
+        }
+    }
+
+    /// The number of its rows that are in memory.
+    pub(crate) fn unpacked_row_count(&self) -> usize {
+        let of_state = self.state.as_ref().map(|it| it.file.rows.unpacked_count());
+        let of_stack = self.if_planned().map(|it| it.unpacked_row_count());
+        of_state.max(of_stack).unwrap_or(0)
+    }
+
+    /// Whether planning with these inputs would give the same result.
+    pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
+        self.input == *other && self.file_dependencies_unchanged()
+    }
+
+    /// Whether a query has read a file that the digest does not cover.
+    pub(crate) fn has_read_further_files(&self) -> bool {
+        self.read_log.path_count() > self.digested_paths
+    }
+
+    pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+        let has_same_toolchain = match &self.planning {
+            Planning::Done(stack) => stack.suits_current_toolchain(),
+            Planning::Deferred { toolchain, .. } => *toolchain == self.read_toolchain(),
+        };
+        has_same_toolchain && self.read_log.is_unchanged()
+    }
+
+    /// The files outside of the configuration in which its findings can be located.
+    pub(crate) fn data_files(&self) -> Option<&DataFiles> {
+        let files = match &self.planning {
+            Planning::Done(stack) => &stack.footprint.data_files,
+            Planning::Deferred { .. } => &self.unit.as_ref()?.data_files,
+        };
+        (!files.is_empty()).then_some(files)
+    }
+
+    /// The context for an evaluation that needs no plan.
+    pub(in crate::engine::plan) fn evaluation_context(&self) -> StackContext {
+        StackContext::without_observed_types(self.input.clone())
+    }
+
+    /// How the provider configurations of its root module log in. It needs no plan.
+    pub(crate) fn logins(&self) -> &[ProviderLogin] {
+        self.answers.get_or_init::<Box<[ProviderLogin]>>(|| {
+            let Some(tree) = &self.input.tree else {
+                return Box::default();
+            };
+            let context = self.evaluation_context();
+            Evaluation::new(tree, &self.input.input_variables, &context).list_logins()
+        })
+    }
+
+    /// Whether one of its provider configurations logs in like that of another stack. Without
+    /// `other_key`, any configuration of the same provider counts there.
+    pub(crate) fn has_same_login(
+        &self,
+        key: &ScopeKey,
+        other: &Self,
+        other_key: Option<&ScopeKey>,
+    ) -> bool {
+        let Some(own) = self.logins().iter().find(|login| login.key == *key) else {
+            return false;
+        };
+        let mut candidates = other.logins().iter().filter(|login| match other_key {
+            Some(other_key) => login.key == *other_key,
+            None => login.key.provider() == key.provider(),
+        });
+        other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
+    }
+
+    /// The ids that its arguments may have. It needs no plan.
+    pub(crate) fn find_possible_ids(&self) -> PossibleIds {
+        find_possible_ids(&self.evaluation_context())
+    }
+
+    /// The ids that its arguments may have in any scope.
+    pub(crate) fn written_ids(&self) -> &PossibleIds {
+        &self
+            .answers
+            .get_or_init(|| WrittenIds(find_written_ids(self)))
+            .0
+    }
+}

@@ -1,0 +1,80 @@
+//! The few results of a stack that queries about the whole workspace need.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::model::{IdentityAfter, ResolvedRow, ShownScope, Stack};
+use crate::engine::plan::moves::MoveSigns;
+use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
+use crate::inputs::project::StateAddress;
+
+use super::coverage::StackCoverage;
+
+/// It is cached, so these queries plan no stack.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct StackOutline {
+    /// All realms of its rows after the next apply.
+    pub(crate) realms: BTreeSet<Realm>,
+    /// See [`Stack::realms_without_row`].
+    pub(crate) realms_without_row: BTreeSet<Box<str>>,
+    /// The managed resources of supported providers that have neither an identity nor a slot, and do
+    /// not opt out.
+    pub(crate) rows_not_compared: usize,
+    /// The number of recorded rows with an identity.
+    pub(crate) recorded_claims: usize,
+    /// Whether the next apply removes the object of a row.
+    pub(crate) removes_objects: bool,
+    /// Whether the next apply imports an object, and replaces it or overwrites its secret.
+    pub(crate) has_harmful_imports: bool,
+    pub(crate) has_unnamed_reads: bool,
+    pub(crate) move_signs: MoveSigns,
+    pub(crate) coverage: StackCoverage,
+    /// See [`Stack::read_states`].
+    pub(crate) read_states: Box<[StateAddress]>,
+    pub(crate) shown_scopes: Box<[ShownScope]>,
+}
+
+impl StackOutline {
+    pub(in crate::engine::plan) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+        let not_compared = stack.rows.iter_enumerated().filter(|(index, row)| {
+            lacks_identity(row)
+                && !row.has_only_keys()
+                && !stack.has_slot(*index)
+                && row.address.mode == Mode::Managed
+        });
+        let recorded = stack.rows.iter().take(stack.record_count());
+        let claims = recorded.filter_map(ResolvedRow::recorded_claim);
+        let without_row = stack.realms_without_row(registry);
+        Self {
+            realms: stack.realms.clone(),
+            realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
+            rows_not_compared: not_compared.count(),
+            recorded_claims: claims.count(),
+            removes_objects: stack
+                .rows
+                .iter()
+                .any(|row| row.change.action.removes_object()),
+            has_harmful_imports: stack.imports.harmful().next().is_some(),
+            has_unnamed_reads: !stack.unnamed_reads.is_empty(),
+            move_signs: MoveSigns::new(stack),
+            coverage: StackCoverage::new(stack, registry),
+            read_states: stack.read_states(),
+            shown_scopes: stack.shown_scopes.clone(),
+        }
+    }
+}
+
+fn lacks_identity(row: &ResolvedRow) -> bool {
+    match (&row.claim, &row.change.identity_after) {
+        (Some(Ok(_)), _) | (_, IdentityAfter::Changed(Ok(_))) => false,
+        (_, IdentityAfter::Changed(Err(reason))) | (Some(Err(reason)), _) => !matches!(
+            reason,
+            NoIdentity::UnsupportedProvider
+                | NoIdentity::ProviderOff(_)
+                | NoIdentity::OptedOutByTag(_)
+                | NoIdentity::OptedOutByComment
+        ),
+        (None, identity_after) => *identity_after == IdentityAfter::UnknownId,
+    }
+}

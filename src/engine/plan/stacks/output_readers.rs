@@ -1,0 +1,52 @@
+//! Finds the rows of a reader whose results need a part of an output that may change.
+
+use std::collections::BTreeSet;
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::model::{Stack, overlap_uses_of_row};
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::{ReadableStates, RowId};
+
+use super::planning::plan_stack;
+
+impl Stack {
+    /// The rows that would lose a planned id, key or removal if the stack knew only `states`.
+    pub(crate) fn find_rows_that_need_outputs(
+        &self,
+        states: ReadableStates,
+        registry: &IdentityRegistry,
+    ) -> BTreeSet<RowId> {
+        let mut input = self.input.clone();
+        input.readable_states = states;
+        let other = plan_stack(input, registry, None);
+        let new_rows = other.rows.iter_enumerated().skip(self.record_count());
+        let new_rows = FxHashMap::from_iter(new_rows.map(|(id, row)| (&row.address, id)));
+        let needs_outputs = |id: &RowId| {
+            let same_row = match self.record(*id) {
+                Some(_) => Some(id),
+                None => new_rows.get(self.address(*id)),
+            };
+            same_row.is_none_or(|same| !has_results_of((&other, *same), (self, *id)))
+        };
+        self.rows.indices().filter(needs_outputs).collect()
+    }
+}
+
+/// Whether a row has all results of the `wanted` row that can conflict with another stack.
+fn has_results_of((stack, id): (&Stack, RowId), (wanted, wanted_id): (&Stack, RowId)) -> bool {
+    let (row, wanted_row) = (&stack.rows[id], &wanted.rows[wanted_id]);
+    let uses = overlap_uses_of_row(&stack.overlap_uses, id);
+    let mut wanted_uses = overlap_uses_of_row(&wanted.overlap_uses, wanted_id).iter();
+    let has_uses = wanted_uses.all(|wanted| {
+        uses.iter().any(|used| {
+            (used.key, used.entries()) == (wanted.key, wanted.entries())
+                && (used.is_removal() || !wanted.is_removal())
+        })
+    });
+    has_uses
+        && (row.has_certain_lookup() || !wanted_row.has_certain_lookup())
+        && (row.change.action.removes_object() || !wanted_row.change.action.removes_object())
+        && (wanted_row.planned_claim()).is_none_or(|it| row.planned_claim() == Some(it))
+        && (wanted_row.planned_lookup()).is_none_or(|it| row.planned_lookup() == Some(it))
+}

@@ -1,0 +1,93 @@
+//! Plans a stack: its rows, its reads and its outputs.
+
+use crate::engine::plan::model::{
+    Doubt, LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
+    StackPlan,
+};
+use crate::engine::plan::outputs::plan_remote_states;
+use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow};
+use crate::engine::plan::predict::{Planner, with_planner};
+use crate::engine::plan::real_plan::{resolve_outputs, resolve_rows};
+use crate::engine::plan::uses::find_new_reads;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::{StackInput, StackOrigin, StateAddress};
+
+/// Plans a stack. `before` is the same stack before an edit.
+pub(crate) fn plan_stack(
+    input: StackInput,
+    registry: &IdentityRegistry,
+    before: Option<&Stack>,
+) -> Stack {
+    let context = StackContext::new(input, before.map(|stack| &stack.context));
+    plan_in_context(context, registry)
+}
+
+pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) -> Stack {
+    if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
+        // The tree depends on the tool, so a change of the tool must be noticed.
+        stack.tool();
+    }
+    let mut plan = with_planner(&stack, registry, |it| plan_configuration(it, registry))
+        .unwrap_or_else(|| plan_without_configuration(&stack, registry));
+    if let Some(unit) = &stack.unit {
+        plan.output_reads.extend(OutputRead::find_in_unit(unit));
+        plan.output_reads
+            .sort_by(|a, b| a.location.cmp(&b.location));
+        for read in unit.indirect_reads.iter().filter(|read| read.is_whole) {
+            let state = StateAddress::Unit(read.directory.to_path_buf());
+            plan.possible_reads
+                .push((PossibleRead::escaping(state.into()), read.location.clone()));
+        }
+        plan.possible_reads.sort();
+        plan.footprint.data_files.extend(unit.data_files.clone());
+    }
+    let outputs = match stack.saved_plan() {
+        Some(saved) => resolve_outputs(&stack, saved),
+        None => StackOutputs::predict(&stack),
+    };
+    Stack::new(stack, plan, outputs)
+}
+
+fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> StackPlan {
+    let (mut plan, evaluations) = (planner.plan_rows(), planner.evaluations);
+    (plan.new_reads, plan.unnamed_reads) = find_new_reads(evaluations, registry, &plan);
+    plan_remote_states(evaluations, &mut plan);
+    plan.provider_configs.extend(planner.provider_configs());
+    plan.footprint = evaluations.take_footprint();
+    plan
+}
+
+fn plan_without_configuration(stack: &StackContext, registry: &IdentityRegistry) -> StackPlan {
+    let mut plan = match stack.saved_plan() {
+        Some(saved) => resolve_rows(stack, registry, saved, &|_| (None, None)),
+        None => keep_recorded_rows(stack, registry),
+    };
+    for (row, record) in plan.rows.iter_mut().zip(stack.records()) {
+        let object = row.planned_lookup();
+        let lookup_name = object.map(|object| LookupName::without_configuration(object, record));
+        row.extras.update(|it| it.lookup_name = lookup_name);
+    }
+    plan
+}
+
+fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> StackPlan {
+    let (mut plan, mut finder) = (
+        StackPlan::default(),
+        OverlapFinder::new(stack, registry, None),
+    );
+    for (id, record) in stack.records_enumerated() {
+        let mut row = ResolvedRow::recorded(registry, record, None, record.is_ignored_by_comment());
+        // Only a stack with a directory is expected to have a configuration.
+        if !matches!(
+            stack.origin,
+            StackOrigin::External { .. } | StackOrigin::StateOnly(_)
+        ) {
+            row.extras
+                .update(|it| it.doubt = Some(Doubt::NoConfiguration));
+        }
+        finder.add_uses(&OverlapRow::new(stack, id, &row), &mut plan.overlap_uses);
+        plan.rows.push(row);
+    }
+    plan.key_gaps = finder.finish(&mut plan.overlap_uses);
+    plan
+}

@@ -1,0 +1,133 @@
+//! The stacks of a workspace, by id.
+
+use std::ops::Index;
+use std::sync::{Arc, OnceLock};
+
+use arcstr::ArcStr;
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::model::Stack;
+use crate::inputs::project::StackId;
+
+use super::lazy_stack::LazyStack;
+
+/// Stacks, sorted by name. Cheap to clone.
+///
+/// Every access to a [`Stack`] plans it if the cache had its results. Code that runs for all stacks at
+/// each start should use [`Self::lazy`] and [`Self::iter_lazy`].
+#[derive(Clone, Default)]
+pub struct Stacks {
+    sorted: Arc<[Arc<LazyStack>]>,
+    positions: Arc<FxHashMap<StackId, usize>>,
+    /// See [`Self::with_temporary`].
+    temporary: Option<Arc<Stack>>,
+    pub(in crate::engine::plan) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
+}
+
+impl Stacks {
+    pub(crate) fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
+        debug_assert!(sorted.is_sorted_by(|a, b| a.id < b.id));
+        let positions = sorted.iter().map(|stack| stack.id).zip(0..);
+        Self {
+            positions: Arc::new(positions.collect()),
+            sorted: sorted.into(),
+            temporary: None,
+            sensitive_ids: Arc::default(),
+        }
+    }
+
+    /// The same list with new versions of some stacks.
+    pub(crate) fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
+        let mut stacks = self.clone();
+        stacks.temporary = None;
+        for new in versions {
+            if new.has_sensitive_names() || self.lazy(new.id).has_sensitive_names() {
+                stacks.sensitive_ids = Arc::default();
+            }
+            let position = self.position(new.id);
+            Arc::make_mut(&mut stacks.sorted)[position] = new;
+        }
+        stacks
+    }
+
+    /// The same list, in which the id of a stack gives a [temporary copy](Stack::temporary).
+    pub(crate) fn with_temporary(&self, id: StackId) -> Self {
+        Self {
+            temporary: self.get(id).map(|stack| stack.temporary().into()),
+            ..self.clone()
+        }
+    }
+
+    pub(crate) fn has_same_ids(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.positions, &other.positions) || self.ids().eq(other.ids())
+    }
+
+    pub fn len(&self) -> usize {
+        self.sorted.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.sorted.is_empty()
+    }
+
+    pub(crate) fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
+        match &self.temporary {
+            Some(stack) if stack.id == id => Some(stack),
+            _ => Some(self.get_lazy(id)?.force()),
+        }
+    }
+
+    pub(crate) fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
+        Some(&self.sorted[*self.positions.get(&id)?])
+    }
+
+    pub(crate) fn lazy(&self, id: StackId) -> &Arc<LazyStack> {
+        &self.sorted[self.position(id)]
+    }
+
+    pub(crate) fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
+        self.sorted.iter()
+    }
+
+    /// Plans all stacks that the cache left unplanned, and returns all.
+    pub fn plan_all(&self) -> impl DoubleEndedIterator<Item = &Arc<Stack>> + Clone {
+        // A worker that waits for others runs further tasks, which could wait for its own result.
+        if rayon::current_thread_index().is_none()
+            && self.iter_lazy().any(|stack| stack.if_planned().is_none())
+        {
+            self.par_plan_all().for_each(|_| {});
+        }
+        self.iter_lazy().map(|stack| stack.force())
+    }
+
+    pub(crate) fn par_plan_all(&self) -> impl IndexedParallelIterator<Item = &Arc<Stack>> {
+        self.sorted.par_iter().map(|stack| stack.force())
+    }
+
+    /// The position of a stack in the order of names.
+    pub(crate) fn position(&self, id: StackId) -> usize {
+        self.positions[&id]
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
+        self.iter_lazy().map(|stack| stack.id)
+    }
+}
+
+impl Index<StackId> for Stacks {
+    type Output = Arc<Stack>;
+
+    fn index(&self, id: StackId) -> &Arc<Stack> {
+        self.get(id).expect("the stack is in this list")
+    }
+}
+
+/// By position in the order of names.
+impl Index<usize> for Stacks {
+    type Output = Arc<Stack>;
+
+    fn index(&self, position: usize) -> &Arc<Stack> {
+        self.sorted[position].force()
+    }
+}

@@ -1,0 +1,72 @@
+//! Decides whether a stack uses a path. It needs no plan.
+
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::files::{Overlay, links_to, normalize};
+use crate::engine::plan::evaluation::find_read_files;
+use crate::inputs::project::{
+    WORKSPACE_FILE, is_module_file, local_directories, may_set_variables,
+};
+
+use super::lazy_stack::LazyStack;
+
+impl LazyStack {
+    /// The paths whose change can affect the stack, also through links. They may be deleted.
+    pub(crate) fn used_paths<'a>(&self, paths: &'a BTreeSet<PathBuf>) -> Vec<&'a PathBuf> {
+        let Some(tree) = &self.tree else {
+            return Vec::new();
+        };
+        // The calls also name the modules that were deleted.
+        let mut directories = BTreeSet::new();
+        for module in tree.distinct_modules() {
+            directories.insert(module.directory.to_path_buf());
+            let called = local_directories(module).into_values();
+            directories.extend(called.map(|path| path.canonicalize().unwrap_or(path)));
+        }
+        let is_module =
+            |path: &Path| directories.contains(path) || tree.possible_modules.contains(path);
+        let mut settings_files = self.tool_files();
+        settings_files.push(self.root.join(WORKSPACE_FILE));
+        let may_read = self.read_test();
+        let is_used = |path: &PathBuf| {
+            is_module_file(path) && path.parent().is_some_and(is_module)
+                || is_module(path)
+                || self.is_passed(path)
+                || self.unit.as_ref().is_some_and(|unit| unit.depends_on(path))
+                || may_set_variables(self, path)
+                || settings_files.contains(path)
+                || may_read(path)
+        };
+        let links = links_to(&directories, paths).into_iter();
+        let targets = links.filter(|(link, _)| is_used(link)).map(|it| it.1);
+        paths
+            .iter()
+            .filter(|it| is_used(it))
+            .chain(targets)
+            .collect()
+    }
+
+    /// Whether an expression may have another value with the files of an overlay.
+    pub(crate) fn reads_from(&self, overlay: &Overlay) -> bool {
+        // Most changes have only module files, and then no stack is searched.
+        let mut data_files = overlay.paths().filter(|path| !is_module_file(path));
+        self.read_log.stamps().keys().any(|it| overlay.affects(it))
+            || data_files.any(self.read_test())
+    }
+
+    /// The files and directories that its expressions, and those of its unit, have read so far.
+    pub(crate) fn read_paths(&self) -> impl Iterator<Item = Arc<Path>> {
+        let of_unit = self.unit.iter().flat_map(|unit| unit.read_files());
+        self.read_log.stamps().into_keys().chain(of_unit.cloned())
+    }
+
+    /// Tests whether an expression has read a path, or may read it when it is evaluated.
+    fn read_test(&self) -> impl Fn(&Path) -> bool {
+        let recorded = BTreeSet::from_iter(self.read_log.stamps().keys().map(|it| normalize(it)));
+        let possible = LazyCell::new(move || find_read_files(&self.evaluation_context()));
+        move |path| recorded.contains(path) || possible.iter().any(|files| files.contains(path))
+    }
+}

@@ -1,0 +1,250 @@
+//! Lists the names and objects in an argument that does not show a recorded id.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::engine::plan::evaluation::{Evaluations, SourceAttribute};
+use crate::engine::plan::model::{Doubt, Stack};
+use crate::engine::plan::predict::{asks_for_other_object, has_predictable_id, name_argument};
+use crate::identity::mention::IdFinder;
+use crate::identity::naming::{id_segments, is_name_argument};
+use crate::identity::stand_in::last_name;
+use crate::identity::{Address, IdHash, Mention, Mode, ResourceType};
+use crate::language::eval::{Value, value_to_json};
+
+use super::future_uses::FutureUse;
+use super::id_arguments::find_ids_in;
+
+/// The objects that an argument may name. A user's state has only the hash of an id, so the owner
+/// must supply the type and the name to compare them with.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub(crate) struct ArgumentContent {
+    /// Its known texts, each after the innermost key or argument above it.
+    pub texts: Vec<(Arc<str>, Arc<str>)>,
+    /// Whether it is a plain name, or a list of them. The provider may record the id of a name.
+    pub has_only_names: bool,
+    /// Set if a part of it is unknown.
+    pub doubt: Option<Doubt>,
+    /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
+    pub objects: Vec<SuppliedObject>,
+    /// The type and the question of each data source in it. `None` if it has other unknown sources.
+    pub reads: Option<BTreeSet<(ArcStr, String)>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct SuppliedObject {
+    pub resource_type: ArcStr,
+    /// The name by which a data source asks for it. `None` if it certainly lacks the recorded id.
+    pub name: Option<Arc<str>>,
+}
+
+impl ArgumentContent {
+    /// Whether the argument still names an object. `id` is empty if the owner has no full id.
+    pub(crate) fn decide(&self, resource_type: &str, id: &str) -> FutureUse {
+        let is_its_name = |text: &str| {
+            id_segments(text).any(|it| !it.is_empty() && it.eq_ignore_ascii_case(last_name(id)))
+        };
+        let is_path = id.contains('/') && !id.contains(':');
+        // In `{ network = "apps", subnetwork = "web" }`, only the first text can name a network.
+        let mut texts = Vec::from_iter(
+            self.texts
+                .iter()
+                .filter(|(key, _)| is_name_argument(resource_type, key)),
+        );
+        if texts.is_empty() && (self.has_only_names || is_path) {
+            texts.extend(&self.texts);
+        }
+        if texts
+            .iter()
+            .any(|(_, text)| is_its_name(text) && IdFinder::search_text(text).is_empty())
+        {
+            return FutureUse::Stays;
+        }
+        if let Some(doubt) = &self.doubt {
+            // An object of another type proves nothing: the state can have the key of an alias.
+            let has_successor = self
+                .objects
+                .iter()
+                .any(|object| object.resource_type == resource_type);
+            let mut names = self
+                .objects
+                .iter()
+                .filter_map(|object| object.name.as_deref());
+            if !has_successor || names.any(|name| id.is_empty() || is_its_name(name)) {
+                return FutureUse::MayStay(doubt.clone());
+            }
+        }
+        let shows_name =
+            is_path || !id.is_empty() && ResourceType::find(resource_type).has_predictable_id();
+        // No provider records the id of an object for the name of a host or for an address.
+        let has_plain_name = self.texts.iter().any(|(_, text)| !text.contains('.'));
+        if self.has_only_names && has_plain_name && !shows_name {
+            FutureUse::Stays
+        } else {
+            FutureUse::Ends
+        }
+    }
+
+    /// Whether an edit has taken away a source that may have supplied the id.
+    pub(crate) fn has_lost_source(&self, before: &FutureUse) -> bool {
+        match (before, &self.reads) {
+            (FutureUse::DependsOnObject(before), Some(reads)) => {
+                before.reads.as_ref().is_some_and(|old| {
+                    // An output in place of a parameter is mostly another way to the same id.
+                    let has_old_types = reads
+                        .iter()
+                        .all(|(new, _)| old.iter().any(|(it, _)| it == new));
+                    has_old_types && !old.is_subset(reads)
+                })
+            }
+            // Only a default makes the argument unknown, and that default no longer has the id.
+            (FutureUse::Stays, Some(reads)) => reads.is_empty(),
+            _ => false,
+        }
+    }
+}
+
+/// `value` is that of the argument, without the defaults of variables.
+pub(super) fn read_content(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    address: &Address,
+    mention: &Mention,
+    value: &Value,
+) -> ArgumentContent {
+    let name = mention.attribute.as_str();
+    let mut content = ArgumentContent {
+        has_only_names: has_only_names(value),
+        ..ArgumentContent::default()
+    };
+    add_texts(&name.into(), value, &mut content.texts);
+    if !value.is_wholly_known() {
+        content.doubt = Some(Doubt::UnknownArgument(format!("{address}.{name}").into()));
+        content.objects =
+            find_supplied_objects(evaluations, stack, address, mention).unwrap_or_default();
+        content.reads = describe_reads(evaluations, address, name);
+    }
+    content
+}
+
+fn find_supplied_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    address: &Address,
+    mention: &Mention,
+) -> Option<Vec<SuppliedObject>> {
+    let evaluation = evaluations.without_defaults;
+    let sources = evaluation.find_sources(&evaluation.resource_at(address)?, &mention.attribute);
+    // One unknown element hides all known ones in the result of `jsonencode`.
+    let has_id = sources
+        .known
+        .iter()
+        .flat_map(find_ids_in)
+        .any(|found| found.id == mention.id);
+    if has_id || sources.has_other_source || sources.is_transformed {
+        return None;
+    }
+    sources
+        .attributes
+        .iter()
+        .map(|source| find_supplied_object(evaluations, stack, source, mention.id))
+        .collect()
+}
+
+/// `None` if the attribute may have any id.
+fn find_supplied_object(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    source: &SourceAttribute,
+    id: IdHash,
+) -> Option<SuppliedObject> {
+    let (evaluation, address) = (evaluations.without_defaults, &source.address);
+    if !source.names_object() {
+        return None;
+    }
+    let mut object = SuppliedObject {
+        resource_type: address.resource_type.clone(),
+        name: None,
+    };
+    if address.mode == Mode::Managed {
+        // The id belongs to another stack, so only an import can give it to an own resource.
+        return stack.imports_of(address).is_empty().then_some(object);
+    }
+    let mut rows = stack.rows_of_resource(evaluations.find_resource(address)?);
+    if let Some(at) = rows.find(|at| stack.rows[*at].planned_address() == address)
+        && let Some(record) = stack.record(at)
+        // The row of a data source has the ids of its object, but not the unique names.
+        && !source.may_be_unique_name()
+    {
+        let (row, found) = (&stack.rows[at], &record.row.attributes.mentions);
+        let lacks_id = if found.iter().any(|mention| mention.id == id) {
+            asks_for_other_object(evaluations, row)
+        } else {
+            // A real plan has just read its data sources.
+            !found.is_empty()
+                && (stack.plan.is_some()
+                    || row.has_certain_lookup() && !asks_for_other_object(evaluations, row))
+        };
+        if lacks_id {
+            return Some(object);
+        }
+    }
+    let (_, name) = name_argument(evaluation, &evaluation.resource_at(address)?)?;
+    object.name = Some(name.to_visible_text()?);
+    has_predictable_id(&address.resource_type).then_some(object)
+}
+
+/// See [`ArgumentContent::reads`].
+fn describe_reads(
+    evaluations: &Evaluations,
+    address: &Address,
+    argument: &str,
+) -> Option<BTreeSet<(ArcStr, String)>> {
+    let (evaluation, mut reads) = (evaluations.with_defaults, BTreeSet::new());
+    let resource = evaluation.resource_at(address)?;
+    if evaluation
+        .argument_or_blocks(&resource, argument)
+        .is_wholly_known()
+    {
+        return Some(reads);
+    }
+    let sources = evaluation.find_sources(&resource, argument);
+    for SourceAttribute { address, path } in sources
+        .attributes
+        .iter()
+        .filter(|it| it.address.mode == Mode::Data)
+    {
+        let data = evaluation.resource_at(address)?;
+        let question = match name_argument(evaluation, &data) {
+            Some((_, name)) => name,
+            None => {
+                let names = data.block.provider_arguments().into_iter();
+                Value::tuple(Vec::from_iter(
+                    names.map(|name| evaluation.argument_or_blocks(&data, &name)),
+                ))
+            }
+        };
+        // `value` and `insecure_value` are one answer, but two outputs of a state are not.
+        let question = format!("{} {:?}", value_to_json(&question)?, path.get(1..)?);
+        reads.insert((address.resource_type.clone(), question));
+    }
+    (!sources.has_other_source && !sources.is_transformed && !reads.is_empty()).then_some(reads)
+}
+
+fn add_texts(key: &Arc<str>, value: &Value, texts: &mut Vec<(Arc<str>, Arc<str>)>) {
+    texts.extend(value.as_text().map(|text| (key.clone(), text.into())));
+    for element in value.elements() {
+        add_texts(key, element, texts);
+    }
+    for entry in value.entries() {
+        add_texts(&entry.key, &entry.value, texts);
+    }
+}
+
+fn has_only_names(value: &Value) -> bool {
+    let mut texts = value.elements().iter().chain([value]);
+    let is_name = |text: &str| !text.is_empty() && !text.trim_start().starts_with(['{', '[']);
+    texts.any(|it| it.as_text().is_some_and(is_name)) && find_ids_in(value).is_empty()
+}

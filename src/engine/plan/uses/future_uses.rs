@@ -1,0 +1,166 @@
+//! Decides whether a resource still has a recorded id after its next apply.
+//!
+//! The state proves the use. So it lasts until the configuration or a real plan proves its end.
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::engine::plan::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::{Mention, is_echo, is_kept_if_unset};
+use crate::inputs::project::RowId;
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::{Location, Value};
+
+use super::argument_contents::{ArgumentContent, read_content};
+use super::id_arguments::{find_argument, find_ids_in};
+use super::mentioned_ids::{RowMention, StackIds};
+
+/// A recorded row that mentions an id.
+struct UsingRow<'a> {
+    row: &'a ResolvedRow,
+    record: &'a RecordedRow,
+    mention: &'a Mention,
+}
+
+/// The result of a stack's next apply for a recorded mention, as far as its configuration shows.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum FutureUse {
+    Stays,
+    MayStay(Doubt),
+    Ends,
+    /// The argument does not show the id, but may still name its object.
+    DependsOnObject(Box<ArgumentContent>),
+    /// `ignore_changes` covers the argument, so the state can be outdated.
+    Ignored,
+    /// The attribute only repeats other resources.
+    Echo,
+}
+
+/// The future of each recorded mention, with the location of its argument.
+pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Location>)>;
+
+/// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.
+pub(crate) fn future_use<'a>(
+    stack: &'a Stack,
+    used: &RowMention,
+) -> Option<&'a (FutureUse, Option<Location>)> {
+    let uses = stack.answers.get_or_init(|| {
+        let stack = &stack.temporary();
+        with_evaluations(stack, |it| find_future_uses(it, stack)).unwrap_or_default()
+    });
+    uses.get(&(used.row, used.mention.clone()))
+}
+
+fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
+    let mut uses = FutureUses::default();
+    for RowMention { row, mention, .. } in StackIds::new(stack).mentions {
+        let Some(record) = stack.record(row) else {
+            continue;
+        };
+        let resolved = &stack.rows[row];
+        let used = UsingRow {
+            row: resolved,
+            record,
+            mention: &mention,
+        };
+        let future = decide(evaluations, stack, &used);
+        let location = resolved.resource_id.and_then(|id| {
+            let location = find_argument(evaluations.resource(id), &mention.attribute)?;
+            evaluations.tree.editable_location(id.module_node, location)
+        });
+        uses.insert((row, mention), (future, location));
+    }
+    uses
+}
+
+fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUse {
+    let (row, name) = (used.row, &*used.mention.attribute);
+    let address = row.planned_address();
+    let block = row.resource_id.map(|id| evaluations.resource(id));
+    if block.is_some_and(|it| it.may_ignore_changes(&|ignored, _| ignored == name)) {
+        return FutureUse::Ignored;
+    }
+    let instance = evaluations.without_defaults.resource_at(address);
+    let value = instance.map(|it| evaluations.without_defaults.argument_or_blocks(&it, name));
+    if is_echo(&address.resource_type, name) && value.as_ref().is_some_and(Value::is_null) {
+        return FutureUse::Echo;
+    }
+    if stack.saved_plan().is_some() {
+        return decide_by_plan(evaluations, stack, used, value);
+    }
+    match (evaluations.find_unread_block(row), value) {
+        (Some(_), _) if evaluations.is_module_excluded(address) => FutureUse::Ends,
+        (Some(doubt), _) => FutureUse::MayStay(doubt),
+        (None, _) if evaluations.is_excluded_by_default(row) && evaluations.accepts(false) => {
+            FutureUse::Ends
+        }
+        // A forgotten object goes on using the id.
+        (None, None) => FutureUse::Stays,
+        (None, Some(_)) if row.change.identity_after == IdentityAfter::Gone => FutureUse::Stays,
+        (None, Some(value)) => decide_by_argument(evaluations, stack, used, &value),
+    }
+}
+
+/// The plan has ended the mention already if its attribute is known and lacks the id.
+fn decide_by_plan(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    used: &UsingRow,
+    value: Option<Value>,
+) -> FutureUse {
+    let changes = || stack.saved_plan().into_iter().flat_map(|it| &it.changes);
+    let is_changed = matches!(used.row.change.action, Action::Update | Action::Replace);
+    let after = changes()
+        .take_while(|_| is_changed)
+        .find(|change| change.address == used.row.address)
+        .and_then(|change| change.after.as_ref());
+    if after.is_none_or(|after| after.row.attributes.mentions.contains(used.mention))
+        || has_id(evaluations.with_defaults, used, &used.mention.attribute)
+    {
+        FutureUse::Stays
+    } else if let Some(value) = value.filter(|value| !value.is_wholly_known()) {
+        decide_by_argument(evaluations, stack, used, &value)
+    } else {
+        FutureUse::MayStay(used.unknown_argument())
+    }
+}
+
+/// `value` is that of the argument, without the defaults of variables.
+fn decide_by_argument(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    used: &UsingRow,
+    value: &Value,
+) -> FutureUse {
+    let (address, mention) = (used.row.planned_address(), used.mention);
+    let recorded = used.record.row.attributes.mentions.iter();
+    // Providers repeat an argument in a second attribute.
+    let mut names = recorded.filter(|other| other.id == mention.id);
+    if names.any(|other| has_id(evaluations.with_defaults, used, &other.attribute)) {
+        return if evaluations.is_declared(address) || evaluations.accepts(false) {
+            FutureUse::Stays
+        } else {
+            FutureUse::MayStay(Doubt::UnknownInstances(address.to_string().into()))
+        };
+    }
+    if value.is_null() && is_kept_if_unset(&address.resource_type, &mention.attribute) {
+        return FutureUse::Stays;
+    }
+    FutureUse::DependsOnObject(read_content(evaluations, stack, address, mention, value).into())
+}
+
+fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
+    let instance = evaluation.resource_at(used.row.planned_address());
+    instance.is_some_and(|instance| {
+        let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, argument));
+        ids.iter().any(|found| found.id == used.mention.id)
+    })
+}
+
+impl UsingRow<'_> {
+    fn unknown_argument(&self) -> Doubt {
+        let (address, name) = (self.row.planned_address(), &self.mention.attribute);
+        Doubt::UnknownArgument(format!("{address}.{name}").into())
+    }
+}

@@ -1,0 +1,268 @@
+//! Finds the `data` and `ephemeral` blocks that ask for an object which no row of theirs records.
+
+use std::cell::LazyCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, Evaluations, PlacedProvider, PlannedObject, has_instance,
+};
+use crate::engine::plan::model::{IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan};
+use crate::engine::plan::predict::{name_argument, searches};
+use crate::identity::naming::{OWNER_ARGUMENTS, id_prefixes};
+use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
+use crate::inputs::config::MergedBlock;
+use crate::inputs::project::{ResourceId, RowId};
+use crate::language::eval::Value;
+
+/// Finds a part of the placement that neither a provider block nor its resources show.
+type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
+
+/// Sorted by address. The second list has the blocks whose name is unknown.
+pub(in crate::engine::plan) fn find_new_reads(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    plan: &StackPlan,
+) -> (Vec<NewRead>, Vec<(Address, ReadingBlock)>) {
+    let rows = plan
+        .rows
+        .iter_enumerated()
+        .filter(|(_, row)| row.address.mode == Mode::Data);
+    let rows = FxHashMap::from_iter(rows.map(|(id, row)| (row.planned_address(), (id, row))));
+    let placements = LazyCell::new(|| find_read_placements(evaluations, plan));
+    let fallback = |provider: &PlacedProvider, part| {
+        let found = placements.iter().filter(|(other, it, _)| {
+            *it == part && other.key == provider.key && other.source == provider.source
+        });
+        let mut values = found.map(|(.., value)| value);
+        let first = values.next()?;
+        values.all(|value| value == first).then(|| first.clone())
+    };
+    let (mut reads, mut unnamed) = (Vec::new(), Vec::new());
+    for (id, row) in rows
+        .values()
+        .filter(|(_, row)| may_ask_for_unrecorded_object(row))
+    {
+        if let Some(block) = row.resource_id {
+            let previous = evaluations.stack.record(*id).map(|_| *id);
+            reads.extend(new_read(
+                evaluations,
+                registry,
+                row.planned_address(),
+                ReadingBlock::Data(block),
+                previous,
+                &fallback,
+            ));
+        }
+    }
+    for block in list_reading_blocks(evaluations) {
+        let modules = evaluations.with_defaults.module_instances(block.node());
+        for (address, _) in evaluations
+            .instances_in(block.find(evaluations.stack), &modules)
+            .0
+        {
+            if block.data_source().is_some() && rows.contains_key(&address) {
+                continue;
+            }
+            if let Some(read) = new_read(evaluations, registry, &address, block, None, &fallback) {
+                reads.push(read);
+            } else if !evaluations.stack.is_ignored(block.data_source()) {
+                unnamed.push((address, block));
+            }
+        }
+    }
+    if let Some(evaluation) = evaluations.with_defaults.without_outputs() {
+        for read in &mut reads {
+            read.follows_output = find_name(
+                &evaluation,
+                &read.address,
+                read.block.find(evaluations.stack),
+            )
+            .is_none();
+        }
+    }
+    reads.sort_by(|a, b| a.address.cmp(&b.address));
+    (reads, unnamed)
+}
+
+/// The blocks of the types whose names show their object.
+fn list_reading_blocks(evaluations: &Evaluations) -> impl Iterator<Item = ReadingBlock> {
+    let blocks = evaluations.tree.current_nodes().flat_map(|(id, node)| {
+        let data = node
+            .module
+            .data_sources()
+            .map(move |(at, _)| ReadingBlock::Data(ResourceId::new(id, at)));
+        data.chain(
+            (0..node.module.ephemeral_blocks.len()).map(move |at| ReadingBlock::Ephemeral(id, at)),
+        )
+    });
+    blocks.filter(|block| {
+        let header = block.find(evaluations.stack).base().resource_or_ephemeral();
+        header.is_some_and(|(_, data_type, _)| ResourceType::find(data_type).is_read_by_name())
+    })
+}
+
+fn new_read(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    address: &Address,
+    block: ReadingBlock,
+    previous: Option<RowId>,
+    fallback: PlacementFallback,
+) -> Option<NewRead> {
+    let declared = block.find(evaluations.stack);
+    if !evaluations.stack.completeness.is_deployed()
+        || searches(
+            evaluations.with_defaults,
+            &find_instance(evaluations.with_defaults, address, declared)?,
+        )
+        || evaluations.stack.is_ignored(block.data_source())
+        || !declared.is_complete()
+    {
+        return None;
+    }
+    let name = evaluations.prove(Option::is_some, |evaluation| {
+        find_name(evaluation, address, declared)
+    })?;
+    let module = evaluations
+        .without_defaults
+        .find_instance(&address.module)?;
+    let is_declared = evaluations.has_module_instance(&address.module)
+        && has_instance(evaluations.without_defaults, module, declared, &address.key) == Some(true);
+    if !evaluations.accepts(is_declared) {
+        return None;
+    }
+    let id = evaluations.prove(Option::is_some, |evaluation| {
+        if id_prefixes().any(|prefix| name.starts_with(prefix)) {
+            return Some(ArcStr::from(&*name));
+        }
+        predict_read_id(registry, evaluation, address, declared, fallback)
+    });
+    Some(NewRead {
+        address: address.clone(),
+        block,
+        previous,
+        name: ArcStr::from(&*name),
+        id,
+        follows_output: false,
+    })
+}
+
+fn predict_read_id(
+    registry: &IdentityRegistry,
+    evaluation: &Evaluation,
+    address: &Address,
+    block: &MergedBlock,
+    fallback: PlacementFallback,
+) -> Option<ArcStr> {
+    let object = evaluation.object(find_instance(evaluation, address, block)?);
+    let (provider, behavior) = (
+        evaluation.placed_provider(&object.resource)?,
+        object.id_provider()?,
+    );
+    let known = ResourceType::find(&address.resource_type);
+    let argument = |name: &str| object.argument(known.reading_argument(name));
+    let placement = |part| {
+        let label = || (part == PlacementPart::Account).then(|| object.label())?;
+        object
+            .placement(part)
+            .or_else(|| fallback(&provider, part))
+            .or_else(label)
+    };
+    if OWNER_ARGUMENTS.iter().any(|it| !argument(it).is_null()) {
+        return None;
+    }
+    let address = Address {
+        resource_type: (known.reads).map_or(address.resource_type.clone(), |it| it.0.into()),
+        ..address.clone()
+    };
+    let read = ResourceType::find(&address.resource_type);
+    if !read.has_predictable_id() {
+        return read.fill_lookup_id(&argument, &placement).map(ArcStr::from);
+    }
+    let attributes = behavior.predict_id(&address.resource_type, &argument, &placement)?;
+    let row = StateRow::new(address, provider.source.as_str().into(), attributes);
+    Some(registry.look_up(&row, false).ok()?.id)
+}
+
+/// The placements in which data sources have found an object by nothing but its name. A stack
+/// that only reads has no other evidence of its account.
+fn find_read_placements(
+    evaluations: &Evaluations,
+    plan: &StackPlan,
+) -> Vec<(Rc<PlacedProvider>, PlacementPart, Arc<str>)> {
+    let (evaluation, mut found) = (evaluations.with_defaults, Vec::new());
+    for (row, record) in plan.rows.iter().zip(evaluations.stack.records()) {
+        if let Some(object) = &row.lookup
+            && record.inventory_verdict().is_none()
+            && let Some(data) = evaluation.resource_at(row.planned_address())
+            && data.block.provider_arguments().len() == 1
+            && name_argument(evaluation, &data)
+                .is_some_and(|(_, name)| name.as_text().is_some_and(|text| !text.contains(':')))
+            && let Some(provider) = evaluation.placed_provider(&data)
+            && !provider.is_turned_off()
+        {
+            let known = ResourceType::find(&row.address.resource_type);
+            let [account, region] = [PlacementPart::Account, PlacementPart::Region]
+                .map(|part| Some((part, known.find_placement(&object.id, part)?)));
+            // The policies and parameters of AWS itself belong to no account.
+            let account = account.filter(|(_, id)| provider.rules.behavior.is_scope_id(id));
+            found.extend(
+                account
+                    .into_iter()
+                    .chain(region)
+                    .map(|(part, value)| (provider.clone(), part, value.into())),
+            );
+        }
+    }
+    found
+}
+
+fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
+    match row.change.identity_after {
+        IdentityAfter::Unchanged
+            if ResourceType::find(&row.address.resource_type)
+                .reads
+                .is_some() =>
+        {
+            row.extras.doubt.is_none()
+        }
+        IdentityAfter::Unchanged => row.lookup.is_some() && row.extras.lookup_name.is_none(),
+        IdentityAfter::Reads(_) => true,
+        _ => false,
+    }
+}
+
+fn find_name(evaluation: &Evaluation, address: &Address, block: &MergedBlock) -> Option<Arc<str>> {
+    let instance = find_instance(evaluation, address, block)?;
+    find_name_argument(evaluation, address, &instance)?
+        .1
+        .to_visible_text()
+}
+
+/// The argument by which a block asks for its object, with its value.
+pub(super) fn find_name_argument(
+    evaluation: &Evaluation,
+    address: &Address,
+    instance: &BlockInstance,
+) -> Option<(Box<str>, Value)> {
+    match ResourceType::find(&address.resource_type).reads {
+        Some((_, argument)) => Some((argument.into(), evaluation.argument(instance, argument))),
+        None => name_argument(evaluation, instance),
+    }
+}
+
+pub(super) fn find_instance<'b>(
+    evaluation: &Evaluation,
+    address: &Address,
+    block: &'b MergedBlock,
+) -> Option<BlockInstance<'b>> {
+    Some(evaluation.block_instance(
+        evaluation.find_instance(&address.module)?,
+        block,
+        &address.key,
+    ))
+}

@@ -1,0 +1,238 @@
+//! Evaluates the criteria of a data source that searches, and compares them with its last apply.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations};
+use crate::engine::plan::model::{Doubt, ResolvedRow, Stack};
+use crate::engine::plan::predict::{is_instantiated, name_argument, searches, with_evaluations};
+use crate::identity::search::{
+    FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash,
+};
+use crate::inputs::project::RowId;
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::Value;
+
+use super::object_properties::ObjectProperties;
+use super::searchable_objects::has_all_keys;
+
+/// With this argument, a search takes the next older object when one is removed.
+const MOST_RECENT: &str = "most_recent";
+
+/// The criteria in a block, by the hash of their name.
+#[derive(Default)]
+struct ConfiguredSearch {
+    criteria: BTreeMap<TextHash, ConfiguredCriterion>,
+    /// The argument that may have further criteria.
+    unknown_argument: Option<&'static str>,
+}
+
+struct ConfiguredCriterion {
+    label: Arc<str>,
+    /// `None` if a value is unknown.
+    values: Option<Vec<Property>>,
+}
+
+/// The criteria of a data source, which are the same as in its last apply.
+#[derive(Debug)]
+pub(crate) struct Search {
+    pub(crate) criteria: Vec<Criterion>,
+    /// The reason why the data source may be gone, or may ask for something else.
+    pub(crate) doubt: Option<Doubt>,
+}
+
+/// A property must have one of some values.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Criterion {
+    pub(crate) name: TextHash,
+    /// The name as a filter or an argument spells it. `None` if only the state has the criterion.
+    pub(crate) label: Option<Arc<str>>,
+    /// `None` if any value may match.
+    pub(crate) values: Option<Vec<TextHash>>,
+}
+
+/// The search of a recorded data source. `None` if it no longer counts.
+pub(crate) fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
+    let record = stack.record(row)?;
+    let properties = record.row.attributes.properties.as_deref();
+    with_evaluations(stack, |it| read_search(it, &stack.rows[row], record)).unwrap_or_else(|| {
+        Some(Search::recorded(
+            properties.unwrap_or_default(),
+            Doubt::NoConfiguration,
+        ))
+    })
+}
+
+/// `None` if the data source is gone, asks by name, takes the most recent object, or was edited.
+fn read_search(
+    evaluations: &Evaluations,
+    row: &ResolvedRow,
+    record: &RecordedRow,
+) -> Option<Search> {
+    let address = row.planned_address();
+    let recorded = record.row.attributes.properties.as_deref();
+    let recorded = recorded.unwrap_or_default();
+    if let Some(doubt) = evaluations.find_unread_block(row) {
+        let is_gone = evaluations.is_module_excluded(address);
+        return (!is_gone).then(|| Search::recorded(recorded, doubt));
+    }
+    // The state confirms a default, or shows that the criteria differ.
+    let evaluation = if evaluations.stack.completeness.inputs.is_partial() {
+        evaluations.without_defaults
+    } else {
+        evaluations.with_defaults
+    };
+    let instance = evaluation.resource_at(address)?;
+    let most_recent = evaluation.argument(&instance, MOST_RECENT);
+    if !most_recent.is_null() && most_recent.as_bool() != Some(false)
+        || !searches(evaluation, &instance) && name_argument(evaluation, &instance).is_some()
+    {
+        return None;
+    }
+    let search_type = SearchType::find(&address.resource_type)?;
+    let configured = ConfiguredSearch::read(evaluation, &instance, search_type);
+    let unknown = configured.find_unknown_part();
+    let doubt = if is_instantiated(evaluation, &instance) {
+        unknown.map(|part| Doubt::UnknownArgument(format!("{part} in {address}").into()))
+    } else {
+        Some(Doubt::UnknownInstances(address.to_string().into()))
+    };
+    let criteria = configured.confirm(recorded)?;
+    (doubt.is_some() || !criteria.is_empty()).then_some(Search { criteria, doubt })
+}
+
+impl Search {
+    /// The search of a data source whose block cannot be read.
+    pub(in crate::engine::plan) fn recorded(properties: &[Property], doubt: Doubt) -> Self {
+        Self {
+            criteria: recorded_criteria(properties).collect(),
+            doubt: Some(doubt),
+        }
+    }
+}
+
+fn recorded_criteria(properties: &[Property]) -> impl Iterator<Item = Criterion> {
+    let groups = properties.chunk_by(|a, b| a.name == b.name);
+    groups.filter_map(|group| {
+        let wanted = Vec::from_iter(group.iter().copied().filter(Property::is_wanted));
+        Some(to_criterion(wanted.first()?.name, None, &wanted))
+    })
+}
+
+fn to_criterion(name: TextHash, label: Option<Arc<str>>, values: &[Property]) -> Criterion {
+    let is_exact = !values.is_empty() && values.iter().all(|it| it.kind != PropertyKind::Pattern);
+    let values = is_exact.then(|| values.iter().map(|it| it.value).collect());
+    Criterion {
+        name,
+        label,
+        values,
+    }
+}
+
+impl ConfiguredSearch {
+    fn read(evaluation: &Evaluation, instance: &BlockInstance, search_type: &SearchType) -> Self {
+        let mut search = Self::default();
+        let tags_argument = search_type.tags_argument;
+        let tags_argument = tags_argument.unwrap_or(instance.block.tag_scheme().own);
+        let tags = evaluation.argument(instance, tags_argument);
+        search.unknown_argument = (!has_all_keys(&tags)).then_some(tags_argument);
+        for tag in tags.entries().iter().filter(|_| !tags.is_sensitive()) {
+            search.add_single(&format!("{TAG_FILTER}{}", tag.key), &tag.value);
+        }
+        for name in search_type.attributes() {
+            search.add_single(name, &evaluation.argument(instance, name));
+        }
+        let filters = evaluation.argument_or_blocks(instance, FILTER_BLOCK);
+        let mut are_all_known = filters.is_known();
+        for filter in filters.elements() {
+            are_all_known &= search.add_filter(filter, search_type).is_some();
+        }
+        if !are_all_known {
+            search.unknown_argument = Some(FILTER_BLOCK);
+        }
+        search
+    }
+
+    fn add_single(&mut self, name: &str, value: &Value) {
+        if !value.is_null() {
+            let wanted = |text: Arc<str>| vec![Property::wanted(TextHash::new(name), &text)];
+            self.add(name, value.to_visible_text().map(wanted));
+        }
+    }
+
+    /// `None` if the name of the filter is unknown.
+    fn add_filter(&mut self, filter: &Value, search_type: &SearchType) -> Option<()> {
+        let name = filter.entry_value("name")?.to_visible_text()?;
+        let values = filter.entry_value("values");
+        let values = values.filter(|values| values.is_known() && !values.is_sensitive());
+        let wanted = |value: &Value| Some(search_type.filter(&name, &value.to_visible_text()?));
+        let values = values.and_then(|values| values.elements().iter().map(wanted).collect());
+        self.add(search_type.property_name(&name).unwrap_or(&name), values);
+        Some(())
+    }
+
+    /// Several criteria with one name become one that accepts all their values.
+    fn add(&mut self, name: &str, values: Option<Vec<Property>>) {
+        let criterion = self.criteria.entry(TextHash::new(name));
+        let criterion = criterion.or_insert_with(|| ConfiguredCriterion {
+            label: name.into(),
+            values: Some(Vec::new()),
+        });
+        let both = criterion.values.take().zip(values);
+        criterion.values = both.map(|(known, new)| [known, new].concat());
+    }
+
+    /// An unknown attribute, such as the id of a network, is usual and no reason for doubt.
+    fn find_unknown_part(&self) -> Option<String> {
+        let mut unknown = self.criteria.values().filter(|it| it.values.is_none());
+        let tag = unknown.find_map(|criterion| criterion.label.strip_prefix(TAG_FILTER));
+        let tag = tag.map(|key| format!("the tag {key}"));
+        tag.or(self.unknown_argument.map(|name| format!("`{name}`")))
+    }
+
+    /// Takes the unknown values from the state. `None` if the state shows another search.
+    fn confirm(self, recorded: &[Property]) -> Option<Vec<Criterion>> {
+        let further = recorded_criteria(recorded);
+        let further = further.filter(|criterion| !self.criteria.contains_key(&criterion.name));
+        let mut criteria = Vec::from_iter(further);
+        if !criteria.is_empty() && self.unknown_argument.is_none() {
+            return None;
+        }
+        for (name, ConfiguredCriterion { label, values }) in self.criteria {
+            let with_name = recorded.iter().copied().filter(|it| it.name == name);
+            let (wanted, found): (Vec<_>, Vec<_>) = with_name.partition(Property::is_wanted);
+            let is_edited = match (values.as_deref(), &wanted[..], &found[..]) {
+                (_, [], []) => recorded.iter().any(|it| it.kind != PropertyKind::Attribute),
+                (Some(values), [], [found, ..]) => {
+                    let may_match =
+                        |it: &Property| it.kind == PropertyKind::Pattern || it.value == found.value;
+                    !values.iter().any(may_match)
+                }
+                (Some(values), ..) => BTreeSet::from_iter(values) != BTreeSet::from_iter(&wanted),
+                (None, ..) => false,
+            };
+            if is_edited {
+                return None;
+            }
+            let values = values.unwrap_or(if wanted.is_empty() { found } else { wanted });
+            criteria.push(to_criterion(name, Some(label), &values));
+        }
+        Some(criteria)
+    }
+}
+
+impl Criterion {
+    /// `None` if it is unknown.
+    pub(crate) fn matches(&self, object: &ObjectProperties) -> Option<bool> {
+        let wanted = self.values.as_ref()?;
+        match object.values.get(&self.name) {
+            Some(value) => Some(wanted.contains(value.as_ref()?)),
+            None => object.is_complete.then_some(false),
+        }
+    }
+
+    /// Whether the object has the property, but with another value.
+    pub(crate) fn is_contradicted_by(&self, object: &ObjectProperties) -> bool {
+        object.values.contains_key(&self.name) && self.matches(object) == Some(false)
+    }
+}

@@ -1,0 +1,322 @@
+//! Predicts the tags and attributes by which searches find the objects of a stack.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, PlannedObject, ServingBlock};
+use crate::engine::plan::model::{Action, ResolvedRow, Stack};
+use crate::engine::plan::predict::{successors_in_unread_modules, with_evaluations};
+use crate::identity::search::{Property, PropertyKind, SearchType, TextHash};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
+use crate::inputs::config::IgnoredPart;
+use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::{KeyLookup, Type, Value, ValueData};
+
+use super::object_properties::ObjectProperties;
+
+/// The account and the region of an object. A search sees only one of each.
+pub(crate) type SearchScope = [Option<Arc<str>>; 2];
+
+pub(in crate::engine::plan) const SCOPE_PARTS: [PlacementPart; 2] =
+    [PlacementPart::Account, PlacementPart::Region];
+
+/// An object that exists after the next apply, and that a search can find.
+#[derive(Debug)]
+pub(crate) struct SearchableObject {
+    /// `None` for an object that the apply creates.
+    pub(crate) row: Option<RowId>,
+    /// The usual resource type of such objects.
+    pub(crate) object_type: &'static str,
+    pub(crate) scope: SearchScope,
+    pub(crate) properties: ObjectProperties,
+}
+
+/// The objects of one stack that searches can find after its next apply.
+#[derive(Debug)]
+pub(crate) struct SearchableObjects {
+    /// The recorded ones come first, sorted by row.
+    pub all: Box<[SearchableObject]>,
+    /// The rows whose object is removed or loses a property. Sorted.
+    pub changed_rows: Arc<[RowId]>,
+}
+
+pub(crate) fn recorded_scope(row: &StateRow) -> SearchScope {
+    let behavior = ProviderRules::behavior_for(&row.provider);
+    SCOPE_PARTS.map(|part| behavior.recorded_placement(row, part).map(Arc::from))
+}
+
+pub(crate) fn searchable_objects(stack: &Stack) -> &SearchableObjects {
+    stack
+        .answers
+        .get_or_init(|| find_searchable_objects(&stack.temporary()))
+}
+
+fn find_searchable_objects(stack: &Stack) -> SearchableObjects {
+    let changes = match stack.saved_plan() {
+        Some(_) => changes_in_plan(stack),
+        None => predict_changes(stack),
+    };
+    let ObjectChanges {
+        mut updated,
+        changed_rows,
+        new,
+    } = changes;
+    let kept = stack.records_enumerated().filter_map(|(id, record)| {
+        let address = &record.row.address;
+        let object_type = SearchType::find(&address.resource_type)?.finds;
+        let is_removed = stack.rows[id].change.action.removes_object();
+        (address.mode == Mode::Managed && !is_removed).then(|| SearchableObject {
+            row: Some(id),
+            object_type,
+            scope: recorded_scope(&record.row),
+            properties: (updated.remove(&id))
+                .unwrap_or_else(|| ObjectProperties::recorded(&record.row)),
+        })
+    });
+    SearchableObjects {
+        all: kept.chain(new).collect(),
+        changed_rows: changed_rows.into(),
+    }
+}
+
+fn predict_changes(stack: &Stack) -> ObjectChanges {
+    let changes = with_evaluations(stack, |evaluations| {
+        let updated = stack.records_enumerated().filter_map(|(id, record)| {
+            Some((
+                id,
+                updated_properties(evaluations, &stack.rows[id], record)?,
+            ))
+        });
+        let mut changes = ObjectChanges::new(stack, updated.collect());
+        changes.new = new_searchable_objects(evaluations, stack, &changes.changed_rows);
+        changes
+    });
+    changes.unwrap_or_default()
+}
+
+fn changes_in_plan(stack: &Stack) -> ObjectChanges {
+    let entries = || {
+        stack
+            .saved_plan()
+            .into_iter()
+            .flat_map(|plan| &plan.changes)
+    };
+    let updated =
+        entries().filter_map(|entry| Some((RowId::new(entry.row?), entry.updated_properties()?)));
+    let scope = common_scope(stack);
+    let new = entries().filter_map(|entry| {
+        Some(SearchableObject {
+            row: None,
+            object_type: SearchType::find(&entry.address.resource_type)?.finds,
+            scope: scope.clone(),
+            properties: entry.new_properties()?,
+        })
+    });
+    ObjectChanges {
+        new: new.collect(),
+        ..ObjectChanges::new(stack, updated.collect())
+    }
+}
+
+/// The scope of all recorded objects that show one. A plan has no account for a new object.
+fn common_scope(stack: &Stack) -> SearchScope {
+    let scopes = stack.records().map(|record| recorded_scope(&record.row));
+    let mut scopes = scopes.filter(|scope| scope.iter().all(Option::is_some));
+    let first = scopes.next();
+    let common = first.filter(|first| scopes.all(|scope| scope == *first));
+    common.unwrap_or_default()
+}
+
+/// The effect of an apply on the objects that searches can find.
+#[derive(Default)]
+struct ObjectChanges {
+    updated: FxHashMap<RowId, ObjectProperties>,
+    changed_rows: Vec<RowId>,
+    new: Vec<SearchableObject>,
+}
+
+impl ObjectChanges {
+    /// The changes of the recorded objects.
+    fn new(stack: &Stack, updated: FxHashMap<RowId, ObjectProperties>) -> Self {
+        let changed = stack.records_enumerated().filter(|(id, record)| {
+            let properties = updated
+                .get(id)
+                .zip(record.row.attributes.properties.as_deref());
+            properties.is_some_and(|(updated, recorded)| updated.loses_any(recorded))
+                || stack.rows[*id].change.action.removes_object()
+                    && SearchType::find(&record.row.address.resource_type).is_some()
+        });
+        Self {
+            changed_rows: changed.map(|(id, _)| id).collect(),
+            updated,
+            new: Vec::new(),
+        }
+    }
+}
+
+/// The properties of an object that stays. `None` if nothing shows that they change.
+fn updated_properties(
+    evaluations: &Evaluations,
+    row: &ResolvedRow,
+    record: &RecordedRow,
+) -> Option<ObjectProperties> {
+    let recorded = record.row.attributes.properties.as_deref()?;
+    let address = row.planned_address();
+    let is_kept = matches!(row.change.action, Action::Keep | Action::Update);
+    if !is_kept || address.mode == Mode::Data || evaluations.find_unread_block(row).is_some() {
+        return None;
+    }
+    let search_type = SearchType::find(&address.resource_type)?;
+    let instance = evaluations.instance_without_defaults(address, row.resource_id?)?;
+    let provider = find_provider_block(evaluations, &instance);
+    // A tool may generate the provider block, with its default tags.
+    let has_provider_block = matches!(provider, ServingBlock::Known(_));
+    let planned = configured_properties(evaluations, &instance, search_type);
+    Some(planned.updating(recorded, |property| {
+        property.kind == PropertyKind::DefaultTag && !has_provider_block
+            || may_be_ignored(property, &instance)
+    }))
+}
+
+/// The objects that the next apply may create. `changed` are the rows of the stack that searches may no longer find.
+fn new_searchable_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    changed: &[RowId],
+) -> Vec<SearchableObject> {
+    let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
+    let kept = recorded.filter(|row| row.keeps_object());
+    let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
+    let mut objects = objects_in_unread_modules(evaluations, stack, changed);
+    for (module_node, node) in evaluations.tree.current_nodes() {
+        for (resource, block) in node.module.resources().iter().enumerate() {
+            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                && let Some(search_type) = SearchType::find(resource_type)
+            {
+                let id = ResourceId::new(module_node, resource);
+                let instances = new_instances(evaluations, id, &kept).into_iter();
+                objects.extend(instances.map(|it| new_object(evaluations, it, search_type)));
+            }
+        }
+    }
+    objects
+}
+
+/// One instance without a key stands for all unknown ones.
+fn new_instances<'a>(
+    evaluations: &Evaluations<'a>,
+    id: ResourceId,
+    kept: &FxHashSet<&Address>,
+) -> Vec<BlockInstance<'a>> {
+    let evaluation = evaluations.without_defaults;
+    let (instances, are_all_known) = evaluations.instances(id);
+    let new = instances
+        .iter()
+        .filter(|(address, _)| !kept.contains(address));
+    let new = new.filter_map(|(address, _)| evaluation.resource_at(address));
+    let unknown = (!are_all_known).then(|| evaluation.any_resource_instance(id));
+    new.chain(unknown).collect()
+}
+
+fn new_object(
+    evaluations: &Evaluations,
+    instance: BlockInstance,
+    search_type: &SearchType,
+) -> SearchableObject {
+    let mut properties = configured_properties(evaluations, &instance, search_type);
+    properties.generate_id();
+    let object = evaluations.without_defaults.object(instance);
+    SearchableObject {
+        row: None,
+        object_type: search_type.finds,
+        scope: SCOPE_PARTS.map(|part| object.placement(part)),
+        properties,
+    }
+}
+
+fn objects_in_unread_modules(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    changed: &[RowId],
+) -> Vec<SearchableObject> {
+    let changed = changed.iter().map(|row| &stack.rows[*row]);
+    let types = BTreeSet::from_iter(changed.map(|row| &*row.address.resource_type));
+    let successors = successors_in_unread_modules(evaluations, &types).into_iter();
+    let objects = successors.filter_map(|successor| {
+        Some(SearchableObject {
+            row: None,
+            object_type: SearchType::find(&successor.resource_type)?.finds,
+            scope: SearchScope::default(),
+            properties: ObjectProperties::default(),
+        })
+    });
+    objects.collect()
+}
+
+fn find_provider_block<'a>(
+    evaluations: &Evaluations<'a>,
+    instance: &BlockInstance,
+) -> ServingBlock<'a> {
+    let evaluation = evaluations.without_defaults;
+    let wanted = evaluation.provider_of(instance);
+    evaluation.serving_block(instance.module_instance, wanted.as_ref())
+}
+
+/// The pipeline may override the default of a variable, so such a value is unknown.
+fn configured_properties(
+    evaluations: &Evaluations,
+    instance: &BlockInstance,
+    search_type: &SearchType,
+) -> ObjectProperties {
+    let (evaluation, scheme) = (evaluations.without_defaults, instance.block.tag_scheme());
+    let own = evaluation.argument(instance, scheme.own);
+    let default = match find_provider_block(evaluations, instance) {
+        ServingBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
+        ServingBlock::Implicit => Value::null(Type::Unknown),
+        ServingBlock::Unknown => Value::unknown(),
+    };
+    let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
+    let mut properties = ObjectProperties {
+        is_complete: has_all_keys(&own) && has_all_keys(&default),
+        ..ObjectProperties::default()
+    };
+    for tags in [&default, &own] {
+        for tag in tags.entries().iter().filter(|tag| !tag.value.is_null()) {
+            let may_be_overridden = matches!(own.get(&tag.key), KeyLookup::Unknown);
+            let value = hash(&tag.value).filter(|_| !may_be_overridden && !tags.is_sensitive());
+            properties.values.insert(TextHash::for_tag(&tag.key), value);
+        }
+    }
+    for name in search_type.attributes() {
+        // The cloud chooses the value of an argument that is null or empty.
+        let value = Some(evaluation.argument(instance, name));
+        let value = value.filter(|value| value.as_text() != Some(""));
+        let value = value.as_ref().and_then(hash);
+        properties.values.insert(TextHash::new(name), value);
+    }
+    properties
+}
+
+/// Whether a map of tags is null, or shows all its keys.
+pub(super) fn has_all_keys(tags: &Value) -> bool {
+    match &tags.data {
+        _ if tags.is_sensitive() => false,
+        ValueData::Null(_) | ValueData::Object(_) | ValueData::Map(..) => true,
+        ValueData::Partial(partial) => partial.all_keys_known(),
+        _ => false,
+    }
+}
+
+/// Whether `ignore_changes` may cover a property.
+fn may_be_ignored(property: &Property, instance: &BlockInstance) -> bool {
+    let scheme = instance.block.tag_scheme();
+    instance.block.may_ignore_changes(&|name, part| match part {
+        _ if property.kind == PropertyKind::Attribute => TextHash::new(name) == property.name,
+        _ if name != scheme.own && name != scheme.sent => false,
+        IgnoredPart::Entry(key) => TextHash::for_tag(key) == property.name,
+        IgnoredPart::All | IgnoredPart::Unknown | IgnoredPart::Attribute => true,
+    })
+}
