@@ -9,7 +9,7 @@ use std::sync::Arc;
 use similar::{ChangeTag, TextDiff};
 
 use crate::base::text::{Span, join_briefly, with_unix_line_ends};
-use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::analysis::{Snapshot, StackMove, find_data_losses, find_merged_stacks};
 use crate::engine::checks::{DirectoryMove, Edit, UnsoundState, describe_old_state};
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
@@ -137,7 +137,7 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
 /// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
 fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
-    let mut merges = snapshot.merged_stacks();
+    let mut merges = find_merged_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
     let revision = snapshot.revision_name().unwrap_or_default();
     for merged in &merges {
@@ -150,7 +150,7 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
 
 /// A block with a new name or a new address may be a move that nothing shows.
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
-    let losses = snapshot.data_losses(|_| true);
+    let losses = find_data_losses(snapshot, |_| true);
     for row in &losses {
         let (stack, address) = (row.stack, snapshot.address(*row));
         print_message(format!(

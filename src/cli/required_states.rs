@@ -3,7 +3,7 @@
 use std::time::SystemTime;
 
 use crate::base::text::{escape_control_characters, join_names};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, find_state_gap};
 use crate::inputs::project::INVENTORY_DIRECTORY;
 use crate::inputs::settings::Settings;
 
@@ -34,7 +34,7 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
-        let gap = snapshot.state_gap(stack, &settings, now)?;
+        let gap = find_state_gap(snapshot, stack, &settings, now)?;
         Some(gap.describe(&escape_control_characters(&stack.name)))
     });
     let external = loaded.workspace.external_problems();

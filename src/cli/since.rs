@@ -9,7 +9,7 @@ use std::thread::{self, JoinHandle};
 use serde::Serialize;
 
 use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
+use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff, find_data_losses};
 use crate::engine::checks::{self, Finding, Findings};
 use crate::engine::claims::Timing;
 use crate::inputs::project::WORKSPACE_FILE;
@@ -19,6 +19,7 @@ use super::LoadedWorkspace;
 use super::baseline::{Baseline, OlderFindings};
 use super::git::{GitChange, GitError};
 use super::output::ProblemCounts;
+
 use unversioned_files::UnversionedFiles;
 
 /// The list of destroyed data ends after this many stacks.
@@ -179,7 +180,7 @@ impl ChangeSince {
 
 /// A deletion of data harms no other stack, so it is no finding. But it may be half of a move.
 fn list_data_losses(snapshot: &Snapshot, older: &OlderSnapshot) {
-    let losses = snapshot.data_losses(|stack| older.diff.stacks.contains(&stack.id));
+    let losses = find_data_losses(snapshot, |stack| older.diff.stacks.contains(&stack.id));
     let mut by_stack = losses.chunk_by(|a, b| a.stack == b.stack);
     for rows in by_stack.by_ref().take(MAX_LISTED_STACKS) {
         let addresses = join_briefly(rows.len(), rows.iter().map(|row| snapshot.address(*row)));

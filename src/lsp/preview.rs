@@ -6,6 +6,7 @@ use std::sync::{Arc, LazyLock};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
 
+use crate::engine::analysis::{build_preview, is_widely_shared};
 use crate::engine::checks::{join_findings, preview_findings};
 
 use super::convert;
@@ -27,7 +28,7 @@ pub(super) async fn diagnostics(
     }
     let (view, source) = (session.view.borrow().clone(), &document.source);
     let mut workspaces = view.workspaces.iter().filter(|_| !view.is_partial);
-    let workspace = workspaces.find(|it| it.snapshot.is_widely_shared(path))?;
+    let workspace = workspaces.find(|it| is_widely_shared(&it.snapshot, path))?;
     if workspace.snapshot.source(path)?.text() == source.text() {
         // The user may have undone an edit that is still being analysed.
         let is_undone = *view.document_versions.get(path)? != document.version;
@@ -35,7 +36,7 @@ pub(super) async fn diagnostics(
     }
     let (workspace, path, source) = (workspace.clone(), path.clone(), source.clone());
     let check = move || {
-        let preview = workspace.snapshot.preview(&path, &source)?;
+        let preview = build_preview(&workspace.snapshot, &path, &source)?;
         let findings = preview_findings(&preview, &workspace.findings, &view.editor_settings);
         Some((preview.snapshot, findings))
     };

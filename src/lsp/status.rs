@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
 
-use crate::engine::analysis::Coverage;
+use crate::engine::analysis::{Coverage, count_coverage};
 use crate::inputs::settings::Settings;
 use crate::views::setup::{Advisor, CoverageReport};
 
@@ -99,7 +99,10 @@ impl StatusReporter {
     fn update_coverage(&mut self, view: &AnalysisView) {
         let settings = |snapshot| Settings::merged(snapshot, &view.editor_settings).states;
         let now = SystemTime::now();
-        let all = Vec::from_iter(view.snapshots().map(|it| it.coverage(&settings(it), now)));
+        let all = Vec::from_iter(
+            view.snapshots()
+                .map(|it| count_coverage(it, &settings(it), now)),
+        );
         if all == self.coverage.0 {
             return;
         }

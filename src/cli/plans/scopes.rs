@@ -1,7 +1,7 @@
 //! The option `--scope PROVIDER=ID`, which belongs to `--plan`.
 
 use crate::base::text::join_with;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, find_scope_contradictions};
 use crate::identity::ProviderRules;
 use crate::inputs::settings::{ScopeSource, ScopeValues};
 
@@ -47,7 +47,7 @@ pub(super) fn collect(options: &[(String, String)]) -> Result<ScopeValues, Scope
 
 /// Describes the values that a provider block or a state contradicts.
 pub(super) fn find_warnings(snapshot: &Snapshot) -> Vec<String> {
-    let mut contradictions = snapshot.scope_contradictions();
+    let mut contradictions = find_scope_contradictions(snapshot);
     contradictions.retain(|it| it.shown.setting.source == ScopeSource::CommandLine);
     let warnings = contradictions.iter().map(|contradiction| {
         let (stack, shown) = (contradiction.stack, contradiction.shown);

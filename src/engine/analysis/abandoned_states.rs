@@ -63,114 +63,114 @@ impl StateContent {
     }
 }
 
-impl Snapshot {
-    /// The abandoned states whose heirs would create their resources again.
-    pub(crate) fn abandoned_states(&self) -> Vec<AbandonedState> {
-        let mut states = self.find_abandoned_copies();
-        if let Some(revision) = &self.revision {
-            let stored = BTreeSet::from_iter(states.iter().map(|state| state.former));
-            let older = revision.inherited_states.iter();
-            states.extend(older.filter(|it| !stored.contains(&it.former)).cloned());
-        }
-        // After a split, one heir can get the whole state, and the others are new environments.
-        states.retain(|state| {
-            let mut heirs = state.heirs.iter().map(|id| self.stacks.lazy(*id));
-            heirs.clone().all(|heir| may_lack_state(heir))
-                && heirs.any(|heir| !imports_everything(heir))
-        });
-        states
+/// The abandoned states whose heirs would create their resources again.
+pub(crate) fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
+    let mut states = find_abandoned_copies(snapshot);
+    if let Some(revision) = &snapshot.revision {
+        let stored = BTreeSet::from_iter(states.iter().map(|state| state.former));
+        let older = revision.inherited_states.iter();
+        states.extend(older.filter(|it| !stored.contains(&it.former)).cloned());
     }
+    // After a split, one heir can get the whole state, and the others are new environments.
+    states.retain(|state| {
+        let mut heirs = state.heirs.iter().map(|id| snapshot.stacks.lazy(*id));
+        heirs.clone().all(|heir| may_lack_state(heir))
+            && heirs.any(|heir| !imports_everything(heir))
+    });
+    states
+}
 
-    /// The stored copy of a state that the stack no longer writes.
-    pub(crate) fn abandoned_copy<'a>(&self, stack: &'a StackInput) -> Option<&'a StackState> {
-        if let Some(copy) = stack.foreign_state.as_ref().or(stack.orphaned_copy()) {
-            return Some(copy).filter(|copy| !copy.file.is_absent);
-        }
-        let copy = stack.local_state()?;
-        if copy.file.address.is_none() || self.replacing_backend_files(stack).is_empty() {
-            return None;
-        }
-        Some(copy)
+/// The stored copy of a state that the stack no longer writes.
+pub(crate) fn find_abandoned_copy<'a>(
+    snapshot: &Snapshot,
+    stack: &'a StackInput,
+) -> Option<&'a StackState> {
+    if let Some(copy) = stack.foreign_state.as_ref().or(stack.orphaned_copy()) {
+        return Some(copy).filter(|copy| !copy.file.is_absent);
     }
+    let copy = stack.local_state()?;
+    if copy.file.address.is_none() || replacing_backend_files(snapshot, stack).is_empty() {
+        return None;
+    }
+    Some(copy)
+}
 
-    /// The stacks of the backend files beside a stack that has no address without such a file. Only
-    /// its stored copy keeps that stack alive.
-    pub(super) fn replacing_backend_files(&self, stack: &StackInput) -> Vec<StackId> {
-        if !stack.has_siblings() || stack.origin.is_backend_file() || stack.address_gap().is_none()
-        {
-            return Vec::new();
-        }
-        let siblings = self.stacks.iter_lazy();
-        let siblings =
-            siblings.filter(|it| it.origin.is_backend_file() && it.directory == stack.directory);
-        siblings.map(|sibling| sibling.id).collect()
+/// The stacks of the backend files beside a stack that has no address without such a file. Only
+/// its stored copy keeps that stack alive.
+pub(super) fn replacing_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<StackId> {
+    if !stack.has_siblings() || stack.origin.is_backend_file() || stack.address_gap().is_none() {
+        return Vec::new();
     }
+    let siblings = snapshot.stacks.iter_lazy();
+    let siblings =
+        siblings.filter(|it| it.origin.is_backend_file() && it.directory == stack.directory);
+    siblings.map(|sibling| sibling.id).collect()
+}
 
-    /// Whether a stack writes the state, also in another Terraform workspace or repository.
-    pub(crate) fn is_state_written(&self, address: &StateAddress) -> bool {
-        self.claim_indexes().any(|claims| {
-            let states = &claims.states;
-            !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
-        })
-    }
+/// Whether a stack writes the state, also in another Terraform workspace or repository.
+pub(crate) fn is_state_written(snapshot: &Snapshot, address: &StateAddress) -> bool {
+    snapshot.claim_indexes().any(|claims| {
+        let states = &claims.states;
+        !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
+    })
+}
 
-    /// The recorded and the predicted ids of the objects that a stack manages.
-    pub(super) fn managed_ids_of(&self, stack: StackId) -> HashSet<&str> {
-        let objects = self.claims.facts(stack).managed_ids();
-        objects.map(|object| object.id).collect()
-    }
+/// The recorded and the predicted ids of the objects that a stack manages.
+pub(super) fn managed_ids_of(snapshot: &Snapshot, stack: StackId) -> HashSet<&str> {
+    let objects = snapshot.claims.facts(stack).managed_ids();
+    objects.map(|object| object.id).collect()
+}
 
-    fn find_abandoned_copies(&self) -> Vec<AbandonedState> {
-        let written = LazyCell::new(|| {
-            let stacks = self.stacks.iter_lazy();
-            let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
-            HashSet::<_>::from_iter(addresses.map(|address| address.digest))
-        });
-        let mut states = Vec::new();
-        for stack in self.stacks.iter_lazy() {
-            let Some(copy) = self.abandoned_copy(stack) else {
-                continue;
-            };
-            let Some(address) = &copy.file.address else {
-                continue;
-            };
-            let resource_count = copy.file.managed_rows().count();
-            if resource_count == 0 || written.contains(&address.digest) {
-                continue;
-            }
-            let heirs = self.find_heirs_of_copy(stack);
-            if !heirs.is_empty() {
-                states.push(AbandonedState {
-                    former: stack.id,
-                    address: address.text.to_string(),
-                    resource_count: Some(resource_count),
-                    heirs,
-                    is_for_workspaces: false,
-                });
-            }
+fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
+    let written = LazyCell::new(|| {
+        let stacks = snapshot.stacks.iter_lazy();
+        let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
+        HashSet::<_>::from_iter(addresses.map(|address| address.digest))
+    });
+    let mut states = Vec::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        let Some(copy) = find_abandoned_copy(snapshot, stack) else {
+            continue;
+        };
+        let Some(address) = &copy.file.address else {
+            continue;
+        };
+        let resource_count = copy.file.managed_rows().count();
+        if resource_count == 0 || written.contains(&address.digest) {
+            continue;
         }
-        states
+        let heirs = find_heirs_of_copy(snapshot, stack);
+        if !heirs.is_empty() {
+            states.push(AbandonedState {
+                former: stack.id,
+                address: address.text.to_string(),
+                resource_count: Some(resource_count),
+                heirs,
+                is_for_workspaces: false,
+            });
+        }
     }
+    states
+}
 
-    /// The stacks that have the configuration of an [abandoned copy](Self::abandoned_copy) now.
-    pub(crate) fn find_heirs_of_copy(&self, former: &LazyStack) -> Vec<StackId> {
-        if former.foreign_state.is_some() {
-            return vec![former.id];
-        }
-        if former.orphaned_copy().is_none() {
-            return self.replacing_backend_files(former);
-        }
-        // Without git, only an equal id shows where a directory went. Equal blocks do not, because
-        // all environments of a module have them.
-        let ids = self.managed_ids_of(former.id);
-        let others = self.stacks.iter_lazy();
-        let others = others.filter(|it| it.tree.is_some() && it.local_state().is_none());
-        let heirs = others.filter(|other| {
-            let mut objects = self.claims.facts(other.id).managed_ids();
-            other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
-        });
-        heirs.map(|heir| heir.id).collect()
+/// The stacks that have the configuration of an [abandoned copy](Snapshot::abandoned_copy) now.
+pub(crate) fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackId> {
+    if former.foreign_state.is_some() {
+        return vec![former.id];
     }
+    if former.orphaned_copy().is_none() {
+        return replacing_backend_files(snapshot, former);
+    }
+    // Without git, only an equal id shows where a directory went. Equal blocks do not, because
+    // all environments of a module have them.
+    let ids = managed_ids_of(snapshot, former.id);
+    let others = snapshot.stacks.iter_lazy();
+    let others = others.filter(|it| it.tree.is_some() && it.local_state().is_none());
+    let heirs = others.filter(|other| {
+        let mut objects = snapshot.claims.facts(other.id).managed_ids();
+        other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
+    });
+    heirs.map(|heir| heir.id).collect()
 }
 
 /// With an unknown address or a placeholder, the stack may still write the old state.

@@ -6,118 +6,122 @@ use crate::engine::claims::{
 use crate::engine::plan::Doubt;
 
 use super::Snapshot;
-use super::configured_ids::ConfiguredUsers;
+use super::outputs::{add_failing_readers, unstable_output_owners};
+use super::state_conflicts::find_state_conflicts;
+use super::uses::{ConfiguredUsers, add_broken_searches, add_used_object};
 
-impl Snapshot {
-    /// All conflicts about an object, a key or a state: within the workspace, and with other
-    /// repositories. `users` must have been found for this key.
-    pub(crate) fn conflicts(&self, key: &SharedKey, users: &ConfiguredUsers) -> Vec<Conflict> {
-        let indexes = || self.claim_indexes();
-        let mut conflicts = Vec::new();
-        match key {
-            SharedKey::Object(key) => {
-                let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
-                conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
-                if self.claims.removed_objects.contains(key) {
-                    let aliases = self.claims.alias_readers(key, self.stacks.ids());
-                    conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
-                    conflicts
-                        .iter_mut()
-                        .for_each(|it| self.doubt_names_from_outputs(it));
-                }
-            }
-            SharedKey::LostIds(_) => {}
-            SharedKey::Overlap(key) => {
-                conflicts.extend(indexes().flat_map(|claims| claims.reported_overlaps(*key)));
-            }
-            SharedKey::State(address) => {
-                conflicts.extend(indexes().flat_map(|claims| claims.missing_outputs(address)));
-                conflicts.extend(self.state_conflicts(address));
+/// All conflicts about an object, a key or a state: within the workspace, and with other
+/// repositories. `users` must have been found for this key.
+pub(crate) fn find_conflicts(
+    snapshot: &Snapshot,
+    key: &SharedKey,
+    users: &ConfiguredUsers,
+) -> Vec<Conflict> {
+    let indexes = || snapshot.claim_indexes();
+    let mut conflicts = Vec::new();
+    match key {
+        SharedKey::Object(key) => {
+            let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
+            conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
+            if snapshot.claims.removed_objects.contains(key) {
+                let aliases = snapshot.claims.alias_readers(key, snapshot.stacks.ids());
+                conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
+                conflicts
+                    .iter_mut()
+                    .for_each(|it| doubt_names_from_outputs(snapshot, it));
             }
         }
-        for owner in self.claims.losing_rows(key) {
-            self.add_used_object(owner, users, &mut conflicts);
-            self.add_broken_searches(owner, &mut conflicts);
+        SharedKey::LostIds(_) => {}
+        SharedKey::Overlap(key) => {
+            conflicts.extend(indexes().flat_map(|claims| claims.reported_overlaps(*key)));
         }
-        self.locate_victims(&mut conflicts);
-        if let SharedKey::State(state) = key {
-            self.add_failing_readers(state, &mut conflicts);
-        }
-        conflicts
-    }
-
-    /// A data source that takes its name from an output of the owner may follow it to a new object.
-    fn doubt_names_from_outputs(&self, conflict: &mut Conflict) {
-        if !matches!(conflict.subject, ConflictSubject::ReadObject(_)) {
-            return;
-        }
-        let owner = conflict.causes[0].stack;
-        for victim in conflict.victims.to_mut() {
-            if let (Some(row), None) = (victim.party.row(), &victim.doubt)
-                && self.unstable_output_owners(row).contains(&owner)
-            {
-                let address = self.planned_address(row).to_string();
-                victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
-            }
+        SharedKey::State(address) => {
+            conflicts.extend(indexes().flat_map(|claims| claims.missing_outputs(address)));
+            conflicts.extend(find_state_conflicts(snapshot, address));
         }
     }
-
-    fn locate_victims(&self, conflicts: &mut [Conflict]) {
-        let mut with_blocks = Vec::new();
-        for conflict in conflicts {
-            match &conflict.subject {
-                // Each of these victims has a finding of its own.
-                ConflictSubject::Duplicate(_)
-                | ConflictSubject::State
-                | ConflictSubject::UnfitOutputs
-                | ConflictSubject::ReplacedImport
-                | ConflictSubject::MissingImport
-                | ConflictSubject::Move { .. }
-                | ConflictSubject::Order(_) => {}
-                ConflictSubject::Overlap(_)
-                | ConflictSubject::ReadObject(_)
-                | ConflictSubject::UsedObject
-                | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),
-                ConflictSubject::Output(output) => {
-                    let state = IndexSubject::state(&output.state);
-                    if let Some(row) = state.and_then(|it| self.use_elsewhere(output.owner, &it)) {
-                        conflict.causes = [row.into()].into();
-                    }
-                    for victim in conflict.victims.to_mut() {
-                        self.locate_read(output, victim);
-                    }
-                }
-            }
-        }
-        Victims::update_all(with_blocks.into_iter(), |victim| {
-            if victim.location.is_none() {
-                victim.location = match self.claims.find_new_read(victim) {
-                    Some(read) => self.read_location(victim.party.stack, read),
-                    None => self.target_location(victim.party),
-                };
-            }
-        });
+    for owner in snapshot.claims.losing_rows(key) {
+        add_used_object(snapshot, owner, users, &mut conflicts);
+        add_broken_searches(snapshot, owner, &mut conflicts);
     }
+    locate_victims(snapshot, &mut conflicts);
+    if let SharedKey::State(state) = key {
+        add_failing_readers(snapshot, state, &mut conflicts);
+    }
+    conflicts
+}
 
-    /// Finds the first read of an output. In another repository, that is a published row.
-    fn locate_read(&self, output: &MissingOutput, victim: &mut Victim) {
-        if let Some(reader) = self.stacks.get(victim.party.stack) {
-            let reads = reader.reads_of_output(&output.state, &output.name);
-            let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
-            let read = reads.min_by_key(|read| !read.is_required);
-            let location = read.map(|read| &read.location).or_else(|| {
-                let mut reads = reader.possible_reads.iter();
-                Some(
-                    &reads
-                        .find(|(read, _)| read.may_read(&output.state, &output.name))?
-                        .1,
-                )
-            });
-            victim.location = location.map(|location| self.written_location(location.clone()));
-        } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
-            && let Some(row) = self.use_elsewhere(victim.party.stack, &subject)
+/// A data source that takes its name from an output of the owner may follow it to a new object.
+fn doubt_names_from_outputs(snapshot: &Snapshot, conflict: &mut Conflict) {
+    if !matches!(conflict.subject, ConflictSubject::ReadObject(_)) {
+        return;
+    }
+    let owner = conflict.causes[0].stack;
+    for victim in conflict.victims.to_mut() {
+        if let (Some(row), None) = (victim.party.row(), &victim.doubt)
+            && unstable_output_owners(snapshot, row).contains(&owner)
         {
-            victim.party = row.into();
+            let address = snapshot.planned_address(row).to_string();
+            victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
         }
+    }
+}
+
+fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
+    let mut with_blocks = Vec::new();
+    for conflict in conflicts {
+        match &conflict.subject {
+            // Each of these victims has a finding of its own.
+            ConflictSubject::Duplicate(_)
+            | ConflictSubject::State
+            | ConflictSubject::UnfitOutputs
+            | ConflictSubject::ReplacedImport
+            | ConflictSubject::MissingImport
+            | ConflictSubject::Move { .. }
+            | ConflictSubject::Order(_) => {}
+            ConflictSubject::Overlap(_)
+            | ConflictSubject::ReadObject(_)
+            | ConflictSubject::UsedObject
+            | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),
+            ConflictSubject::Output(output) => {
+                let state = IndexSubject::state(&output.state);
+                if let Some(row) = state.and_then(|it| snapshot.use_elsewhere(output.owner, &it)) {
+                    conflict.causes = [row.into()].into();
+                }
+                for victim in conflict.victims.to_mut() {
+                    locate_read(snapshot, output, victim);
+                }
+            }
+        }
+    }
+    Victims::update_all(with_blocks.into_iter(), |victim| {
+        if victim.location.is_none() {
+            victim.location = match snapshot.claims.find_new_read(victim) {
+                Some(read) => snapshot.read_location(victim.party.stack, read),
+                None => snapshot.target_location(victim.party),
+            };
+        }
+    });
+}
+
+/// Finds the first read of an output. In another repository, that is a published row.
+fn locate_read(snapshot: &Snapshot, output: &MissingOutput, victim: &mut Victim) {
+    if let Some(reader) = snapshot.stacks.get(victim.party.stack) {
+        let reads = reader.reads_of_output(&output.state, &output.name);
+        let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
+        let read = reads.min_by_key(|read| !read.is_required);
+        let location = read.map(|read| &read.location).or_else(|| {
+            let mut reads = reader.possible_reads.iter();
+            Some(
+                &reads
+                    .find(|(read, _)| read.may_read(&output.state, &output.name))?
+                    .1,
+            )
+        });
+        victim.location = location.map(|location| snapshot.written_location(location.clone()));
+    } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
+        && let Some(row) = snapshot.use_elsewhere(victim.party.stack, &subject)
+    {
+        victim.party = row.into();
     }
 }

@@ -14,6 +14,9 @@ use crate::inputs::project::StackId;
 use crate::inputs::settings::StateSettings;
 use crate::inputs::state::InventoryFact;
 
+use super::outputs::find_unknown_reads;
+use super::state_gap::find_state_gap;
+use super::uses::{find_unknown_uses, is_needed_by_others};
 use super::{Snapshot, StateGap};
 
 /// Each managed resource is compared, or belongs to one gap.
@@ -44,54 +47,62 @@ impl Coverage {
     }
 }
 
-impl Snapshot {
-    pub(crate) fn coverage(&self, settings: &StateSettings, now: SystemTime) -> Coverage {
-        self.reviewed_coverage(self, settings, now)
-    }
+pub(crate) fn count_coverage(
+    snapshot: &Snapshot,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Coverage {
+    count_reviewed_coverage(snapshot, snapshot, settings, now)
+}
 
-    /// `review` has the same stacks after the comparison with a revision. Its assumed states count
-    /// for nothing, but it knows more removals and edits, and so more uses that are in doubt.
-    pub(crate) fn reviewed_coverage(
-        &self,
-        review: &Self,
-        settings: &StateSettings,
-        now: SystemTime,
-    ) -> Coverage {
-        let mut sum = CoverageSum::default();
-        for stack in self.stacks.iter_lazy() {
-            sum.add_stack(self, stack, self.state_gap_reason(stack, settings, now));
-            sum.add_unknown_reads(review, stack.id);
-        }
-        sum.add_unread_parts(self);
-        sum.finish()
+/// `review` has the same stacks after the comparison with a revision. Its assumed states count
+/// for nothing, but it knows more removals and edits, and so more uses that are in doubt.
+pub(crate) fn count_reviewed_coverage(
+    snapshot: &Snapshot,
+    review: &Snapshot,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Coverage {
+    let mut sum = CoverageSum::default();
+    for stack in snapshot.stacks.iter_lazy() {
+        sum.add_stack(
+            snapshot,
+            stack,
+            state_gap_reason(snapshot, stack, settings, now),
+        );
+        sum.add_unknown_reads(review, stack.id);
     }
+    sum.add_unread_parts(snapshot);
+    sum.finish()
+}
 
-    pub(crate) fn stack_coverage(
-        &self,
-        stack: StackId,
-        settings: &StateSettings,
-        now: SystemTime,
-    ) -> Coverage {
-        let (mut sum, stack) = (CoverageSum::default(), self.stacks.lazy(stack));
-        sum.add_stack(self, stack, self.state_gap_reason(stack, settings, now));
-        sum.add_unknown_reads(self, stack.id);
-        sum.finish()
-    }
+pub(crate) fn count_stack_coverage(
+    snapshot: &Snapshot,
+    stack: StackId,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Coverage {
+    let (mut sum, stack) = (CoverageSum::default(), snapshot.stacks.lazy(stack));
+    sum.add_stack(
+        snapshot,
+        stack,
+        state_gap_reason(snapshot, stack, settings, now),
+    );
+    sum.add_unknown_reads(snapshot, stack.id);
+    sum.finish()
+}
 
-    fn state_gap_reason(
-        &self,
-        stack: &LazyStack,
-        settings: &StateSettings,
-        now: SystemTime,
-    ) -> Option<GapReason> {
-        Some(match self.state_gap(stack, settings, now)? {
-            StateGap::Missing | StateGap::Unreadable | StateGap::OtherAddress(_) => {
-                GapReason::NoState
-            }
-            StateGap::UnfittingPlan(_) if stack.state.is_none() => GapReason::NoState,
-            _ => GapReason::OldState,
-        })
-    }
+fn state_gap_reason(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Option<GapReason> {
+    Some(match find_state_gap(snapshot, stack, settings, now)? {
+        StateGap::Missing | StateGap::Unreadable | StateGap::OtherAddress(_) => GapReason::NoState,
+        StateGap::UnfittingPlan(_) if stack.state.is_none() => GapReason::NoState,
+        _ => GapReason::OldState,
+    })
 }
 
 #[derive(Default)]
@@ -141,7 +152,7 @@ impl CoverageSum {
     fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (row, address) in &stack.outline.coverage.doubtful_rows {
             let (stack, row) = (stack.id, *row);
-            if snapshot.is_needed_by_others(RowRef { stack, row }) {
+            if is_needed_by_others(snapshot, RowRef { stack, row }) {
                 self.compared -= 1;
                 let gap = self.gap(GapReason::MayReplace, Some(stack));
                 gap.resources += 1;
@@ -165,11 +176,11 @@ impl CoverageSum {
     }
 
     fn add_unknown_reads(&mut self, snapshot: &Snapshot, reader: StackId) {
-        for output in snapshot.unknown_reads(reader) {
+        for output in find_unknown_reads(snapshot, reader) {
             self.gap(GapReason::UnknownRead, Some(reader))
                 .add_cause(&output);
         }
-        for unknown in snapshot.unknown_uses(reader) {
+        for unknown in find_unknown_uses(snapshot, reader) {
             self.gap(GapReason::UnknownId, Some(reader))
                 .add_cause(&unknown.argument);
         }

@@ -7,6 +7,7 @@ use crate::engine::claims::StackFacts;
 use crate::engine::plan::Stacks;
 
 use super::module_nodes::{index_module_nodes, update_module_nodes};
+use super::uses::update_searched_stacks;
 use super::{Snapshot, SnapshotDiff};
 
 impl Snapshot {
@@ -40,7 +41,7 @@ impl Snapshot {
             claims.shared.extend(further.shared);
             claims.dependencies_changed |= further.dependencies_changed;
         }
-        claims.shared.extend(self.update_searched_stacks());
+        claims.shared.extend(update_searched_stacks(self));
         claims.shared.extend(self.claims.keys_of_readers(&changed));
         self.outputs.unstable_rows = Arc::default();
         self.overview = Arc::default();

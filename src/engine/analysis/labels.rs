@@ -28,88 +28,92 @@ pub(crate) struct ScopeContradiction<'a> {
 /// The first stack that shows each id, by provider and label.
 type ShownIds<'a> = BTreeMap<(&'a str, &'a Arc<str>), BTreeMap<&'a Arc<str>, StackId>>;
 
-impl Snapshot {
-    /// The labels for which all stacks show the same id. `new_facts` are not in the claims yet.
-    pub(super) fn find_label_ids(&self, new_facts: &[Arc<StackFacts>]) -> LabelIds {
-        let mut labels = group_by_label(self.certain_scopes());
-        for (key @ (_, label), ids) in group_by_label(self.shown_scopes()) {
-            if let Entry::Vacant(entry) = labels.entry(key)
-                && !ids
-                    .keys()
-                    .any(|id| self.occurs_without_label(id, label, new_facts))
-            {
-                entry.insert(ids);
-            }
+/// The labels for which all stacks show the same id. `new_facts` are not in the claims yet.
+pub(super) fn find_label_ids(snapshot: &Snapshot, new_facts: &[Arc<StackFacts>]) -> LabelIds {
+    let mut labels = group_by_label(list_certain_scopes(snapshot));
+    for (key @ (_, label), ids) in group_by_label(list_shown_scopes(snapshot)) {
+        if let Entry::Vacant(entry) = labels.entry(key)
+            && !ids
+                .keys()
+                .any(|id| occurs_without_label(snapshot, id, label, new_facts))
+        {
+            entry.insert(ids);
         }
-        let ids = labels.into_iter().filter_map(|((provider, label), ids)| {
-            let id = ids.keys().next().filter(|_| ids.len() == 1)?;
-            Some(((provider.into(), label.clone()), Arc::clone(id)))
-        });
-        ids.collect()
     }
+    let ids = labels.into_iter().filter_map(|((provider, label), ids)| {
+        let id = ids.keys().next().filter(|_| ids.len() == 1)?;
+        Some(((provider.into(), label.clone()), Arc::clone(id)))
+    });
+    ids.collect()
+}
 
-    /// Whether only `import` blocks show the id of a label. An edit of any stack can then change it.
-    pub(super) fn has_imported_labels(&self) -> bool {
-        group_by_label(self.shown_scopes()).len() > group_by_label(self.certain_scopes()).len()
-    }
+/// Whether only `import` blocks show the id of a label. An edit of any stack can then change it.
+pub(super) fn has_imported_labels(snapshot: &Snapshot) -> bool {
+    group_by_label(list_shown_scopes(snapshot)).len()
+        > group_by_label(list_certain_scopes(snapshot)).len()
+}
 
-    /// Whether another setting, or a stack without this label, has the id of a scope. An import may
-    /// be copied from there, so it must not join the two scopes.
-    fn occurs_without_label(&self, id: &str, label: &str, new_facts: &[Arc<StackFacts>]) -> bool {
-        let lacks_label = |shown: &ShownScope| shown.setting.value.as_deref() != Some(label);
-        let shown = self.shown_scopes().filter(|(_, shown)| lacks_label(shown));
-        let mut ids = shown
-            .map(|(_, shown)| &*shown.id)
-            .chain(self.settings().all_scopes());
-        let new_facts = FxHashMap::from_iter(new_facts.iter().map(|facts| (facts.id, facts)));
-        let others = self
-            .stacks
-            .iter_lazy()
-            .filter(|it| !it.scopes.has_label(label));
-        let mut others = others.filter_map(|stack| match new_facts.get(&stack.id) {
-            Some(facts) => Some(Arc::clone(facts)),
-            None => self.claims.shared_facts(stack.id),
-        });
-        ids.any(|other| other.eq_ignore_ascii_case(id)) || others.any(|it| it.may_use_scope(id))
-    }
+/// Whether another setting, or a stack without this label, has the id of a scope. An import may
+/// be copied from there, so it must not join the two scopes.
+fn occurs_without_label(
+    snapshot: &Snapshot,
+    id: &str,
+    label: &str,
+    new_facts: &[Arc<StackFacts>],
+) -> bool {
+    let lacks_label = |shown: &ShownScope| shown.setting.value.as_deref() != Some(label);
+    let shown = list_shown_scopes(snapshot).filter(|(_, shown)| lacks_label(shown));
+    let mut ids = shown
+        .map(|(_, shown)| &*shown.id)
+        .chain(snapshot.settings().all_scopes());
+    let new_facts = FxHashMap::from_iter(new_facts.iter().map(|facts| (facts.id, facts)));
+    let others = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| !it.scopes.has_label(label));
+    let mut others = others.filter_map(|stack| match new_facts.get(&stack.id) {
+        Some(facts) => Some(Arc::clone(facts)),
+        None => snapshot.claims.shared_facts(stack.id),
+    });
+    ids.any(|other| other.eq_ignore_ascii_case(id)) || others.any(|it| it.may_use_scope(id))
+}
 
-    pub(crate) fn scope_contradictions(&self) -> Vec<ScopeContradiction<'_>> {
-        let labels = group_by_label(self.certain_scopes());
-        let contradictions = self.certain_scopes().filter_map(|(stack, shown)| {
-            let value = shown.setting.value.as_ref()?;
-            let other = match labels.get(&(shown.key.provider(), value)) {
-                Some(ids) => {
-                    let (id, other) = ids.iter().find(|(id, _)| ***id != shown.id)?;
-                    Some((*other, &***id))
-                }
-                None if value.eq_ignore_ascii_case(&shown.id) => return None,
-                None => None,
-            };
-            Some(ScopeContradiction {
-                stack,
-                shown,
-                other,
-            })
-        });
-        contradictions.collect()
-    }
-
-    /// All values of `scopes` in the settings.
-    pub(crate) fn set_scopes(&self) -> BTreeSet<&str> {
-        self.settings().all_scopes().collect()
-    }
-
-    /// The scopes that provider blocks and states show.
-    fn certain_scopes(&self) -> impl Iterator<Item = (StackId, &ShownScope)> {
-        self.shown_scopes().filter(|(_, shown)| !shown.is_imported)
-    }
-
-    fn shown_scopes(&self) -> impl Iterator<Item = (StackId, &ShownScope)> {
-        self.stacks.iter_lazy().flat_map(|stack| {
-            let scopes = stack.outline.shown_scopes.iter();
-            scopes.map(|shown| (stack.id, shown))
+pub(crate) fn find_scope_contradictions(snapshot: &Snapshot) -> Vec<ScopeContradiction<'_>> {
+    let labels = group_by_label(list_certain_scopes(snapshot));
+    let contradictions = list_certain_scopes(snapshot).filter_map(|(stack, shown)| {
+        let value = shown.setting.value.as_ref()?;
+        let other = match labels.get(&(shown.key.provider(), value)) {
+            Some(ids) => {
+                let (id, other) = ids.iter().find(|(id, _)| ***id != shown.id)?;
+                Some((*other, &***id))
+            }
+            None if value.eq_ignore_ascii_case(&shown.id) => return None,
+            None => None,
+        };
+        Some(ScopeContradiction {
+            stack,
+            shown,
+            other,
         })
-    }
+    });
+    contradictions.collect()
+}
+
+/// All values of `scopes` in the settings.
+pub(crate) fn list_set_scopes(snapshot: &Snapshot) -> BTreeSet<&str> {
+    snapshot.settings().all_scopes().collect()
+}
+
+/// The scopes that provider blocks and states show.
+fn list_certain_scopes(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ShownScope)> {
+    list_shown_scopes(snapshot).filter(|(_, shown)| !shown.is_imported)
+}
+
+fn list_shown_scopes(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ShownScope)> {
+    snapshot.stacks.iter_lazy().flat_map(|stack| {
+        let scopes = stack.outline.shown_scopes.iter();
+        scopes.map(|shown| (stack.id, shown))
+    })
 }
 
 fn group_by_label<'a>(scopes: impl Iterator<Item = (StackId, &'a ShownScope)>) -> ShownIds<'a> {

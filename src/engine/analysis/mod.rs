@@ -3,7 +3,6 @@
 
 mod abandoned_states;
 mod configuration_digest;
-mod configured_ids;
 mod conflicts;
 mod coverage;
 mod data_losses;
@@ -13,13 +12,11 @@ mod elsewhere;
 mod indexes;
 mod labels;
 mod module_nodes;
-mod needed_rows;
 mod order;
 mod outputs;
 mod overview;
 mod preview;
 mod revision;
-mod searches;
 mod skipped_files;
 mod snapshot;
 mod stack_cache;
@@ -31,20 +28,33 @@ mod units;
 mod unplanned;
 mod unread_paths;
 mod update;
-mod used_objects;
+mod uses;
 mod workspace_prefixes;
 
-pub(crate) use abandoned_states::{AbandonedState, StateContent};
-pub(crate) use coverage::{Coverage, Gap};
+pub(crate) use abandoned_states::{
+    AbandonedState, StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy,
+    is_state_written,
+};
+pub(crate) use conflicts::find_conflicts;
+pub(crate) use coverage::{
+    Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
+};
+pub(crate) use data_losses::find_data_losses;
 pub use diff::SnapshotDiff;
-pub(crate) use preview::Preview;
-pub(crate) use revision::{MergedStack, OlderSnapshot};
+pub(crate) use labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
+pub(crate) use order::find_order_conflicts;
+pub(crate) use outputs::{output_owners_digest, unstable_output_owners};
+pub(crate) use preview::{Preview, build_preview, is_widely_shared};
+pub(crate) use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
+pub(crate) use skipped_files::is_skipped;
 pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
-pub(crate) use stack_moves::{StackMove, UNFINISHED_MOVE};
-pub(crate) use state_gap::StateGap;
-
-pub(crate) use labels::ScopeContradiction;
-pub(crate) use tag_destination::TagDestination;
+pub(crate) use stack_moves::{StackMove, UNFINISHED_MOVE, declaration_locations};
+pub(crate) use state_gap::{StateGap, find_state_gap};
+pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_block};
 pub use update::{Analyzer, analyze};
 pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};
+pub(crate) use uses::{
+    find_configured_losses, find_configured_users, is_needed_by_others, known_configured_losses,
+    row_coverage,
+};

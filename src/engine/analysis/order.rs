@@ -10,126 +10,131 @@ use crate::engine::plan::argument_values;
 use crate::engine::plan::uses::bound_ids;
 use crate::identity::naming::id_segments;
 use crate::identity::{IdHash, find_ids};
-use crate::inputs::project::StackId;
 
 use super::Snapshot;
+use super::uses::{add_used_object, find_configured_users};
 
-impl Snapshot {
-    /// The conflicts whose only cause must be applied after the victims. All parties are in the
-    /// workspace, because nothing is known about the next applies of other repositories.
-    pub(crate) fn order_conflicts(&self) -> Vec<Conflict> {
-        let mut conflicts = self.claims.waiting_resources();
-        let removals = self.waiting_for_users();
-        let switches = Vec::from_iter(removals.iter().flat_map(|it| self.waiting_for_new_ids(it)));
-        conflicts.extend(removals.into_iter().chain(switches));
-        for stack in self.stacks.iter_lazy() {
-            let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
-            conflicts.extend(self.claims.waiting_for_outputs(stack.id, is_never_applied));
-            conflicts.extend(self.claims.waiting_for_objects(stack.id));
-        }
-        conflicts.retain(|conflict| self.is_wait_proven(conflict));
-        remove_repeated_rows(&mut conflicts);
-        self.add_waits_for_imports(&mut conflicts);
-        conflicts
-    }
-
-    /// A stack forgets an object only after its import, so that the object is always in a state.
-    fn add_waits_for_imports(&self, conflicts: &mut Vec<Conflict>) {
-        let mut waits =
-            DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
-        for found in self.stack_moves() {
-            let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
-            // The other order destroys nothing. So it wins if the new stack needs it, for example for
-            // a new output.
-            // A deleted stack has no apply that could wait.
-            if found.is_merge || has_path_connecting(&waits, to, from, None) {
-                continue;
-            }
-            let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
-                !object.is_destroyed && (object.has_import() || found.is_credible(object))
-            }));
-            forgotten.sort_by_key(|object| !object.is_irreplaceable());
-            if let Some(first) = forgotten.first() {
-                let reason = WaitReason::Import {
-                    count: forgotten.len(),
-                    is_pending: self.knows_all_rows(to),
-                };
-                conflicts.extend(Conflict::waiting(
-                    reason,
-                    found.old_row(first).into(),
-                    vec![to.into()],
-                ));
-                waits.add_edge(from, to, ());
-            }
-        }
-    }
-
-    /// The rows that lose an id which other stacks mention only until their own next apply.
-    fn waiting_for_users(&self) -> Vec<Conflict> {
-        let mut conflicts = Vec::new();
-        let mentioned = self.claims.losses().filter(|(owner, lost)| {
-            let mut users = (lost.ids.iter()).flat_map(|id| self.claims.mentions_of(*owner, *id));
-            users.next().is_some()
-        });
-        let owners = Vec::from_iter(mentioned.map(|(owner, _)| owner));
-        let keys = Vec::from_iter(owners.iter().map(|owner| self.claims.loss_key(*owner)));
-        let configured = self.find_configured_users(&keys);
-        for owner in owners {
-            self.add_used_object(owner, &configured, &mut conflicts);
-        }
-        conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
-        conflicts
-    }
-
-    /// The users that leave a removed object for one that does not exist yet. Applying them first
-    /// would only trade one missing object for another.
-    ///
-    /// An argument counts if it is the id, or if it is bound to the object. Other parts of a document,
-    /// such as a permission, can name a future object.
-    fn waiting_for_new_ids(&self, removal: &Conflict) -> impl Iterator<Item = Conflict> {
-        removal.victims.iter().filter_map(|victim| {
-            let (user, argument) = (victim.party.row()?, victim.part.as_ref()?);
-            let (stack, address) = (self.stack(user), self.planned_address(user));
-            let value = argument_values(stack, [address], argument).next()??;
-            let owner = removal.causing_row()?;
-            let hashes = bound_ids(&value, address, argument);
-            let ids = self.claims.facts(owner.stack).managed_ids().map(|it| it.id);
-            let bound_ids = ids.filter(|id| !hashes.is_empty() && has_hash(id, &hashes));
-            let removed_type = &self.address(owner).resource_type;
-            let creator = (value.as_text().into_iter().chain(bound_ids))
-                .find_map(|id| self.claims.find_creator(user.stack, id, removed_type))?;
-            Conflict::waiting(WaitReason::NewId, user.into(), vec![creator.into()])
-        })
-    }
-
-    /// Whether the states prove that the cause must wait. Without a whole state, each resource looks
-    /// new. Equal ids in two realms are two objects.
-    fn is_wait_proven(&self, conflict: &Conflict) -> bool {
-        let (cause, victim) = (
-            conflict.causes[0].stack,
-            conflict.victims.first().party.stack,
+/// The conflicts whose only cause must be applied after the victims. All parties are in the
+/// workspace, because nothing is known about the next applies of other repositories.
+pub(crate) fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
+    let mut conflicts = snapshot.claims.waiting_resources();
+    let removals = waiting_for_users(snapshot);
+    let switches = Vec::from_iter(
+        removals
+            .iter()
+            .flat_map(|it| waiting_for_new_ids(snapshot, it)),
+    );
+    conflicts.extend(removals.into_iter().chain(switches));
+    for stack in snapshot.stacks.iter_lazy() {
+        let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
+        conflicts.extend(
+            snapshot
+                .claims
+                .waiting_for_outputs(stack.id, is_never_applied),
         );
-        let realms = |stack| &self.stacks.lazy(stack).outline.realms;
-        match &conflict.subject {
-            ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
-            ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
-                let mut moves = self.stack_moves().iter();
-                self.knows_all_rows(cause)
-                    || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
-            }
-            ConflictSubject::Order(WaitReason::NewObject(read)) => {
-                let (own, other) = (realms(cause), realms(victim));
-                self.knows_all_rows(victim)
-                    && (read.previous.is_some() || own == other || !own.is_disjoint(other))
-            }
-            ConflictSubject::Order(WaitReason::NewId) => self.knows_all_rows(victim),
-            _ => true,
+        conflicts.extend(snapshot.claims.waiting_for_objects(stack.id));
+    }
+    conflicts.retain(|conflict| is_wait_proven(snapshot, conflict));
+    remove_repeated_rows(&mut conflicts);
+    add_waits_for_imports(snapshot, &mut conflicts);
+    conflicts
+}
+
+/// A stack forgets an object only after its import, so that the object is always in a state.
+fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
+    let mut waits =
+        DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
+    for found in snapshot.stack_moves() {
+        let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
+        // The other order destroys nothing. So it wins if the new stack needs it, for example for
+        // a new output.
+        // A deleted stack has no apply that could wait.
+        if found.is_merge || has_path_connecting(&waits, to, from, None) {
+            continue;
+        }
+        let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
+            !object.is_destroyed && (object.has_import() || found.is_credible(object))
+        }));
+        forgotten.sort_by_key(|object| !object.is_irreplaceable());
+        if let Some(first) = forgotten.first() {
+            let reason = WaitReason::Import {
+                count: forgotten.len(),
+                is_pending: snapshot.knows_all_rows(to),
+            };
+            conflicts.extend(Conflict::waiting(
+                reason,
+                found.old_row(first).into(),
+                vec![to.into()],
+            ));
+            waits.add_edge(from, to, ());
         }
     }
+}
 
-    /// Whether a resource without a row certainly is not applied yet.
-    pub(crate) fn knows_all_rows(&self, stack: StackId) -> bool {
-        self.stacks.lazy(stack).knows_all_rows()
+/// The rows that lose an id which other stacks mention only until their own next apply.
+fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
+    let mut conflicts = Vec::new();
+    let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
+        let mut users = (lost.ids.iter()).flat_map(|id| snapshot.claims.mentions_of(*owner, *id));
+        users.next().is_some()
+    });
+    let owners = Vec::from_iter(mentioned.map(|(owner, _)| owner));
+    let keys = Vec::from_iter(owners.iter().map(|owner| snapshot.claims.loss_key(*owner)));
+    let configured = find_configured_users(snapshot, &keys);
+    for owner in owners {
+        add_used_object(snapshot, owner, &configured, &mut conflicts);
+    }
+    conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
+    conflicts
+}
+
+/// The users that leave a removed object for one that does not exist yet. Applying them first
+/// would only trade one missing object for another.
+///
+/// An argument counts if it is the id, or if it is bound to the object. Other parts of a document,
+/// such as a permission, can name a future object.
+fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator<Item = Conflict> {
+    removal.victims.iter().filter_map(|victim| {
+        let (user, argument) = (victim.party.row()?, victim.part.as_ref()?);
+        let (stack, address) = (snapshot.stack(user), snapshot.planned_address(user));
+        let value = argument_values(stack, [address], argument).next()??;
+        let owner = removal.causing_row()?;
+        let hashes = bound_ids(&value, address, argument);
+        let ids = snapshot
+            .claims
+            .facts(owner.stack)
+            .managed_ids()
+            .map(|it| it.id);
+        let bound_ids = ids.filter(|id| !hashes.is_empty() && has_hash(id, &hashes));
+        let removed_type = &snapshot.address(owner).resource_type;
+        let creator = (value.as_text().into_iter().chain(bound_ids))
+            .find_map(|id| snapshot.claims.find_creator(user.stack, id, removed_type))?;
+        Conflict::waiting(WaitReason::NewId, user.into(), vec![creator.into()])
+    })
+}
+
+/// Whether the states prove that the cause must wait. Without a whole state, each resource looks
+/// new. Equal ids in two realms are two objects.
+fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    let (cause, victim) = (
+        conflict.causes[0].stack,
+        conflict.victims.first().party.stack,
+    );
+    let realms = |stack| &snapshot.stacks.lazy(stack).outline.realms;
+    match &conflict.subject {
+        ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
+        ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
+            let mut moves = snapshot.stack_moves().iter();
+            snapshot.knows_all_rows(cause)
+                || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
+        }
+        ConflictSubject::Order(WaitReason::NewObject(read)) => {
+            let (own, other) = (realms(cause), realms(victim));
+            snapshot.knows_all_rows(victim)
+                && (read.previous.is_some() || own == other || !own.is_disjoint(other))
+        }
+        ConflictSubject::Order(WaitReason::NewId) => snapshot.knows_all_rows(victim),
+        _ => true,
     }
 }
 

@@ -8,6 +8,7 @@ use rustc_hash::FxHashSet;
 use crate::identity::Realm;
 use crate::inputs::project::StackId;
 
+use super::stack_moves::find_stack_moves;
 use super::{Snapshot, StackMove};
 
 /// Each update of a snapshot starts with an empty one.
@@ -21,7 +22,7 @@ pub(super) struct Overview {
 impl Snapshot {
     /// The objects that go from one stack to another, sorted by the old and the new stack.
     pub(crate) fn stack_moves(&self) -> &[StackMove] {
-        (self.overview.stack_moves).get_or_init(|| self.find_stack_moves())
+        (self.overview.stack_moves).get_or_init(|| find_stack_moves(self))
     }
 
     /// The number of stacks for each realm that is used after the next apply.

@@ -21,42 +21,46 @@ pub(crate) struct Preview {
     pub(crate) stack: StackId,
 }
 
-impl Snapshot {
-    /// Whether an edit of a file needs a preview, because many stacks use the file.
-    pub(crate) fn is_widely_shared(&self, path: &Path) -> bool {
-        self.files.get(path).is_some_and(|file| {
-            let mut stacks = self.nodes_of_file(file).chunk_by(|a, b| a.stack == b.stack);
-            stacks.nth(MIN_STACKS - 1).is_some()
-        })
-    }
+/// Whether an edit of a file needs a preview, because many stacks use the file.
+pub(crate) fn is_widely_shared(snapshot: &Snapshot, path: &Path) -> bool {
+    snapshot.files.get(path).is_some_and(|file| {
+        let mut stacks = snapshot
+            .nodes_of_file(file)
+            .chunk_by(|a, b| a.stack == b.stack);
+        stacks.nth(MIN_STACKS - 1).is_some()
+    })
+}
 
-    /// `None` if the edit adds or removes a call of a module, which needs another tree.
-    pub(crate) fn preview(&self, path: &Path, source: &Source) -> Option<Preview> {
-        let old_file = self.files.get(path)?;
-        let file = Arc::new(old_file.edited(source.clone()));
-        let node @ ModuleNodeRef { stack: id, .. } = *self.nodes_of_file(old_file).first()?;
-        let old_module = &self.module_node(node).module;
-        let module = Arc::new(old_module.with_file(&file));
-        if !module.calls.names().eq(old_module.calls.names()) {
-            return None;
-        }
-        let before = self.stacks.lazy(id);
-        let mut input = StackInput::clone(before);
-        input.tree = Some(Arc::new(before.tree.as_ref()?.with_module(&module)));
-        let stack = plan_stack(input, &self.registry, before.if_planned().map(|it| &**it));
-        let facts = Arc::new(StackFacts::new(&stack));
-        let stack = LazyStack::planned(stack, &self.registry, None);
-
-        let mut snapshot = self.clone();
-        snapshot.files.insert(file.path.clone(), file.clone());
-        snapshot.stacks = self.stacks.with_versions([stack.into()]);
-        snapshot.elsewhere = None;
-        snapshot.update_indexes(&self.stacks, vec![facts]);
-        Some(Preview {
-            snapshot,
-            path: file.path.clone(),
-            change: TextChange::new(old_file.source().text(), source.text()),
-            stack: id,
-        })
+/// `None` if the edit adds or removes a call of a module, which needs another tree.
+pub(crate) fn build_preview(snapshot: &Snapshot, path: &Path, source: &Source) -> Option<Preview> {
+    let old_file = snapshot.files.get(path)?;
+    let file = Arc::new(old_file.edited(source.clone()));
+    let node @ ModuleNodeRef { stack: id, .. } = *snapshot.nodes_of_file(old_file).first()?;
+    let old_module = &snapshot.module_node(node).module;
+    let module = Arc::new(old_module.with_file(&file));
+    if !module.calls.names().eq(old_module.calls.names()) {
+        return None;
     }
+    let before = snapshot.stacks.lazy(id);
+    let mut input = StackInput::clone(before);
+    input.tree = Some(Arc::new(before.tree.as_ref()?.with_module(&module)));
+    let stack = plan_stack(
+        input,
+        &snapshot.registry,
+        before.if_planned().map(|it| &**it),
+    );
+    let facts = Arc::new(StackFacts::new(&stack));
+    let stack = LazyStack::planned(stack, &snapshot.registry, None);
+
+    let mut copy = snapshot.clone();
+    copy.files.insert(file.path.clone(), file.clone());
+    copy.stacks = snapshot.stacks.with_versions([stack.into()]);
+    copy.elsewhere = None;
+    copy.update_indexes(&snapshot.stacks, vec![facts]);
+    Some(Preview {
+        snapshot: copy,
+        path: file.path.clone(),
+        change: TextChange::new(old_file.source().text(), source.text()),
+        stack: id,
+    })
 }

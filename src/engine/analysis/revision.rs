@@ -25,6 +25,7 @@ use crate::engine::plan::{LazyStack, PendingImport};
 use crate::identity::Address;
 use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 
+use super::outputs::{find_reviewed_reads, review_reads};
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
@@ -33,7 +34,7 @@ use orphans::{OrphanedRead, find_orphaned_reads};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
-pub(crate) use merges::MergedStack;
+pub(crate) use merges::{MergedStack, find_merged_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
 pub(crate) struct Revision {
@@ -78,8 +79,8 @@ impl Analyzer {
         workspace.use_overlay(overlay);
         let (mut snapshot, mut diff) = self.clone().update(workspace);
         let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
-        let reads = current.find_reviewed_reads(revision.edited.keys().copied());
-        snapshot.review_reads(reads.into(), &mut diff);
+        let reads = find_reviewed_reads(&current, revision.edited.keys().copied());
+        review_reads(&mut snapshot, reads.into(), &mut diff);
         OlderSnapshot {
             snapshot,
             diff,
@@ -99,7 +100,11 @@ impl Analyzer {
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
         snapshot.overview = Arc::default();
-        snapshot.review_reads(older.snapshot.outputs.reviewed.clone(), &mut diff);
+        review_reads(
+            &mut snapshot,
+            older.snapshot.outputs.reviewed.clone(),
+            &mut diff,
+        );
         // The harm of a loss depends on the revision.
         let losses = snapshot.claims.losses();
         diff.shared

@@ -9,37 +9,35 @@ use crate::inputs::config::Module;
 
 use super::Snapshot;
 
-impl Snapshot {
-    /// Whether stacks use the module of a file, but none of them reads the file.
-    pub(crate) fn is_skipped(&self, path: &Path) -> bool {
-        self.skipped_files.contains(path)
-    }
+/// Whether stacks use the module of a file, but none of them reads the file.
+pub(crate) fn is_skipped(snapshot: &Snapshot, path: &Path) -> bool {
+    snapshot.skipped_files.contains(path)
+}
 
-    pub(super) fn find_skipped_files<'a>(
-        &self,
-        modules: impl Iterator<Item = &'a Arc<Module>>,
-    ) -> BTreeSet<Arc<Path>> {
-        let mut skipped = BTreeSet::new();
-        for module in modules {
-            let Some(for_terraform) = &module.without_tofu_files else {
-                continue;
-            };
-            let nodes = self.nodes_of_directory(&module.directory);
-            // Either tool may call a module that no stack here uses.
-            if nodes.is_empty() {
-                continue;
-            }
-            let files = module.files.iter().chain(&for_terraform.files);
-            skipped.extend(files.map(|file| file.path.clone()));
-            for file in nodes
-                .iter()
-                .flat_map(|it| &self.module_node(*it).module.files)
-            {
-                skipped.remove(&file.path);
-            }
+pub(super) fn find_skipped_files<'a>(
+    snapshot: &Snapshot,
+    modules: impl Iterator<Item = &'a Arc<Module>>,
+) -> BTreeSet<Arc<Path>> {
+    let mut skipped = BTreeSet::new();
+    for module in modules {
+        let Some(for_terraform) = &module.without_tofu_files else {
+            continue;
+        };
+        let nodes = snapshot.nodes_of_directory(&module.directory);
+        // Either tool may call a module that no stack here uses.
+        if nodes.is_empty() {
+            continue;
         }
-        skipped
+        let files = module.files.iter().chain(&for_terraform.files);
+        skipped.extend(files.map(|file| file.path.clone()));
+        for file in nodes
+            .iter()
+            .flat_map(|it| &snapshot.module_node(*it).module.files)
+        {
+            skipped.remove(&file.path);
+        }
     }
+    skipped
 }
 
 #[cfg(test)]

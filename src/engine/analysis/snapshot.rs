@@ -35,7 +35,9 @@ use super::elsewhere::Elsewhere;
 use super::outputs::SharedOutputs;
 use super::overview::Overview;
 use super::revision::Revision;
+use super::skipped_files::is_skipped;
 use super::units::UnitIndex;
+use super::unplanned::{unplanned_address, unplanned_location};
 
 /// Cheap to clone. Paths are slow to compare, so it has no order.
 pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
@@ -93,7 +95,7 @@ impl Snapshot {
     /// The other files of `provider_files`.
     pub(crate) fn unreadable_provider_files(&self) -> impl Iterator<Item = &Path> {
         let paths = self.sources.provider_files.iter().map(|it| &**it);
-        paths.filter(|path| self.file(path).is_none() && !self.is_skipped(path))
+        paths.filter(|path| self.file(path).is_none() && !is_skipped(self, path))
     }
 
     /// The patterns of `provider_files` that match no file.
@@ -449,7 +451,7 @@ impl Snapshot {
     }
 
     pub fn address(&self, row: RowRef) -> &Address {
-        let unplanned = self.unplanned_address(row);
+        let unplanned = unplanned_address(self, row);
         unplanned.unwrap_or_else(|| self.stack(row).address(row.row))
     }
 
@@ -484,6 +486,11 @@ impl Snapshot {
         declared_config(stack, &self.registry, address)
     }
 
+    /// Whether a resource without a row certainly is not applied yet.
+    pub(crate) fn knows_all_rows(&self, stack: StackId) -> bool {
+        self.stacks.lazy(stack).knows_all_rows()
+    }
+
     /// Whether two stacks have the same state.
     pub(crate) fn is_same_state(&self, a: StackId, b: StackId) -> bool {
         self.claims
@@ -515,7 +522,7 @@ impl Snapshot {
     /// user cannot edit, it is the nearest editable `module` call. Without a block, it is the
     /// `removed` or `import` block of the row, or the source of a unit whose blocks are unknown.
     pub fn location(&self, row: RowRef) -> Option<Location> {
-        if let Some(location) = self.unplanned_location(row) {
+        if let Some(location) = unplanned_location(self, row) {
             return Some(location);
         }
         let stack = self.stack(row);

@@ -39,131 +39,128 @@ struct StateWriter<'a> {
     digest: OnceCell<ConfigurationDigest>,
 }
 
-impl Snapshot {
-    /// The conflicts between the writers of a state: within the workspace, then with other
-    /// repositories.
-    pub(super) fn state_conflicts(&self, address: &StateAddress) -> Vec<Conflict> {
-        let mut conflicts = self.compare_owners(address);
-        for (other, published) in self.writers_elsewhere(address) {
-            let owners = self.claims.states.owners(address).iter();
-            let owners = owners.map(|id| &self.stacks[*id]).filter(|stack| {
-                self.is_applied_as_written(stack)
-                    && !stack.may_have_partial_backend()
-                    && StateWriter::new(stack).writes(address)
-            });
-            conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it, other, published)));
-        }
-        conflicts
+/// The conflicts between the writers of a state: within the workspace, then with other
+/// repositories.
+pub(super) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
+    let mut conflicts = compare_owners(snapshot, address);
+    for (other, published) in snapshot.writers_elsewhere(address) {
+        let owners = snapshot.claims.states.owners(address).iter();
+        let owners = owners.map(|id| &snapshot.stacks[*id]).filter(|stack| {
+            is_applied_as_written(snapshot, stack)
+                && !stack.may_have_partial_backend()
+                && StateWriter::new(stack).writes(address)
+        });
+        conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it, other, published)));
     }
+    conflicts
+}
 
-    /// Sorted by cause, and then the worst first.
-    fn compare_owners(&self, address: &StateAddress) -> Vec<Conflict> {
-        let owners = self.claims.states.owners(address);
-        if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
-            return Vec::new();
-        }
-        let stacks = owners.iter().map(|id| &self.stacks[*id]);
-        let writers = stacks.filter(|stack| self.is_applied_as_written(stack));
-        let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
-        if writers.len() > MAX_CONFLICTING_WRITERS {
-            // The newest copies of the state prove the most harm.
-            writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
-        }
-        let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
-        let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
-        let mut conflicting = 0;
-        for (position, first) in writers.iter().enumerate() {
-            let mut conflicts_with_all = true;
-            for second in &writers[position + 1..] {
-                let Some([by_first, by_second]) =
-                    self.compare_writers(address, &prefixes, first, second)
-                else {
-                    conflicts_with_all = false;
-                    continue;
-                };
-                let (a, b) = (first.stack.id, second.stack.id);
-                losses.entry(a).or_default().insert(b, by_first);
-                losses.entry(b).or_default().insert(a, by_second);
-            }
-            conflicting += usize::from(conflicts_with_all);
-            if conflicting == MAX_CONFLICTING_WRITERS {
-                break;
-            }
-        }
-        let conflicts = losses
-            .iter()
-            .flat_map(|(stack, it)| conflicts_of(*stack, it));
-        conflicts.collect()
+/// Sorted by cause, and then the worst first.
+fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
+    let owners = snapshot.claims.states.owners(address);
+    if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
+        return Vec::new();
     }
-
-    /// Whether a stack is more than a template, a folder of shared files or a called module.
-    fn is_applied_as_written(&self, stack: &Stack) -> bool {
-        if let Some(unit) = &stack.unit {
-            // The address of a remote module stands for its blocks.
-            let is_known = matches!(
-                unit.gap,
-                None | Some(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
-            );
-            return is_known && !unit.is_excluded && !stack.is_template();
-        }
-        stack.module().is_some_and(|module| {
-            let mut nodes = self.nodes_of_directory(&module.directory).iter();
-            RootEvidence::new(module).has_resources
-                && !stack.completeness.files.is_partial()
-                && !stack.is_template()
-                && nodes.all(|node| self.module_node(*node).caller.is_none())
-        })
+    let stacks = owners.iter().map(|id| &snapshot.stacks[*id]);
+    let writers = stacks.filter(|stack| is_applied_as_written(snapshot, stack));
+    let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
+    if writers.len() > MAX_CONFLICTING_WRITERS {
+        // The newest copies of the state prove the most harm.
+        writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
     }
+    let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
+    let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
+    let mut conflicting = 0;
+    for (position, first) in writers.iter().enumerate() {
+        let mut conflicts_with_all = true;
+        for second in &writers[position + 1..] {
+            let Some([by_first, by_second]) =
+                compare_writers(snapshot, address, &prefixes, first, second)
+            else {
+                conflicts_with_all = false;
+                continue;
+            };
+            let (a, b) = (first.stack.id, second.stack.id);
+            losses.entry(a).or_default().insert(b, by_first);
+            losses.entry(b).or_default().insert(a, by_second);
+        }
+        conflicting += usize::from(conflicts_with_all);
+        if conflicting == MAX_CONFLICTING_WRITERS {
+            break;
+        }
+    }
+    let conflicts = losses
+        .iter()
+        .flat_map(|(stack, it)| conflicts_of(*stack, it));
+    conflicts.collect()
+}
 
-    /// The resources of the other stack that each destroys. `None` if the two have no conflict.
-    fn compare_writers(
-        &self,
-        address: &StateAddress,
-        prefixes: &CopiedPrefixes,
-        first: &StateWriter,
-        second: &StateWriter,
-    ) -> Option<[Vec<Address>; 2]> {
-        let stacks = [first.stack, second.stack];
-        let [own, other] = stacks.map(|stack| &self.claims.facts(stack.id).state);
-        let is_one_state = matches!(
-            own.compare(other),
-            SameState::Same | SameState::MayBeSame(SameStateReason::Address)
+/// Whether a stack is more than a template, a folder of shared files or a called module.
+fn is_applied_as_written(snapshot: &Snapshot, stack: &Stack) -> bool {
+    if let Some(unit) = &stack.unit {
+        // The address of a remote module stands for its blocks.
+        let is_known = matches!(
+            unit.gap,
+            None | Some(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
         );
-        if !is_one_state || first.stack.directory == second.stack.directory {
-            return None;
-        }
-        let mut shared = first.addresses(second).to_vec();
-        shared.retain(|it| second.addresses(first).contains(it));
-        // Workflows that select different workspaces for both keep the states apart.
-        let may_meet = [first, second]
-            .iter()
-            .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
-        let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
-        if shared.is_empty() && !has_copied_prefix || first.checkout.is_version_of(&second.checkout)
-        {
-            return None;
-        }
-        // The known states belong to `address`, not to another selected workspace.
-        let newest = stacks.into_iter().max_by_key(|it| state_version(it));
-        let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
-        let planned = newest.map(|newest| stacks.map(|it| self.plan_with_state_of(it, newest)));
-        let destroyed = planned.map(|[a, b]| [find_destroyed(&a, &b), find_destroyed(&b, &a)]);
-        let destroyed = destroyed.unwrap_or_default();
-        let destroys = destroyed.iter().any(|it| !it.is_empty());
-        (destroys || first.digest().differs_from(second.digest())).then_some(destroyed)
+        return is_known && !unit.is_excluded && !stack.is_template();
     }
+    stack.module().is_some_and(|module| {
+        let mut nodes = snapshot.nodes_of_directory(&module.directory).iter();
+        RootEvidence::new(module).has_resources
+            && !stack.completeness.files.is_partial()
+            && !stack.is_template()
+            && nodes.all(|node| snapshot.module_node(*node).caller.is_none())
+    })
+}
 
-    /// The stack after it has loaded the shared state.
-    fn plan_with_state_of(&self, stack: &Arc<Stack>, newest: &Stack) -> Arc<Stack> {
-        if state_version(stack) == state_version(newest) {
-            return stack.clone();
-        }
-        let mut input = stack.input.clone();
-        Arc::make_mut(&mut input.definition)
-            .state
-            .clone_from(&newest.state);
-        Arc::new(plan_stack(input, &self.registry, None))
+/// The resources of the other stack that each destroys. `None` if the two have no conflict.
+fn compare_writers(
+    snapshot: &Snapshot,
+    address: &StateAddress,
+    prefixes: &CopiedPrefixes,
+    first: &StateWriter,
+    second: &StateWriter,
+) -> Option<[Vec<Address>; 2]> {
+    let stacks = [first.stack, second.stack];
+    let [own, other] = stacks.map(|stack| &snapshot.claims.facts(stack.id).state);
+    let is_one_state = matches!(
+        own.compare(other),
+        SameState::Same | SameState::MayBeSame(SameStateReason::Address)
+    );
+    if !is_one_state || first.stack.directory == second.stack.directory {
+        return None;
     }
+    let mut shared = first.addresses(second).to_vec();
+    shared.retain(|it| second.addresses(first).contains(it));
+    // Workflows that select different workspaces for both keep the states apart.
+    let may_meet = [first, second]
+        .iter()
+        .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
+    let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
+    if shared.is_empty() && !has_copied_prefix || first.checkout.is_version_of(&second.checkout) {
+        return None;
+    }
+    // The known states belong to `address`, not to another selected workspace.
+    let newest = stacks.into_iter().max_by_key(|it| state_version(it));
+    let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
+    let planned = newest.map(|newest| stacks.map(|it| plan_with_state_of(snapshot, it, newest)));
+    let destroyed = planned.map(|[a, b]| [find_destroyed(&a, &b), find_destroyed(&b, &a)]);
+    let destroyed = destroyed.unwrap_or_default();
+    let destroys = destroyed.iter().any(|it| !it.is_empty());
+    (destroys || first.digest().differs_from(second.digest())).then_some(destroyed)
+}
+
+/// The stack after it has loaded the shared state.
+fn plan_with_state_of(snapshot: &Snapshot, stack: &Arc<Stack>, newest: &Stack) -> Arc<Stack> {
+    if state_version(stack) == state_version(newest) {
+        return stack.clone();
+    }
+    let mut input = stack.input.clone();
+    Arc::make_mut(&mut input.definition)
+        .state
+        .clone_from(&newest.state);
+    Arc::new(plan_stack(input, &snapshot.registry, None))
 }
 
 impl<'a> StateWriter<'a> {

@@ -58,59 +58,57 @@ impl StateGap {
     }
 }
 
-impl Snapshot {
-    /// `None` if the stack has a current state, or needs none: it was never applied, or it stands
-    /// for a Terraform workspace that cannot exist.
-    pub(crate) fn state_gap(
-        &self,
-        stack: &LazyStack,
-        settings: &StateSettings,
-        now: SystemTime,
-    ) -> Option<StateGap> {
-        if let Some(plan) = &stack.rejected_plan {
-            return Some(StateGap::UnfittingPlan(plan.misfit.clone()));
-        }
-        match &stack.state {
-            None if self.is_replaced_by_workspaces(stack) => return None,
-            None if !stack.unreadable.is_empty() => return Some(StateGap::Unreadable),
-            None if !stack.is_never_applied() => {
-                let address = stack.former_address().map(Box::from);
-                return Some(address.map_or(StateGap::Missing, StateGap::OtherAddress));
-            }
-            Some(state) if stack.has_left_over_state() => {
-                return Some(StateGap::LeftOver(self.relative(&state.path)));
-            }
-            _ if stack.has_outdated_copy() => return Some(StateGap::Outdated),
-            Some(state) if state.file.malformed_rows > 0 => {
-                return Some(StateGap::PartlyUnreadable);
-            }
-            Some(state) if state.file.lacks_required_facts() => {
-                return Some(StateGap::OlderRelease);
-            }
-            _ => {}
-        }
-        let max_days = settings.is_old(stack, now)?;
-        Some(StateGap::Old { max_days })
+/// `None` if the stack has a current state, or needs none: it was never applied, or it stands
+/// for a Terraform workspace that cannot exist.
+pub(crate) fn find_state_gap(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Option<StateGap> {
+    if let Some(plan) = &stack.rejected_plan {
+        return Some(StateGap::UnfittingPlan(plan.misfit.clone()));
     }
+    match &stack.state {
+        None if is_replaced_by_workspaces(snapshot, stack) => return None,
+        None if !stack.unreadable.is_empty() => return Some(StateGap::Unreadable),
+        None if !stack.is_never_applied() => {
+            let address = stack.former_address().map(Box::from);
+            return Some(address.map_or(StateGap::Missing, StateGap::OtherAddress));
+        }
+        Some(state) if stack.has_left_over_state() => {
+            return Some(StateGap::LeftOver(snapshot.relative(&state.path)));
+        }
+        _ if stack.has_outdated_copy() => return Some(StateGap::Outdated),
+        Some(state) if state.file.malformed_rows > 0 => {
+            return Some(StateGap::PartlyUnreadable);
+        }
+        Some(state) if state.file.lacks_required_facts() => {
+            return Some(StateGap::OlderRelease);
+        }
+        _ => {}
+    }
+    let max_days = settings.is_old(stack, now)?;
+    Some(StateGap::Old { max_days })
+}
 
-    /// Whether the directory has no state in `default`, and one of its other workspaces is stored.
-    fn is_replaced_by_workspaces(&self, stack: &LazyStack) -> bool {
-        let others = self.stacks.iter_lazy();
-        let mut siblings = others.filter(|it| it.directory == stack.directory);
-        if stack.is_missing_default() {
-            return siblings.any(|it| it.state.is_some() || it.is_never_applied());
-        }
-        // A tool such as Atmos generates a backend for each environment, and the user imports these.
-        stack.origin.suffix().is_none()
-            && stack.backend.is_none()
-            && stack.unit.is_none()
-            && stack.unreadable.is_empty()
-            && stack.has_siblings()
-            && siblings.any(|it| {
-                it.local_state()
-                    .is_some_and(|state| state.file.cached_at.is_some())
-            })
-            && (self.settings().stack.named_environments(&stack.name))
-                .all(|name| self.stack_id(name).is_some())
+/// Whether the directory has no state in `default`, and one of its other workspaces is stored.
+fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    let others = snapshot.stacks.iter_lazy();
+    let mut siblings = others.filter(|it| it.directory == stack.directory);
+    if stack.is_missing_default() {
+        return siblings.any(|it| it.state.is_some() || it.is_never_applied());
     }
+    // A tool such as Atmos generates a backend for each environment, and the user imports these.
+    stack.origin.suffix().is_none()
+        && stack.backend.is_none()
+        && stack.unit.is_none()
+        && stack.unreadable.is_empty()
+        && stack.has_siblings()
+        && siblings.any(|it| {
+            it.local_state()
+                .is_some_and(|state| state.file.cached_at.is_some())
+        })
+        && (snapshot.settings().stack.named_environments(&stack.name))
+            .all(|name| snapshot.stack_id(name).is_some())
 }

@@ -7,27 +7,25 @@ use crate::language::eval::Location;
 
 use super::Snapshot;
 
-impl Snapshot {
-    /// `None` for a row that is not recorded, and if its stack is planned already.
-    pub(super) fn unplanned_address(&self, row: RowRef) -> Option<&Address> {
-        let stack = self.stacks.lazy(row.stack);
-        let unplanned = stack.if_planned().is_none().then_some(stack)?;
-        let record = unplanned.state.as_ref()?.file.rows.get(row.row.index())?;
-        Some(&record.row.address)
-    }
+/// `None` for a row that is not recorded, and if its stack is planned already.
+pub(super) fn unplanned_address(snapshot: &Snapshot, row: RowRef) -> Option<&Address> {
+    let stack = snapshot.stacks.lazy(row.stack);
+    let unplanned = stack.if_planned().is_none().then_some(stack)?;
+    let record = unplanned.state.as_ref()?.file.rows.get(row.row.index())?;
+    Some(&record.row.address)
+}
 
-    /// The result of [`Self::location`], if the address alone decides it.
-    pub(super) fn unplanned_location(&self, row: RowRef) -> Option<Location> {
-        let address = self.unplanned_address(row)?;
-        let tree = self.stacks.lazy(row.stack).tree.as_ref()?;
-        let node = tree.find(&address.module)?;
-        // A `moved` block may give the row another block.
-        if (tree.with_callers(node)).any(|it| !it.module.refactorings.is_empty()) {
-            return None;
-        }
-        let module = &tree.nodes()[node].module;
-        let block = module.resource(address.mode, &address.resource_type, &address.name)?;
-        let location = tree.editable_location(node, block.base().header_location())?;
-        Some(self.written_location(location))
+/// The result of [`location`], if the address alone decides it.
+pub(super) fn unplanned_location(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
+    let address = unplanned_address(snapshot, row)?;
+    let tree = snapshot.stacks.lazy(row.stack).tree.as_ref()?;
+    let node = tree.find(&address.module)?;
+    // A `moved` block may give the row another block.
+    if (tree.with_callers(node)).any(|it| !it.module.refactorings.is_empty()) {
+        return None;
     }
+    let module = &tree.nodes()[node].module;
+    let block = module.resource(address.mode, &address.resource_type, &address.name)?;
+    let location = tree.editable_location(node, block.base().header_location())?;
+    Some(snapshot.written_location(location))
 }

@@ -26,6 +26,7 @@ use crate::inputs::project::{PendingChanges, StackId, Workspace, discover, is_mo
 use crate::inputs::settings::LabelIds;
 
 use super::diff::SnapshotDiff;
+use super::skipped_files::find_skipped_files;
 use super::snapshot::Snapshot;
 use super::units::UnitIndex;
 
@@ -316,7 +317,7 @@ impl AnalysisCache {
             return;
         }
         self.has_tofu_files = true;
-        let skipped = self.snapshot.find_skipped_files(self.modules.values());
+        let skipped = find_skipped_files(&self.snapshot, self.modules.values());
         diff.files.extend(
             skipped
                 .symmetric_difference(&self.snapshot.skipped_files)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, unstable_output_owners};
 use crate::engine::claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
     Victims, WeakUse,
@@ -98,7 +98,7 @@ impl Finding {
             return self;
         }
         let describe = |party: RowOrStack| {
-            let owners = snapshot.unstable_output_owners(party.row()?);
+            let owners = unstable_output_owners(snapshot, party.row()?);
             (!owners.is_empty()).then(|| {
                 let (reader, owners) = (party.stack, join_briefly(owners.len(), &owners));
                 format!("{reader} takes a value from an output, which the next apply of {owners} may change")

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, output_owners_digest};
 use crate::engine::claims::{Conflict, Harm, SharedKey};
 use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::Settings;
@@ -66,7 +66,7 @@ impl<'a> FindingCache<'a> {
                 .module()
                 .map(|it| snapshot.nodes_of_directory(&it.directory).len());
             let broken = Vec::from_iter(snapshot.claims.broken_reads_of(stack.id));
-            let inputs = stack.digest.zip(snapshot.output_owners_digest(stack.id));
+            let inputs = stack.digest.zip(output_owners_digest(snapshot, stack.id));
             let digest = inputs.zip(parts).map(|it| {
                 Digest::new((it, callers, broken, snapshot.claims.is_searched(stack.id)))
             });

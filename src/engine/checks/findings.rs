@@ -9,13 +9,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rayon::prelude::*;
-
 use rustc_hash::FxHashSet;
 
 use crate::base::files::file_name;
 use crate::base::text::TextChange;
 use crate::engine::analysis::{
-    MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE,
+    MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
+    find_configured_users, find_conflicts, is_skipped, known_configured_losses,
 };
 use crate::engine::claims::{ClaimIndex, SharedKey};
 use crate::inputs::config::is_test_file;
@@ -86,9 +86,9 @@ impl Findings {
         let mut findings = Self::empty(snapshot, &Settings::default(), false);
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
-        let users = snapshot.find_configured_users(&keys);
+        let users = find_configured_users(snapshot, &keys);
         keys.retain(|key| {
-            let conflicts = snapshot.conflicts(key, &users);
+            let conflicts = find_conflicts(snapshot, key, &users);
             conflicts.iter().any(|it| !it.is_mutual())
         });
         findings.check_shared(snapshot, Vec::from_iter(keys), None);
@@ -162,7 +162,7 @@ impl Findings {
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
             self.pending_keys.extend(diff.shared.clone());
             self.pending_keys
-                .extend(self.snapshot.known_configured_losses(&diff.stacks));
+                .extend(known_configured_losses(&self.snapshot, &diff.stacks));
             self.pending_stacks.extend(&diff.stacks);
             self.update_edited_files(snapshot, diff);
             commit_with_shared_files(&mut self.store, snapshot, &diff.files);
@@ -211,7 +211,10 @@ impl Findings {
     /// Updates the findings that need several stacks.
     pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
         let mut keys = std::mem::take(&mut self.pending_keys);
-        keys.extend(snapshot.find_configured_losses(&std::mem::take(&mut self.pending_stacks)));
+        keys.extend(find_configured_losses(
+            snapshot,
+            &std::mem::take(&mut self.pending_stacks),
+        ));
         self.check_shared(snapshot, keys.into_iter().collect(), None);
         self.check_workspace(snapshot);
         let dependent = self.store.take_dependent_files();
@@ -341,10 +344,10 @@ impl Findings {
         keys: Vec<SharedKey>,
         cache: Option<&FindingCache>,
     ) {
-        let users = snapshot.find_configured_users(&keys);
+        let users = find_configured_users(snapshot, &keys);
         let check_key = |key: SharedKey| {
             let run_all = || {
-                let conflicts = snapshot.conflicts(&key, &users);
+                let conflicts = find_conflicts(snapshot, &key, &users);
                 let findings = self.scopes().flat_map(|(_, scope)| match scope {
                     CheckScope::Conflicts(run) => run(snapshot, &conflicts),
                     _ => Vec::new(),
@@ -435,7 +438,7 @@ fn find_text_edit(
 
 /// Text in a Terragrunt file counts only if it reaches a unit. No apply reads a test file.
 fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
-    !snapshot.is_skipped(path)
+    !is_skipped(snapshot, path)
         && !snapshot.is_terragrunt_file(path)
         && !is_test_file(file_name(path))
 }

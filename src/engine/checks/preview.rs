@@ -36,6 +36,8 @@ fn needs_no_stack(finding: &Finding) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use crate::engine::analysis::build_preview;
+    use crate::engine::analysis::is_widely_shared;
     use std::fmt::Write as _;
 
     use super::*;
@@ -70,7 +72,7 @@ resource "aws_sqs_queue" "shared" {}
         let settings = Settings::default();
         let before = Findings::new(&snapshot, &settings);
         let after_edit = |text: &str| {
-            let preview = snapshot.preview(&path, &Source::new(text))?;
+            let preview = build_preview(&snapshot, &path, &Source::new(text))?;
             let findings = preview_findings(&preview, before.by_file(), &settings);
             let describe =
                 |it: &Finding| format!("{} {}", it.code, &text[it.location.span.range()]);
@@ -100,9 +102,7 @@ resource "aws_sqs_queue" "shared" {}
     fn only_a_module_with_many_stacks_needs_a_preview() {
         let needs_preview = |stacks| {
             let fixture = workspace(stacks);
-            fixture
-                .snapshot()
-                .is_widely_shared(&fixture.path("m/main.tf"))
+            is_widely_shared(&fixture.snapshot(), &fixture.path("m/main.tf"))
         };
         assert!(needs_preview(16));
         assert!(!needs_preview(15));

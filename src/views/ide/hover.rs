@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::{MAX_NAMES, Span, capitalize, count_noun, join_names};
-use crate::engine::analysis::{ModuleNodeRef, Snapshot};
+use crate::engine::analysis::{ModuleNodeRef, Snapshot, supports_block};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
 use crate::identity::comment::IgnoreDirective;
@@ -238,7 +238,7 @@ impl HoverPrinter<'_> {
                 "No known stack uses this module. If a unit does, {advice}."
             ));
         };
-        if !self.snapshot.supports_block(file, block) {
+        if !supports_block(self.snapshot, file, block) {
             let (mode, resource_type, name) = block.resource()?;
             let calls = self
                 .snapshot

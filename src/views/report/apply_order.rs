@@ -6,7 +6,7 @@ use petgraph::algo::{has_path_connecting, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, find_order_conflicts};
 use crate::engine::checks::{SPLIT_THE_CHANGE, find_cycles};
 use crate::engine::claims::{Conflict, StackDependency};
 use crate::inputs::project::StackId;
@@ -150,7 +150,7 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
 
 /// Sorted, each pair once.
 fn find_waits(snapshot: &Snapshot) -> Vec<LaterAndEarlier> {
-    let conflicts = snapshot.order_conflicts();
+    let conflicts = find_order_conflicts(snapshot);
     let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));
     Vec::from_iter(pairs)
 }

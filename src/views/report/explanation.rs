@@ -4,11 +4,7 @@ use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
 
-use super::{
-    EndpointReport, IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation,
-    ResourceMatch, ResourceReport, RowRelation, related_and_used_rows,
-};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, row_coverage};
 use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{
@@ -20,6 +16,11 @@ use crate::inputs::config::BlockRef;
 use crate::inputs::project::{StackId, TagSupport};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
+
+use super::{
+    EndpointReport, IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation,
+    ResourceMatch, ResourceReport, RowRelation, related_and_used_rows,
+};
 
 /// Everything known about a resource, for `explain`.
 pub(crate) struct Explanation<'a> {
@@ -141,7 +142,7 @@ impl<'a> Explanation<'a> {
         let missing_owners =
             missing_owners.map(|it| MissingOwner::explain(snapshot, stack, it, Some(address)));
         let coverage = match target.row {
-            Some(at) => Some(snapshot.row_coverage(at)),
+            Some(at) => Some(row_coverage(snapshot, at)),
             None => resource_id.map(|id| stack.block_coverage(id, &snapshot.registry)),
         };
         let mut explanation = Self {

@@ -48,7 +48,7 @@ pub(crate) use stack_report::StackReport;
 pub(crate) use text::{render_stacks, render_text};
 pub(crate) use values::ValueReport;
 
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, is_needed_by_others};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{IdentityAfter, ReplacementDoubt};
 use crate::identity::{Identity, NoIdentity};
@@ -113,7 +113,7 @@ impl<'a> ResourceReport<'a> {
     pub(crate) fn replacement_doubt(&self) -> Option<ReplacementDoubt> {
         let doubt = self.snapshot.row(self.row).extras.replacement_doubt?;
         (matches!(doubt, ReplacementDoubt::Differs(_))
-            || self.snapshot.is_needed_by_others(self.row))
+            || is_needed_by_others(self.snapshot, self.row))
         .then_some(doubt)
     }
 

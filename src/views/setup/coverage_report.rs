@@ -5,7 +5,9 @@ use std::time::SystemTime;
 use serde::Serialize;
 
 use crate::base::text::{count_noun, join_briefly, join_first};
-use crate::engine::analysis::{Coverage, Gap, Snapshot};
+use crate::engine::analysis::{
+    Coverage, Gap, Snapshot, count_reviewed_coverage, count_stack_coverage,
+};
 use crate::engine::plan::GapReason;
 use crate::inputs::project::StackId;
 
@@ -54,8 +56,12 @@ impl CoverageReport {
 
     /// The same with the doubts of the snapshot from `--since`.
     pub(crate) fn for_review(advisor: &Advisor, review: &Snapshot) -> Self {
-        let coverage =
-            (advisor.snapshot).reviewed_coverage(review, &advisor.settings, SystemTime::now());
+        let coverage = count_reviewed_coverage(
+            advisor.snapshot,
+            review,
+            &advisor.settings,
+            SystemTime::now(),
+        );
         let mut report = Self::from_coverage(advisor, &coverage);
         // Without their backend files, stacks are missing although all known ones have a state.
         let proposal = advisor.proposal.as_ref();
@@ -77,7 +83,7 @@ impl CoverageReport {
         let (snapshot, now) = (advisor.snapshot, SystemTime::now());
         Self::from_coverage(
             advisor,
-            &snapshot.stack_coverage(stack, &advisor.settings, now),
+            &count_stack_coverage(snapshot, stack, &advisor.settings, now),
         )
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
 use crate::base::text::{count_noun, join_names};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, find_state_gap};
 use crate::engine::plan::LazyStack;
 use crate::identity::{Mode, ProviderRules, ResourceType};
 use crate::inputs::config::BackendConfig;
@@ -74,8 +74,7 @@ impl<'a> Advisor<'a> {
         if stack.orphaned_copy().is_some() {
             return Some(NextStep::DeleteCopy);
         }
-        self.snapshot
-            .state_gap(stack, &self.settings, SystemTime::now())?;
+        find_state_gap(self.snapshot, stack, &self.settings, SystemTime::now())?;
         let is_completed = self
             .proposal
             .as_ref()

@@ -5,6 +5,8 @@ use std::time::SystemTime;
 
 use crate::fixture::Fixture;
 
+use super::count_coverage;
+
 const BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
 const ACCOUNT: &str =
     "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
@@ -22,9 +24,7 @@ fn describe(configuration: &str, rows: Option<&str>) -> String {
         None => format!("#- a/main.tf\n{BACKEND}{configuration}\n"),
     };
     let fixture = Fixture::new(&text);
-    let coverage = fixture
-        .snapshot()
-        .coverage(&Default::default(), SystemTime::now());
+    let coverage = count_coverage(&fixture.snapshot(), &Default::default(), SystemTime::now());
     let gaps = coverage.gaps.iter().map(|gap| {
         let causes = gap.extent.causes.iter().map(|cause| format!(" {cause}"));
         format!(

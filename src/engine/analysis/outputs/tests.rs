@@ -9,6 +9,8 @@ use crate::engine::checks::{self, Findings, Severity};
 use crate::fixture::{Fixture, state_json};
 use crate::inputs::project::StackId;
 
+use super::find_unknown_reads;
+
 /// The ways in which a stack reads outputs.
 #[derive(Clone, Copy, Debug)]
 enum Wiring {
@@ -534,9 +536,7 @@ locals { x = data.terraform_remote_state.b.outputs.NAME }"#;
             b,
         );
         assert_eq!(
-            Fixture::new(&text)
-                .snapshot()
-                .unknown_reads(StackId::new("c")),
+            find_unknown_reads(&Fixture::new(&text).snapshot(), StackId::new("c")),
             expected,
             "{text}"
         );
@@ -577,9 +577,7 @@ fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
     ] {
         let text = stacks(Wiring::RemoteState, a, read, b);
         assert_worst(&text, expected);
-        let gaps = Fixture::new(&text)
-            .snapshot()
-            .unknown_reads(StackId::new("b"));
+        let gaps = find_unknown_reads(&Fixture::new(&text).snapshot(), StackId::new("b"));
         assert_eq!(gaps.is_empty(), !expected.is_empty(), "{text}");
     }
 }
@@ -612,7 +610,7 @@ fn a_reader_needs_a_key_in_a_document() {
             assert_worst(&text, expected);
             let snapshot = Fixture::new(&text).snapshot();
             assert!(
-                snapshot.unknown_reads(StackId::new("b")).is_empty(),
+                find_unknown_reads(&snapshot, StackId::new("b")).is_empty(),
                 "{text}"
             );
         }

@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use crate::engine::analysis::abandoned_states::{
+    is_state_written, managed_ids_of, replacing_backend_files,
+};
 use crate::engine::analysis::{AbandonedState, Snapshot, StateContent};
 use crate::identity::Mode;
 use crate::inputs::project::{StackId, StackInput, StateAddress};
@@ -43,7 +46,7 @@ pub(super) fn find_inherited_states(
             has_address_without_options(heir, address)
                 || resource_count.is_none() && has_applied_workspace(current, heir)
         });
-        if !heirs.is_empty() && !is_explained && !current.is_state_written(address) {
+        if !heirs.is_empty() && !is_explained && !is_state_written(current, address) {
             states.push(AbandonedState {
                 former,
                 address: address.describe(&older.root),
@@ -88,10 +91,10 @@ fn find_added_stacks<'a>(
         .filter_map(|id| current.stacks.get_lazy(*id));
     let stacks =
         stacks.filter(|stack| has_configuration(stack) && stack.completeness.is_deployed());
-    let stacks = stacks.filter(|stack| current.replacing_backend_files(stack).is_empty());
+    let stacks = stacks.filter(|stack| replacing_backend_files(current, stack).is_empty());
     let added = stacks.map(|stack| AddedStack {
         stack,
-        ids: current.managed_ids_of(stack.id),
+        ids: managed_ids_of(current, stack.id),
     });
     added.collect()
 }
@@ -102,11 +105,11 @@ fn find_heirs(
     successor: Option<StackId>,
     added: &[AddedStack],
 ) -> Vec<StackId> {
-    let old_ids = older.managed_ids_of(old.id);
+    let old_ids = managed_ids_of(older, old.id);
     let mut heirs = Vec::new();
     if let Some(id) = successor {
         // A change can delete one caller of a module and add another. Only their names differ.
-        let ids = current.managed_ids_of(id);
+        let ids = managed_ids_of(current, id);
         let is_unrelated = ids.is_empty() && is_unrelated_unit(old, current.stacks.lazy(id));
         if id == old.id || may_be_same_objects(&old_ids, &ids) && !is_unrelated {
             heirs.push(id);

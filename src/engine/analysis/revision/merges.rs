@@ -1,5 +1,6 @@
 //! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
 
+use crate::engine::analysis::stack_moves::allows_new_object;
 use crate::engine::plan::moves::{BlockLikeness, resources_lacking_import};
 use crate::identity::{Address, ResourceType};
 use crate::inputs::project::StackId;
@@ -15,40 +16,37 @@ pub(crate) struct MergedStack {
     pub created: Vec<Address>,
 }
 
-impl Snapshot {
-    /// With a state, a deleted stack is the source of a [move](Self::stack_moves) instead.
-    pub(crate) fn merged_stacks(&self) -> Vec<MergedStack> {
-        let mut merged = Vec::new();
-        let Some(revision) = &self.revision else {
-            return merged;
-        };
-        for (&(from, to), blocks) in &revision.pasted {
-            let has_state = self
-                .stacks
-                .get_lazy(from)
-                .is_some_and(|it| it.knows_all_rows());
-            // A whole stack that moves needs its state, and no imports.
-            let is_inherited = revision.heirs(from).contains(&to) && !self.knows_all_rows(to);
-            if revision.successor(from).is_some() || has_state || is_inherited {
-                continue;
-            }
-            let stack = &self.stacks[to];
-            if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
-                continue;
-            }
-            let mut created = resources_lacking_import(stack);
-            created.retain(|address| {
-                (blocks.iter())
-                    .any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))
-                    && !self.allows_new_object(to, address)
-            });
-            created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
-            if !created.is_empty() {
-                merged.push(MergedStack { from, to, created });
-            }
+/// With a state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
+pub(crate) fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
+    let mut merged = Vec::new();
+    let Some(revision) = &snapshot.revision else {
+        return merged;
+    };
+    for (&(from, to), blocks) in &revision.pasted {
+        let has_state = snapshot
+            .stacks
+            .get_lazy(from)
+            .is_some_and(|it| it.knows_all_rows());
+        // A whole stack that moves needs its state, and no imports.
+        let is_inherited = revision.heirs(from).contains(&to) && !snapshot.knows_all_rows(to);
+        if revision.successor(from).is_some() || has_state || is_inherited {
+            continue;
         }
-        merged
+        let stack = &snapshot.stacks[to];
+        if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
+            continue;
+        }
+        let mut created = resources_lacking_import(stack);
+        created.retain(|address| {
+            (blocks.iter()).any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))
+                && !allows_new_object(snapshot, to, address)
+        });
+        created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
+        if !created.is_empty() {
+            merged.push(MergedStack { from, to, created });
+        }
     }
+    merged
 }
 
 impl MergedStack {

@@ -1,15 +1,19 @@
 //! Plans the stacks whose inputs have changed.
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
-use crate::engine::claims::StackFacts;
-use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
-use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
-use rustc_hash::FxHashSet;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+
+use rustc_hash::FxHashSet;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::labels::{find_label_ids, has_imported_labels};
+use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
+use crate::engine::analysis::uses::find_possible_ids;
+use crate::engine::claims::StackFacts;
+use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
+use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
 
 use super::discovery::{DiscoveredStack, StackUpdates};
 use super::inputs::InputChanges;
@@ -55,8 +59,8 @@ impl AnalysisCache {
         if !may_change_labels || self.has_frozen_label_ids {
             return facts;
         }
-        self.has_imported_labels = self.snapshot.has_imported_labels();
-        let label_ids = self.snapshot.find_label_ids(&facts);
+        self.has_imported_labels = has_imported_labels(&self.snapshot);
+        let label_ids = find_label_ids(&self.snapshot, &facts);
         if label_ids != self.label_ids {
             self.label_ids = label_ids;
             let stacks = self.find_stacks_with_new_label_ids();
@@ -111,7 +115,7 @@ impl AnalysisCache {
             if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
                 // The checks would parse the bodies again to search for the lost id.
                 if are_all && has_loss.load(Relaxed) {
-                    snapshot.possible_ids(&stack);
+                    find_possible_ids(snapshot, &stack);
                 }
                 stack.drop_root_bodies();
             }

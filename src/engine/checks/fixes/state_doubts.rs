@@ -3,7 +3,7 @@
 
 use std::time::SystemTime;
 
-use crate::engine::analysis::{Snapshot, StateGap};
+use crate::engine::analysis::{Snapshot, StateGap, find_state_gap};
 use crate::engine::plan::LazyStack;
 use crate::inputs::project::StackId;
 use crate::inputs::settings::StateSettings;
@@ -53,7 +53,7 @@ pub(crate) fn describe_old_state(
     let now = SystemTime::now();
     let gap = match settings.is_old(stack, now) {
         Some(max_days) => StateGap::Old { max_days },
-        None => snapshot.state_gap(stack, settings, now)?,
+        None => find_state_gap(snapshot, stack, settings, now)?,
     };
     let may_lack_applies = matches!(
         gap,

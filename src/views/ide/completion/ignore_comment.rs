@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::base::text::{Source, Span};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, supports_block};
 use crate::identity::comment::IGNORE_TRUE;
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{CursorContext, WordKind};
@@ -90,7 +90,7 @@ fn opts_out_block(
     let block = at_cursor.find_map(|comment| comment.opted_out_block())?;
     let mut others = comments.filter(|it| !at.contains(it.span));
     let is_alone = !others.any(|comment| comment.opted_out_block() == Some(block));
-    Some(is_alone && snapshot.supports_block(&edited_file, &edited_file.find_block(block)?))
+    Some(is_alone && supports_block(snapshot, &edited_file, &edited_file.find_block(block)?))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::{Source, Span, count_noun};
-use crate::engine::analysis::{Snapshot, TagDestination};
+use crate::engine::analysis::{Snapshot, TagDestination, find_tag_destination};
 use crate::identity::TagScheme;
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{CursorContext, CursorWord, WordKind};
@@ -241,7 +241,7 @@ impl TagCompleter<'_> {
             text.push('\n');
         }
         let probed = self.with_probe(span, &text)?;
-        let destination = snapshot.tag_destination(&probed.file, probed.probe_key);
+        let destination = find_tag_destination(snapshot, &probed.file, probed.probe_key);
         destination.is_any().then_some((probed, destination))
     }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 use crate::engine::analysis::Coverage;
+use crate::engine::analysis::coverage::count_coverage;
 use crate::engine::checks::{self, Severity};
 use crate::engine::plan::GapReason;
 use crate::fixture::Fixture;
@@ -175,7 +176,7 @@ fn analyse(files: &Files, code: &str) -> (bool, Coverage) {
     let is_found = (findings.iter()).any(|it| it.code == code && it.severity >= Severity::Warning);
     (
         is_found,
-        snapshot.coverage(&Default::default(), SystemTime::now()),
+        count_coverage(&snapshot, &Default::default(), SystemTime::now()),
     )
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_with;
 use crate::base::text::secrets::is_secret_name;
+use crate::engine::analysis::declaration_locations;
 use crate::engine::checks::Edit;
 use crate::engine::checks::fixes::ignore_fix::IgnoredArguments;
 use crate::engine::plan::moves::{Arrival, Mismatch, MovedObject, PlacementMatch};
@@ -130,7 +131,7 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
         };
         blocks.push(comments.remove(address).unwrap_or_default() + &block);
     }
-    let pasted = snapshot.declaration_locations(new.id, first);
+    let pasted = declaration_locations(snapshot, new.id, first);
     let target = BlockTarget::find(snapshot, new, pasted.first().map(|it| &*it.path))?;
     Ok(Some(target.append("moved_in", &blocks.join("\n\n"))))
 }

@@ -4,7 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use arcstr::ArcStr;
 
-use crate::engine::analysis::{Snapshot, SnapshotDiff};
+use crate::engine::analysis::{
+    Snapshot, SnapshotDiff, find_configured_losses, find_configured_users, find_conflicts,
+};
 use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
 use crate::engine::plan::{Action, ResolvedRow};
 use crate::identity::{Address, IdOrigin, Identity};
@@ -23,12 +25,12 @@ pub(super) fn check(
     diff: &SnapshotDiff,
 ) -> Result<(), TrialFailure> {
     let mut keys = diff.shared.clone();
-    keys.extend(after.find_configured_losses(&diff.stacks));
+    keys.extend(find_configured_losses(after, &diff.stacks));
     let conflicts = find_harm(after, &keys);
     if conflicts.is_empty() {
         return Ok(());
     }
-    keys.extend(before.find_configured_losses(&diff.stacks));
+    keys.extend(find_configured_losses(before, &diff.stacks));
     let mut worst: HashMap<PartyKey, Harm> = HashMap::new();
     for (harm, conflict) in find_harm(before, &keys) {
         for party in conflict.parties() {
@@ -53,8 +55,10 @@ pub(super) fn check(
 }
 
 fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conflict)> {
-    let users = snapshot.find_configured_users(keys);
-    let conflicts = keys.iter().flat_map(|key| snapshot.conflicts(key, &users));
+    let users = find_configured_users(snapshot, keys);
+    let conflicts = keys
+        .iter()
+        .flat_map(|key| find_conflicts(snapshot, key, &users));
     conflicts.filter_map(|it| Some((it.harm?, it))).collect()
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::{ScopeContradiction, Snapshot};
+use crate::engine::analysis::{ScopeContradiction, Snapshot, find_scope_contradictions};
 use crate::engine::checks::{Finding, Severity};
 use crate::identity::ProviderRules;
 use crate::language::eval::Location;
@@ -13,7 +13,7 @@ use super::workspace_file::CHECK;
 /// One finding for each value in the file.
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for contradiction in snapshot.scope_contradictions() {
+    for contradiction in find_scope_contradictions(snapshot) {
         let path = contradiction.shown.setting.path();
         if let Some(location) = path.and_then(|path| snapshot.settings().location(&path)) {
             by_value.entry(location).or_default().push(contradiction);

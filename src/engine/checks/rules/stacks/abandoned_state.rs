@@ -60,7 +60,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{AbandonedState, Snapshot, StateContent};
+use crate::engine::analysis::{AbandonedState, Snapshot, StateContent, find_abandoned_states};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -83,7 +83,7 @@ const SPLIT_NOTE: &str = "divide the pulled state with `state mv -state=OLD -sta
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for state in snapshot.abandoned_states() {
+    for state in find_abandoned_states(snapshot) {
         // The backend files of a directory share one block.
         let mut by_location: BTreeMap<Location, Vec<StackId>> = BTreeMap::new();
         for &heir in &state.heirs {

@@ -60,7 +60,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::analysis::{Snapshot, StackMove, find_order_conflicts};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
 use crate::engine::claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use crate::inputs::project::StackId;
@@ -78,7 +78,7 @@ pub(crate) const SPLIT_THE_CHANGE: &str = "make two changes: first add the new o
      and move their users, then remove the old ones";
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut conflicts = snapshot.order_conflicts();
+    let mut conflicts = find_order_conflicts(snapshot);
     let order = StackCycles::new(&conflicts);
     remove_unfinished_moves(snapshot, &mut conflicts);
     let (of_rows, of_stacks): (Vec<_>, Vec<_>) =

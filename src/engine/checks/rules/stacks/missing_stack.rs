@@ -55,7 +55,9 @@ use std::path::Path;
 use rustc_hash::FxHashMap;
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{
+    Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written,
+};
 use crate::engine::checks::assumptions::ASSUMED_SCOPE;
 use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
@@ -84,7 +86,10 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let stacks = snapshot.stacks.iter_lazy();
     let former_owners: FxHashMap<&str, &LazyStack> = stacks
         .filter_map(|stack| {
-            let address = snapshot.abandoned_copy(stack)?.file.address.as_ref()?;
+            let address = find_abandoned_copy(snapshot, stack)?
+                .file
+                .address
+                .as_ref()?;
             Some((&*address.digest, &**stack))
         })
         .collect();
@@ -92,7 +97,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         if let StateAddress::Unit(directory) = address {
             findings.extend(unit_findings(snapshot, address, directory));
         } else if let Some(former) = FormerOwner::find(snapshot, address, &former_owners)
-            && !snapshot.is_state_written(address)
+            && !is_state_written(snapshot, address)
         {
             findings.extend(state_findings(snapshot, address, &former));
         }
@@ -118,7 +123,7 @@ impl<'a> FormerOwner<'a> {
     ) -> Option<Self> {
         let digest = address.to_stored(&snapshot.root).map(|it| it.digest);
         if let Some(stack) = digest.and_then(|digest| stored.get(&*digest)) {
-            let mut heirs = snapshot.find_heirs_of_copy(stack);
+            let mut heirs = find_heirs_of_copy(snapshot, stack);
             if heirs.is_empty()
                 && let Some(revision) = &snapshot.revision
                 && revision.former_owner(address).is_some()

@@ -66,7 +66,7 @@ mod tests;
 use std::cmp::Reverse;
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, StackMove, UNFINISHED_MOVE};
+use crate::engine::analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
 use crate::engine::checks::fixes::move_fix::DirectoryMove;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
@@ -163,8 +163,7 @@ impl MoveReport<'_> {
         let old = snapshot
             .change_location(row)
             .or_else(|| snapshot.state_location(row))?;
-        let new = snapshot
-            .declaration_locations(*to, address)
+        let new = declaration_locations(snapshot, *to, address)
             .into_iter()
             .next();
         let new = new.or_else(|| snapshot.target_location(*to))?;

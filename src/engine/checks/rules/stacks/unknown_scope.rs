@@ -46,7 +46,7 @@ mod tests;
 use std::collections::BTreeSet;
 
 use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, list_set_scopes};
 use crate::engine::checks::fixes::scope_fix::{NewScopes, add_scopes, format_key};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
 use crate::engine::claims::{OtherScope, PossibleCollision};
@@ -68,7 +68,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         has_same_login(snapshot, own, other)
     };
     let collisions = snapshot.claims.possible_collisions(may_share);
-    let taken = snapshot.set_scopes();
+    let taken = list_set_scopes(snapshot);
     let wordings = collisions.iter().map(|collision| ScopeWording {
         snapshot,
         collision,

@@ -1,4 +1,4 @@
-use crate::engine::analysis::Analyzer;
+use crate::engine::analysis::{Analyzer, count_coverage};
 use crate::engine::plan::model::{Action, ResolvedRow};
 use crate::fixture::{Fixture, check};
 use crate::identity::IdentityRegistry;
@@ -382,7 +382,7 @@ fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
             network_state()
         ))
         .snapshot();
-        let coverage = snapshot.coverage(&Default::default(), std::time::SystemTime::now());
+        let coverage = count_coverage(&snapshot, &Default::default(), std::time::SystemTime::now());
         assert_eq!(coverage.total(), 5);
         let gaps = coverage.gaps.iter().flat_map(|gap| {
             gap.extent

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, declaration_locations};
 use crate::engine::checks::fixes::ignore_fix::{IgnoredArguments, list_entries};
 use crate::engine::checks::{Finding, Fix, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
@@ -60,8 +60,7 @@ fn finding(
     address: &Address,
     import: &PendingImport,
 ) -> Option<Finding> {
-    let location = snapshot
-        .declaration_locations(stack, address)
+    let location = declaration_locations(snapshot, stack, address)
         .into_iter()
         .next();
     let harm = match &import.replacement {

@@ -1,7 +1,7 @@
 //! The blocks of a deleted stack whose state is not known, in the stack that now has them.
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::{MergedStack, Snapshot};
+use crate::engine::analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use crate::engine::plan::object_noun;
@@ -9,7 +9,7 @@ use crate::engine::plan::object_noun;
 use super::CHECK;
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
-    let merged = snapshot.merged_stacks().into_iter();
+    let merged = find_merged_stacks(snapshot).into_iter();
     merged.filter_map(|it| finding(snapshot, &it)).collect()
 }
 
@@ -17,8 +17,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
     let MergedStack { from, to, created } = merged;
     let (first, others) = created.split_first()?;
     let revision = snapshot.revision_name()?;
-    let location = snapshot
-        .declaration_locations(*to, first)
+    let location = declaration_locations(snapshot, *to, first)
         .into_iter()
         .next();
     let noun = object_noun(&first.resource_type);

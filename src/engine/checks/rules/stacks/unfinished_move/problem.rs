@@ -1,6 +1,6 @@
 //! The result of the next applies for one moved object, with its severity and its words.
 
-use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::analysis::{Snapshot, StackMove, is_needed_by_others};
 use crate::engine::checks::Severity;
 use crate::engine::claims::{Harm, RowRef};
 use crate::engine::plan::moves::{
@@ -65,7 +65,7 @@ impl<'a> MoveProblem<'a> {
             object,
             outcome,
             holder: snapshot.claims.find_holder(row),
-            is_needed: snapshot.is_needed_by_others(row),
+            is_needed: is_needed_by_others(snapshot, row),
             is_removal_open: snapshot.row(row).has_open_removal(),
         })
     }

@@ -3,7 +3,7 @@
 mod edited_users;
 
 use crate::base::text::Source;
-use crate::engine::analysis::Analyzer;
+use crate::engine::analysis::{Analyzer, find_configured_users, find_conflicts};
 use crate::engine::checks::{self, Finding, Findings};
 use crate::engine::claims::{ConflictSubject, RowRef};
 use crate::fixture::Fixture;
@@ -41,8 +41,8 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = snapshot.claims.shared_keys();
-    let mut conflicts =
-        conflicts.flat_map(|key| snapshot.conflicts(&key, &snapshot.find_configured_users([&key])));
+    let mut conflicts = conflicts
+        .flat_map(|key| find_conflicts(&snapshot, &key, &find_configured_users(&snapshot, [&key])));
     let waits = conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
     titles(&checks::run(&snapshot, &Default::default())) + if waits { WAITS } else { "" }
 }

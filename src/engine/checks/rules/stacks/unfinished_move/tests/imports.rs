@@ -4,6 +4,7 @@ use std::time::SystemTime;
 
 use serde_json::json;
 
+use crate::engine::analysis::count_coverage;
 use crate::engine::plan::GapReason;
 
 use super::fix::{assert_refused, finish};
@@ -241,7 +242,7 @@ resource "google_compute_disk" "d" {
     assert!(written.contains("an import reads `type`"), "{written}");
     let has_gap = |block: &str| {
         let snapshot = Fixture::new(&adopted(block, "google_compute_disk.d", id)).snapshot();
-        let coverage = snapshot.coverage(&Default::default(), SystemTime::now());
+        let coverage = count_coverage(&snapshot, &Default::default(), SystemTime::now());
         (coverage.gaps.iter()).any(|gap| gap.reason == GapReason::UnconfirmedImport)
     };
     assert!(has_gap(disk) && !has_gap(&disk.replace("type", "# type")));
