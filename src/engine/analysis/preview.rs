@@ -4,11 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::{Source, TextChange};
-use crate::engine::claims::StackFacts;
-use crate::engine::plan::{LazyStack, plan_stack};
-use crate::inputs::project::{StackId, StackInput};
+use crate::inputs::project::StackId;
 
-use super::{ModuleNodeRef, Snapshot};
+use super::{EditedFiles, Snapshot};
 
 /// With fewer stacks, the whole analysis is fast enough.
 const MIN_STACKS: usize = 16;
@@ -31,32 +29,16 @@ pub(crate) fn is_widely_shared(snapshot: &Snapshot, path: &Path) -> bool {
     })
 }
 
-/// `None` if the edit adds or removes a call of a module, which needs another tree.
+/// `None` if the edit adds a call of a module, or gives the stack another state.
 pub(crate) fn build_preview(snapshot: &Snapshot, path: &Path, source: &Source) -> Option<Preview> {
     let old_file = snapshot.files.get(path)?;
     let file = Arc::new(old_file.edited(source.clone()));
-    let node @ ModuleNodeRef { stack: id, .. } = *snapshot.nodes_of_file(old_file).first()?;
-    let old_module = &snapshot.module_node(node).module;
-    let module = Arc::new(old_module.with_file(&file));
-    if !module.calls.names().eq(old_module.calls.names()) {
-        return None;
-    }
-    let before = snapshot.stacks.lazy(id);
-    let mut input = StackInput::clone(before);
-    input.tree = Some(Arc::new(before.tree.as_ref()?.with_module(&module)));
-    let stack = plan_stack(
-        input,
-        &snapshot.registry,
-        before.if_planned().map(|it| &**it),
-    );
-    let facts = Arc::new(StackFacts::new(&stack));
-    let stack = LazyStack::planned(stack, &snapshot.registry, None);
-
-    let mut copy = snapshot.clone();
-    copy.files.insert(file.path.clone(), file.clone());
-    copy.stacks = snapshot.stacks.with_versions([stack.into()]);
-    copy.elsewhere = None;
-    copy.update_indexes(&snapshot.stacks, vec![facts]);
+    let id = snapshot.nodes_of_file(old_file).first()?.stack;
+    let files = EditedFiles::from([(file.path.clone(), file.clone())]);
+    let mut local = snapshot.clone();
+    // The findings about other repositories keep their last result.
+    local.elsewhere = None;
+    let (copy, _) = local.with_files_in(&files, |stack| *stack == id).ok()?;
     Some(Preview {
         snapshot: copy,
         path: file.path.clone(),
