@@ -387,7 +387,7 @@ pub(crate) fn check_identities(table: &str) {
         let (row, expected) = line.split_once(" => ").unwrap();
         let state = crate::inputs::state::read(state_json("", row).as_bytes()).unwrap();
         let trace = IdentityRegistry::built_in()
-            .rule_input(&state.rows[0].row, false)
+            .rule_input(&state.rows.unpack_all()[0].row, false)
             .trace();
         let found = match trace.result {
             Ok(identity) => identity.to_string(),

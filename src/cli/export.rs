@@ -64,7 +64,11 @@ fn export_json(snapshot: &Snapshot) -> Value {
 }
 
 fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
-    let mut records: Vec<_> = stack.records().map(|it| &it.row).zip(&stack.rows).collect();
+    let mut records: Vec<_> = stack
+        .records()
+        .map(|it| &it.row)
+        .zip(stack.rows.unpack_all())
+        .collect();
     records.sort_by_cached_key(|(record, _)| resource_order(record));
     let resources = records.into_iter().filter_map(|(record, row)| {
         let block = row.resource_id.map(|id| stack.resource(id).base());

@@ -113,7 +113,7 @@ mod tests {
         let text = format!("#- main.tf\nlocals {{}}\n#- terraform.tfstate\n{rows}\n");
         let snapshot = Fixture::new(&text).snapshot();
         let stack = &snapshot.stacks[0];
-        let mut rows_of_stack = stack.rows.iter_enumerated();
+        let mut rows_of_stack = stack.rows.unpack_all().iter_enumerated();
         let (_, row) = rows_of_stack
             .find(|(id, _)| &*stack.address(*id).name == "x")
             .unwrap();

@@ -115,6 +115,9 @@ pub struct RowAttributes {
     /// The digests of the arguments that can replace its object. `None` for a type without such
     /// arguments, and if an inventory lacks them.
     pub(crate) arguments: Option<RecordedArguments>,
+    /// The hashes of the addresses of a cluster or a server. Empty once the outputs of the state are
+    /// read.
+    pub(crate) address_hashes: Box<[String]>,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }
@@ -199,13 +202,6 @@ impl NamedTexts {
         texts.reserve_exact(1);
         texts.insert(position, (name.into(), text.into()));
         self.0 = texts.into();
-    }
-
-    pub(crate) fn remove(&mut self, name: &str) {
-        if self.get(name).is_some() {
-            let texts = std::mem::take(&mut self.0).into_iter();
-            self.0 = texts.filter(|(other, _)| other != name).collect();
-        }
     }
 
     /// All names with their texts.

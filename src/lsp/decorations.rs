@@ -102,7 +102,7 @@ impl SentHeadlines {
 
 fn has_same_identities(a: &Stack, b: &Stack) -> bool {
     let [a, b] = [a, b].map(Stack::temporary);
-    let mut rows = a.rows.iter().zip(&b.rows);
+    let mut rows = a.rows.unpack_all().iter().zip(b.rows.unpack_all());
     a.rows.len() == b.rows.len()
         && rows.all(|(a, b)| (&a.claim, &a.lookup, &a.change) == (&b.claim, &b.lookup, &b.change))
 }

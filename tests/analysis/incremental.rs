@@ -278,7 +278,7 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
         "{} {:?} {:?}",
         stack.name, stack.completeness, stack.unreadable
     );
-    for (row, it) in stack.rows.iter_enumerated() {
+    for (row, it) in stack.rows.unpack_all().iter_enumerated() {
         let row = RowRef {
             stack: stack.id,
             row,

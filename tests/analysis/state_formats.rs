@@ -55,7 +55,7 @@ fn line(record: &RecordedRow) -> String {
 }
 
 fn lines(state: &State) -> Vec<String> {
-    state.rows.iter().map(line).collect()
+    state.rows.unpack_all().iter().map(line).collect()
 }
 
 #[track_caller]
@@ -90,7 +90,7 @@ fn bucket(instance: Value) -> Value {
 fn row(instance: Value) -> RecordedRow {
     let records = state(&v4(json!([bucket(instance)]))).rows;
     assert_eq!(records.len(), 1);
-    records[0].clone()
+    records.unpack_all()[0].clone()
 }
 
 fn show(resource: Value) -> Value {
@@ -347,7 +347,7 @@ fn a_cached_state_is_read_completely() {
         (Some(9), Some("xyz"))
     );
     assert_eq!(read.name.as_deref(), Some("live/net@blue"));
-    let [bucket, queue, vpc] = &read.rows[..] else {
+    let [bucket, queue, vpc] = &read.rows.unpack_all()[..] else {
         panic!("{:?}", read.rows)
     };
 
@@ -529,12 +529,20 @@ fn the_source_of_a_provider_is_read() {
         let mut resource = bucket(json!({}));
         resource["provider"] = json!(provider);
         let read = state(&v4(json!([resource])));
-        assert_eq!(&*read.rows[0].row.provider, source, "{provider}");
+        assert_eq!(
+            &*read.rows.unpack_all()[0].row.provider,
+            source,
+            "{provider}"
+        );
         // the provider of an instance overrides that of the resource
         let mut resource = bucket(json!({"provider": provider}));
         resource["provider"] = json!("provider.other");
         let read = state(&v4(json!([resource])));
-        assert_eq!(&*read.rows[0].row.provider, source, "{provider}");
+        assert_eq!(
+            &*read.rows.unpack_all()[0].row.provider,
+            source,
+            "{provider}"
+        );
     }
 }
 
@@ -557,7 +565,11 @@ fn each_instance_has_its_key() {
     ] {
         let json = v4(json!([bucket(json!({"index_key": "KEY"}))])).to_string();
         let read = read(json.replace("\"KEY\"", key).as_bytes()).unwrap();
-        let found = read.rows.first().map(|it| it.row.address.to_string());
+        let found = read
+            .rows
+            .unpack_all()
+            .first()
+            .map(|it| it.row.address.to_string());
         assert_eq!(found.as_deref(), address, "{key}");
     }
 }
@@ -734,7 +746,7 @@ fn sensitive_paths_hide_all_attributes_that_they_may_cover() {
         let mut resource = bucket(instance);
         resource["type"] = json!(CATALOG_TYPE);
         let read = state(&v4(json!([resource])));
-        assert_eq!(hidden(&read.rows[0]), expected, "{paths}");
+        assert_eq!(hidden(&read.rows.unpack_all()[0]), expected, "{paths}");
     }
 }
 
@@ -774,12 +786,12 @@ fn sensitive_marks_hide_all_attributes_that_they_may_cover() {
             "mode": "managed", "type": CATALOG_TYPE, "name": "c",
             "values": all_leaves(), "sensitive_values": marks,
         })));
-        assert_eq!(hidden(&read.rows[0]), expected, "{marks}");
+        assert_eq!(hidden(&read.rows.unpack_all()[0]), expected, "{marks}");
     }
     let unmarked = state(&show(json!({
         "mode": "data", "type": "a_b", "name": "c", "values": all_leaves(),
     })));
-    assert_eq!(hidden(&unmarked.rows[0]), "");
+    assert_eq!(hidden(&unmarked.rows.unpack_all()[0]), "");
 }
 
 #[test]
@@ -1109,7 +1121,7 @@ fn secrets_are_not_kept() {
     for json in [&state, &shown] {
         let text = json.to_string();
         let read = read(text.as_bytes()).unwrap();
-        assert_eq!(hidden(&read.rows[0]), EVERYTHING);
+        assert_eq!(hidden(&read.rows.unpack_all()[0]), EVERYTHING);
         assert!(!read_debug(text.as_bytes()).contains(secret));
         // also not from a damaged file
         for at in 0..text.len() {
@@ -1220,7 +1232,7 @@ fn texts_can_be_long() {
         });
         let text = v4(json!([bucket(json!({"attributes": attributes}))])).to_string();
         let read = read(text.as_bytes()).unwrap();
-        let attributes = &read.rows[0].row.attributes;
+        let attributes = &read.rows.unpack_all()[0].row.attributes;
         assert_eq!(attributes.arn.as_deref(), Some(&*arn));
         let tags = attributes.tags.as_ref().unwrap();
         assert_eq!(tags.identity.as_deref(), Some(&*arn));

@@ -155,7 +155,7 @@ fn open(root: &Path) -> Snapshot {
 fn check_explanations(snapshot: &Snapshot) -> usize {
     let mut rows = 0;
     for it in snapshot.stacks.plan_all() {
-        for (row, deciding_step) in it.rows.iter_enumerated() {
+        for (row, deciding_step) in it.rows.unpack_all().iter_enumerated() {
             let at = RowRef { stack: it.id, row };
             let outlook = snapshot.planned_outcome(at);
             let planned = |it: &IdentityAfter| format!("{it:?}");

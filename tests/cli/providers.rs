@@ -148,6 +148,9 @@ fn values_that_no_rule_reads_are_not_kept() {
         });
         let read =
             gantrycd_ls::inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
-        assert!(!format!("{:?}", read.rows[0]).contains(secret), "{read:?}");
+        assert!(
+            !format!("{:?}", read.rows.unpack_all()[0]).contains(secret),
+            "{read:?}"
+        );
     }
 }

@@ -122,7 +122,7 @@ fn analyse_realms() -> Vec<Option<String>> {
     let snapshot = analyse(root, ".");
     let stack = &snapshot.stacks[0];
     let mut realms = vec![None; cases().len()];
-    for (row, it) in stack.rows.iter_enumerated() {
+    for (row, it) in stack.rows.unpack_all().iter_enumerated() {
         let claim = match snapshot
             .planned_outcome(RowRef {
                 stack: snapshot.stacks[0].id,

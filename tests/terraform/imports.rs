@@ -39,11 +39,15 @@ fn resources_have_the_ids_that_terraform_imports() {
     .unwrap();
     let snapshot = analyse(directory.path(), ".");
     let stack = &snapshot.stacks[0];
-    let imported = stack.rows.iter_enumerated().filter_map(|(row, it)| {
-        let address = stack.address(row).to_string();
-        let id = it.planned_claim()?.id.to_string();
-        Some((address.replace("aws_sqs_queue", "TYPE"), id))
-    });
+    let imported = stack
+        .rows
+        .unpack_all()
+        .iter_enumerated()
+        .filter_map(|(row, it)| {
+            let address = stack.address(row).to_string();
+            let id = it.planned_claim()?.id.to_string();
+            Some((address.replace("aws_sqs_queue", "TYPE"), id))
+        });
     let ours: BTreeMap<_, _> = imported.collect();
     assert_eq!(ours, theirs);
     assert_eq!(theirs.len(), 20);

@@ -46,7 +46,7 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 /// What the analysis predicts for each row of the first stack, by its address after the apply.
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = &snapshot.stacks[0];
-    let rows = stack.rows.iter_enumerated();
+    let rows = stack.rows.unpack_all().iter_enumerated();
     // These rows exist only for overlaps, and predict no identity.
     let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
     rows.map(|(at, row)| {

@@ -84,7 +84,14 @@ impl AppliedUnit {
         let snapshot = analyse(self.0.root(), "module");
         let stacks = Vec::from_iter(snapshot.stacks.plan_all());
         assert_eq!(Vec::from_iter(stacks.iter().map(|it| &*it.name)), ["a"]);
-        stacks[0].rows.iter().next().unwrap().change.action
+        stacks[0]
+            .rows
+            .unpack_all()
+            .iter()
+            .next()
+            .unwrap()
+            .change
+            .action
     }
 }
 

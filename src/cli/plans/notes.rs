@@ -83,6 +83,7 @@ fn list_rows(stack: &Stack, is_wanted: fn(&ResolvedRow) -> bool) -> Option<(Stri
         |at, row: &ResolvedRow| stack.has_slot(at) && row.change.action != Action::Unknown;
     let changed = stack
         .rows
+        .unpack_all()
         .iter_enumerated()
         .filter(|(at, row)| is_wanted(row) && !is_compared(*at, row));
     let rows: Vec<_> = changed.map(|(at, _)| stack.address(at)).collect();

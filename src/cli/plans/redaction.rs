@@ -92,7 +92,12 @@ fn sensitive_texts(stack: &LazyStack) -> impl Iterator<Item = String> {
 
 /// The ids of all rows, and the recorded attributes that `explain` shows.
 fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
-    let identities = stack.rows.iter().flat_map(|row| row.objects()).flatten();
+    let identities = stack
+        .rows
+        .unpack_all()
+        .iter()
+        .flat_map(|row| row.objects())
+        .flatten();
     let attributes = stack.records().flat_map(|record| {
         let attributes = &record.row.attributes;
         let ids = attributes

@@ -184,7 +184,7 @@ fn may_lack_state(stack: &StackInput) -> bool {
 /// Whether `import` blocks fill the new state.
 fn imports_everything(stack: &LazyStack) -> bool {
     let stack = stack.force().temporary();
-    let rows = stack.rows.iter_enumerated();
+    let rows = stack.rows.unpack_all().iter_enumerated();
     let mut managed = rows
         .filter(|(row, _)| stack.address(*row).mode == Mode::Managed)
         .peekable();

@@ -236,12 +236,15 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
             });
     let managed: FxHashSet<_> = managed.collect();
     let is_loss = |action| matches!(action, Action::Destroy | Action::Replace);
-    let lost = stack.records().zip(&stack.rows).filter(|(record, row)| {
-        record.row.address.mode == Mode::Managed
-            && record.row.deposed.is_none()
-            && !record.row.is_tainted
-            && is_loss(row.change.action)
-    });
+    let lost = stack
+        .records()
+        .zip(stack.rows.unpack_all())
+        .filter(|(record, row)| {
+            record.row.address.mode == Mode::Managed
+                && record.row.deposed.is_none()
+                && !record.row.is_tainted
+                && is_loss(row.change.action)
+        });
     let lost = Vec::from_iter(lost);
     // The first published row is the backend.
     let victim = Victim::new(
@@ -259,7 +262,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
         part: Some(record.row.address.to_string().into()),
         ..victim.clone()
     }));
-    let mut new = stack.rows.iter().skip(stack.record_count());
+    let mut new = stack.rows.unpack_all().iter().skip(stack.record_count());
     let (harm, victims) = if !destroyed.is_empty() {
         (Harm::Destroys, destroyed)
     } else if !lost.is_empty() || new.any(|row| row.planned_claim().is_some()) {
@@ -282,7 +285,7 @@ fn state_version(stack: &Stack) -> Option<(bool, Option<u64>)> {
 }
 
 fn kept_resources(stack: &Stack) -> impl Iterator<Item = &Address> {
-    let rows = stack.records().zip(&stack.rows);
+    let rows = stack.records().zip(stack.rows.unpack_all());
     let kept =
         rows.filter(|(record, row)| record.row.address.mode == Mode::Managed && row.keeps_object());
     kept.map(|(record, _)| &record.row.address)
@@ -291,11 +294,14 @@ fn kept_resources(stack: &Stack) -> impl Iterator<Item = &Address> {
 fn find_destroyed(stack: &Stack, other: &Stack) -> Vec<Address> {
     let kept: FxHashSet<_> = kept_resources(other).collect();
     let usage = Usage::Manages { on_conflict: None };
-    let destroyed = stack.records().zip(&stack.rows).filter(|(record, row)| {
-        harm(row.change.action, usage) == Some(Harm::Destroys)
-            && record.row.deposed.is_none()
-            && kept.contains(&record.row.address)
-    });
+    let destroyed = stack
+        .records()
+        .zip(stack.rows.unpack_all())
+        .filter(|(record, row)| {
+            harm(row.change.action, usage) == Some(Harm::Destroys)
+                && record.row.deposed.is_none()
+                && kept.contains(&record.row.address)
+        });
     destroyed
         .map(|(record, _)| record.row.address.clone())
         .collect()

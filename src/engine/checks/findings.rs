@@ -428,7 +428,7 @@ fn find_text_edit(
         let versions = [old, new].map(|it| it.stacks[*stack].temporary());
         let [old, new] = versions
             .each_ref()
-            .map(|it| it.rows.iter().map(|row| &row.address));
+            .map(|it| it.rows.unpack_all().iter().map(|row| &row.address));
         old.len() <= new.len() && old.zip(new).all(|(old, new)| old == new)
     };
     let (before, after) = (old.source(path)?.text(), new.source(path)?.text());

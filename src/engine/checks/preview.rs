@@ -36,12 +36,12 @@ fn needs_no_stack(finding: &Finding) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::analysis::build_preview;
-    use crate::engine::analysis::is_widely_shared;
     use std::fmt::Write as _;
 
     use super::*;
     use crate::base::text::Source;
+    use crate::engine::analysis::build_preview;
+    use crate::engine::analysis::is_widely_shared;
     use crate::fixture::Fixture;
 
     const MODULE: &str = r#"resource "aws_sqs_queue" "q" {

@@ -26,7 +26,7 @@ pub(super) struct ShortIds {
 
 impl ShortIds {
     pub(super) fn new(stack: &Stack) -> Self {
-        let rows = stack.rows.iter_enumerated();
+        let rows = stack.rows.unpack_all().iter_enumerated();
         Self {
             named: (rows.filter_map(|(id, row)| Some((id, row.extras.short_id?)))).collect(),
             resolved: Vec::new(),

@@ -23,7 +23,7 @@ fn expand(text: &str) -> String {
 fn new_ids(text: &str) -> Vec<String> {
     let fixture = Fixture::new(&expand(text));
     let snapshot = fixture.snapshot();
-    let rows = snapshot.stacks[0].rows.iter();
+    let rows = snapshot.stacks[0].rows.unpack_all().iter();
     let ids = rows.filter_map(|row| match &row.change.identity_after {
         IdentityAfter::Changed(Ok(identity)) => Some(identity.id.to_string()),
         _ => None,

@@ -24,7 +24,7 @@ fn read_state(resource_type: &str, attributes: &Json, marked: &str) -> State {
 
 fn write_inventory(state: &State) -> Json {
     let verdict = RowVerdict {
-        identity: IdentityRegistry::built_in().claim(&state.rows[0].row, false),
+        identity: IdentityRegistry::built_in().claim(&state.rows.unpack_all()[0].row, false),
         looks_up: None,
         is_by_comment: false,
     };
@@ -58,7 +58,7 @@ fn marked_id(
     }] } });
     let plan = json!({ "format_version": "1.2", "terraform_version": "1.11.5", "planned_values": {},
         "prior_state": { "values": values }, "resource_changes": [], "configuration": {} });
-    let id = local.rows[0].row.import_id();
+    let id = local.rows.unpack_all()[0].row.import_id();
     for state in [
         parse(&json!({ "format_version": "1.0", "values": values })),
         state::saved_plan::read_plan(&mut plan.to_string().as_bytes(), |_, _| true)
@@ -67,7 +67,12 @@ fn marked_id(
         parse(&write_inventory(&local)),
         binary::decode(&binary::encode(&local).unwrap()).unwrap(),
     ] {
-        assert_eq!(state.rows[0].row.import_id(), id, "{:?}", state.format);
+        assert_eq!(
+            state.rows.unpack_all()[0].row.import_id(),
+            id,
+            "{:?}",
+            state.format
+        );
         assert!(!format!("{state:?}").contains("hunter2"), "{state:?}");
     }
     id
@@ -85,7 +90,7 @@ fn older_row(resource_type: &str, attributes: &Json) -> StateRow {
     resource.remove("import_values");
     let state = parse(&inventory);
     assert!(!state.is_from_older_release());
-    state.rows[0].row.clone()
+    state.rows.unpack_all()[0].row.clone()
 }
 
 #[test]
@@ -231,7 +236,7 @@ fn only_the_new_block_can_supply_the_name_behind_a_hash() {
         Err(ImportRefusal::Personal("name"))
     );
     let state = read_state("google_sql_user", &user, "unused");
-    let id = state.rows[0]
+    let id = state.rows.unpack_all()[0]
         .row
         .import_id_for_block(&|_| known(Some("hunter2")));
     assert_eq!(id.unwrap(), "p/i/hunter2");

@@ -27,14 +27,16 @@ fn hash(text: &str) -> IdHash {
 
 fn read_row(line: &str) -> StateRow {
     let state = state::read(state_json("", line).as_bytes()).unwrap();
-    state.rows[0].row.clone()
+    state.rows.unpack_all()[0].row.clone()
 }
 
 fn read_instance(mode: &str, resource_type: &str, instance: Value) -> StateRow {
     let resource =
         json!({"mode": mode, "type": resource_type, "name": "x", "instances": [instance]});
     let state = json!({"version": 4, "resources": [resource]}).to_string();
-    state::read(state.as_bytes()).unwrap().rows[0].row.clone()
+    state::read(state.as_bytes()).unwrap().rows.unpack_all()[0]
+        .row
+        .clone()
 }
 
 /// The attributes that have a mention.
@@ -200,7 +202,7 @@ fn a_value_that_rust_cannot_hold_hides_no_mention() {
     let bytes = [before.as_bytes(), b"caf\xe9", after.as_bytes()].concat();
     for read in [state::read(&bytes), state::read_stream(&*bytes)] {
         assert_eq!(
-            read.unwrap().rows[0].row.attributes.mentions[0].id,
+            read.unwrap().rows.unpack_all()[0].row.attributes.mentions[0].id,
             hash(ROLE)
         );
     }
@@ -304,7 +306,10 @@ fn read_change(
     });
     let read = state::saved_plan::read_plan(&mut plan.to_string().as_bytes(), |_, _| false);
     let (state, mut plan) = read.unwrap();
-    (state.rows[0].row.clone(), plan.changes.remove(0))
+    (
+        state.rows.unpack_all()[0].row.clone(),
+        plan.changes.remove(0),
+    )
 }
 
 #[test]

@@ -165,7 +165,7 @@ fn recorded(instance: Json, path: &str) -> Vec<ValueDigest> {
         { "instances": [instance], "mode": "managed", "name": "web", "type": "aws_instance" },
     ] });
     let state = read(state.to_string().as_bytes()).unwrap();
-    let mut arguments = state.rows[0].row.compared_arguments();
+    let mut arguments = state.rows.unpack_all()[0].row.compared_arguments();
     arguments
         .find(|(it, _)| it.path == path)
         .unwrap()

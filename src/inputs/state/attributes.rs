@@ -12,14 +12,6 @@ use serde::de::{DeserializeSeed as _, MapAccess};
 use serde_json::{Number, Value as Json};
 use smallvec::SmallVec;
 
-use super::interner::Interner;
-use super::json::{Field, FromJson, Key};
-use super::key_attributes::KeyAttribute;
-use super::known_names::{KnownNames, NAME, NameKind};
-use super::mentions::CandidateMentions;
-use super::outputs::keep_addresses;
-use super::properties::PropertySources;
-use super::value_tap::TappedMap;
 use crate::base::text::split_at_byte;
 use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
@@ -28,6 +20,14 @@ use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
 use crate::identity::{
     Address, EndpointObject, IdSource, Mode, NamedTexts, ResourceType, RowAttributes, TagScheme,
 };
+
+use super::interner::Interner;
+use super::json::{Field, FromJson, Key};
+use super::key_attributes::KeyAttribute;
+use super::known_names::{KnownNames, NAME, NameKind};
+use super::mentions::CandidateMentions;
+use super::properties::PropertySources;
+use super::value_tap::TappedMap;
 
 /// Most resources have fewer texts, numbers and switches.
 const USUAL_VALUES: usize = 64;
@@ -118,7 +118,8 @@ impl StateAttributes {
         if let Some(object) = EndpointObject::find(&address.resource_type) {
             let addresses = object.addresses();
             let addresses = addresses.flat_map(|path| self.candidates.key_texts(path));
-            keep_addresses(&mut attributes, addresses);
+            attributes.address_hashes =
+                addresses.filter_map(EndpointObject::hash_address).collect();
         }
         attributes
     }

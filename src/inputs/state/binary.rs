@@ -99,7 +99,7 @@ type BinaryTags<'a> = [Option<&'a str>; 2];
 
 /// The binary form of a state. `None` for an inventory without attributes.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
-    let records = || state.rows.iter();
+    let records = || state.rows.unpack_all().iter();
     if records().any(|record| record.inventory_verdict().is_some()) {
         return None;
     }
@@ -317,6 +317,7 @@ fn decode_row(
         further_ids: row.further_ids,
         properties: row.properties,
         arguments: row.arguments,
+        address_hashes: Box::default(),
         missing: row.missing,
     };
 

@@ -97,6 +97,7 @@ impl<'a> InventoryWriter<'a> {
         let rows = self
             .state
             .rows
+            .unpack_all()
             .iter()
             .map(|record| &record.row)
             .zip(self.verdicts);
@@ -134,7 +135,10 @@ impl<'a> InventoryWriter<'a> {
             inventory["no_state"] = true.into();
             inventory["state"] = Value::Null;
         }
-        let output_shapes = self.state.output_shapes.to_json(&self.state.rows);
+        let output_shapes = self
+            .state
+            .output_shapes
+            .to_json(self.state.rows.unpack_all());
         let mut json = Vec::with_capacity(rows.len() * USUAL_ROW_BYTES);
         let (date, first_date) = (self.cached_at, self.state.first_cached_at);
         inventory_header::write_lines(&mut json, date, first_date, &inventory, |to| {
@@ -230,7 +234,7 @@ mod tests {
     /// The inventory and its binary form.
     fn write_both_forms(state: &State, ignored: &[&str]) -> (Vec<u8>, Option<Vec<u8>>) {
         let registry = IdentityRegistry::built_in();
-        let verdicts = state.rows.iter().map(|row| {
+        let verdicts = state.rows.unpack_all().iter().map(|row| {
             let ignored = ignored.contains(&&*row.row.address.to_string());
             RowVerdict {
                 identity: registry.claim(&row.row, ignored),
@@ -267,8 +271,18 @@ mod tests {
         assert_eq!(again.name.as_deref(), Some("live/net@blue"));
         let cached_at = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
         assert_eq!(again.cached_at, Some(cached_at));
-        let mut rows: Vec<_> = state.rows.iter().map(|it| format!("{it:?}")).collect();
-        let mut same: Vec<_> = again.rows.iter().map(|it| format!("{it:?}")).collect();
+        let mut rows: Vec<_> = state
+            .rows
+            .unpack_all()
+            .iter()
+            .map(|it| format!("{it:?}"))
+            .collect();
+        let mut same: Vec<_> = again
+            .rows
+            .unpack_all()
+            .iter()
+            .map(|it| format!("{it:?}"))
+            .collect();
         rows.sort();
         same.sort();
         assert_eq!(rows, same);
@@ -279,7 +293,7 @@ mod tests {
         let state = read(STATE.as_bytes()).unwrap();
         let address = "aws_glue_connection.g";
         let again = read(&inventory_bytes(&state, &[address])).unwrap();
-        for record in again.rows.iter() {
+        for record in again.rows.unpack_all().iter() {
             let is_ignored = record.row.address.to_string() == address;
             assert_eq!(record.is_ignored_by_comment(), is_ignored);
             assert!(record.inventory_verdict().is_none());
@@ -303,6 +317,7 @@ mod tests {
         assert_eq!(again.rows.len(), state.rows.len());
         let verdicts = again
             .rows
+            .unpack_all()
             .iter()
             .map(|row| row.inventory_verdict().unwrap());
         let ids = verdicts.filter_map(|verdict| Some(&*verdict.identity.as_ref().ok()?.id));

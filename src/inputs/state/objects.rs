@@ -59,13 +59,13 @@ impl<'a> ObjectSet<'a> {
 impl State {
     /// The rows of managed resources, without deposed objects.
     pub(crate) fn managed_rows(&self) -> impl Iterator<Item = &StateRow> + Clone {
-        let rows = self.rows.iter().map(|record| &record.row);
+        let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         rows.filter(|row| row.address.mode == Mode::Managed && row.deposed.is_none())
     }
 
     /// The ids of the objects that its data sources have read.
     pub(crate) fn read_ids(&self) -> FxHashSet<&str> {
-        let rows = self.rows.iter().map(|record| &record.row);
+        let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         let readers = rows.filter(|row| row.address.mode == Mode::Data);
         readers.filter_map(find_id).collect()
     }

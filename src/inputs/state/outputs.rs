@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use super::RecordedRow;
 use super::json::{Field, FromJson, Key, json_object};
 
-pub(super) use addresses::{forget_addresses, keep_addresses};
+pub(super) use addresses::forget_addresses;
 pub(super) use raw_value::RawValue;
 pub(crate) use references::RowReference;
 use references::RowReferences;

@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn one_row_is_unpacked_without_the_others() {
         let (expected, packed) = (state("a"), pack("a", "b", false));
-        for (position, row) in expected.rows.iter().enumerate() {
+        for (position, row) in expected.rows.unpack_all().iter().enumerate() {
             assert_eq!(packed.rows.unpacked_count(), position);
             let unpacked = packed.rows.get(position).unwrap();
             assert_eq!(format!("{unpacked:?}"), format!("{row:?}"));
@@ -101,7 +101,7 @@ mod tests {
     #[test]
     fn a_temporary_copy_leaves_the_rows_packed() {
         let rows = pack("a", "a", false).rows;
-        assert_eq!(rows.temporary().iter().count(), ROW_COUNT);
+        assert_eq!(rows.temporary().unpack_all().iter().count(), ROW_COUNT);
         assert_eq!(rows.unpacked_count(), 0);
     }
 

@@ -98,7 +98,14 @@ mod tests {
             ] });
             let state = read(state.to_string().as_bytes()).unwrap();
             assert!(!format!("{state:?}").contains("hunter2"));
-            Some(state.rows[0].row.attributes.properties.as_ref()?.len())
+            Some(
+                state.rows.unpack_all()[0]
+                    .row
+                    .attributes
+                    .properties
+                    .as_ref()?
+                    .len(),
+            )
         };
         assert_eq!(properties("vpc_id"), Some(2));
         assert_eq!(properties("tags"), None);

@@ -1,12 +1,12 @@
 //! The rows of a state, while they are read and afterwards.
 
 use std::fmt;
-use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
-use super::RecordedRow;
 use crate::base::lazy_list::LazyList;
+
+use super::RecordedRow;
 
 /// The rows that were read, and the number of those that were not.
 #[derive(Default)]
@@ -60,8 +60,7 @@ impl LostRows {
 
 /// The rows of a state. Those of a workspace are packed, and stay unpacked from their first use on.
 ///
-/// [`Self::get`] unpacks one row. Every use as a slice unpacks all, so it should go to a
-/// [temporary copy](Self::temporary).
+/// [`Self::get`] unpacks one row.
 #[derive(Clone)]
 pub struct RecordedRows {
     count: usize,
@@ -92,9 +91,21 @@ impl RecordedRows {
     pub fn get(&self, position: usize) -> Option<&RecordedRow> {
         let unpack = || {
             let row = self.source.as_ref().and_then(|it| it.read_one(position));
-            row.unwrap_or_else(|| self[position].clone())
+            row.unwrap_or_else(|| self.unpack_all()[position].clone())
         };
         (position < self.count).then(|| self.unpacked.get(position, unpack))
+    }
+
+    /// The rows then stay in memory, so work on all rows should use a [temporary](Self::temporary)
+    /// copy. It unwinds with [`LostRows`] if they can no longer be read.
+    #[inline]
+    pub fn unpack_all(&self) -> &[RecordedRow] {
+        self.unpacked.all(
+            || match self.source.as_ref().and_then(|source| source.read_all()) {
+                Some(rows) if rows.len() == self.count => rows,
+                _ => resume_unwind(Box::new(LostRows)),
+            },
+        )
     }
 
     /// A copy that frees the rows which it unpacks.
@@ -129,23 +140,9 @@ impl From<Vec<RecordedRow>> for RecordedRows {
     }
 }
 
-impl Deref for RecordedRows {
-    type Target = [RecordedRow];
-
-    #[inline]
-    fn deref(&self) -> &[RecordedRow] {
-        self.unpacked.all(
-            || match self.source.as_ref().and_then(|source| source.read_all()) {
-                Some(rows) if rows.len() == self.count => rows,
-                _ => resume_unwind(Box::new(LostRows)),
-            },
-        )
-    }
-}
-
 impl fmt::Debug for RecordedRows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.deref().fmt(f)
+        self.unpack_all().fmt(f)
     }
 }
 
@@ -157,7 +154,7 @@ mod tests {
     fn rows_that_cannot_be_loaded_are_no_empty_state() {
         let load = |count, rows: Option<Vec<RecordedRow>>| {
             let rows = RecordedRows::new(count, Arc::new(move || rows.clone()));
-            LostRows::catch(|| (rows.get(0).is_some(), rows.to_vec().len())).ok()
+            LostRows::catch(|| (rows.get(0).is_some(), rows.unpack_all().to_vec().len())).ok()
         };
         assert_eq!(load(1, None), None);
         assert_eq!(load(1, Some(Vec::new())), None);

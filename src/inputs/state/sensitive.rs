@@ -258,7 +258,7 @@ mod tests {
             { "mode": "managed", "type": "aws_osis_pipeline", "name": "p", "instances": [instance] },
         ] });
         let state = crate::inputs::state::read(state.to_string().as_bytes()).unwrap();
-        let kept = format!("{:?}", state.rows[0].row);
+        let kept = format!("{:?}", state.rows.unpack_all()[0].row);
         assert!(
             kept.contains("public") && !kept.contains("secret"),
             "{kept}"

@@ -34,7 +34,7 @@ mod tests {
     #[test]
     fn only_a_lone_half_is_replaced() {
         let state = read(state(r"\ud800 \uDC00 \ud83d\ude00 \\ud800").as_bytes()).unwrap();
-        let arn = state.rows[0].row.attributes.arn.as_deref();
+        let arn = state.rows.unpack_all()[0].row.attributes.arn.as_deref();
         assert_eq!(arn, Some("\u{fffd} \u{fffd} \u{1f600} \\ud800"));
     }
 

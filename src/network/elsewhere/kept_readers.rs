@@ -66,7 +66,7 @@ impl ReaderDoubts {
     fn add_data_sources(&mut self, snapshot: &Snapshot, stack: &Stack) {
         let state_readers: Vec<_> = stack.state_readers().collect();
         let located: BTreeSet<_> = stack.remote_states.iter().filter_map(|it| it.row).collect();
-        for (id, row) in stack.rows.iter_enumerated() {
+        for (id, row) in stack.rows.unpack_all().iter_enumerated() {
             let address = snapshot.address(RowRef {
                 stack: stack.id,
                 row: id,

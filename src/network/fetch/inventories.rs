@@ -115,7 +115,7 @@ fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec
         .iter()
         .flat_map(|tree| tree.distinct_modules());
     let has_comments = modules.any(|module| module.files.iter().any(|it| !it.comments.is_empty()));
-    let rows = state.rows.iter().map(|entry| &entry.row);
+    let rows = state.rows.unpack_all().iter().map(|entry| &entry.row);
     rows.map(|row| {
         let is_ignored = has_comments && target.stack.has_ignore_comment(&row.address);
         let is_data_source = row.address.mode == Mode::Data;

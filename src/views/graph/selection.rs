@@ -118,7 +118,12 @@ fn has_realm(snapshot: &Snapshot, realm: &str) -> bool {
     realm.is_empty()
         || snapshot.stacks.plan_all().any(|stack| {
             let stack = stack.temporary();
-            let mut objects = stack.rows.iter().flat_map(|row| row.objects()).flatten();
+            let mut objects = stack
+                .rows
+                .unpack_all()
+                .iter()
+                .flat_map(|row| row.objects())
+                .flatten();
             objects.any(|object| object.realm.as_ref().is_some_and(is_in_realm))
         })
 }

@@ -291,7 +291,7 @@ fn managed_rows(
     is_included: fn(&ResolvedRow) -> bool,
 ) -> impl Iterator<Item = RowRef> {
     let stack_data = &snapshot.stacks[stack];
-    let rows = stack_data.rows.iter_enumerated();
+    let rows = stack_data.rows.unpack_all().iter_enumerated();
     let rows = rows.filter(move |(row, resolved)| {
         stack_data.address(*row).mode == Mode::Managed && is_included(resolved)
     });

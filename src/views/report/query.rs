@@ -231,9 +231,13 @@ impl<'a> ResourceQuery<'a> {
         is_wanted: impl Fn(&Address) -> bool,
     ) -> Vec<ResourceMatch> {
         let stack_data = self.snapshot.stacks[stack].temporary();
-        let rows = stack_data.rows.iter_enumerated().filter(|(_, row)| {
-            is_wanted(&row.address) || row.extras.moved_to.as_deref().is_some_and(&is_wanted)
-        });
+        let rows = stack_data
+            .rows
+            .unpack_all()
+            .iter_enumerated()
+            .filter(|(_, row)| {
+                is_wanted(&row.address) || row.extras.moved_to.as_deref().is_some_and(&is_wanted)
+            });
         rows.map(|(row, _)| self.row_match(RowRef { stack, row }, Relation::Requested))
             .collect()
     }
@@ -271,7 +275,7 @@ impl<'a> ResourceQuery<'a> {
         };
         let mut found = Vec::new();
         for stack in self.stacks().map(Stack::temporary) {
-            for (row, resolved) in stack.rows.iter_enumerated() {
+            for (row, resolved) in stack.rows.unpack_all().iter_enumerated() {
                 let record = stack.record(row);
                 let arn = record.and_then(|it| it.row.attributes.arn.as_ref());
                 let relation = if resolved.recorded_claim().is_some_and(is_wanted) {

@@ -67,7 +67,7 @@ impl<'a> StackReport<'a> {
 
     /// The number of rows in the state that claim an object.
     pub(super) fn claim_count(&self) -> usize {
-        let rows = self.stack.rows.iter();
+        let rows = self.stack.rows.unpack_all().iter();
         rows.filter(|row| row.recorded_claim().is_some()).count()
     }
 

@@ -83,10 +83,12 @@ fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRefusal
     ] });
     let state = state::read(file.to_string().as_bytes()).unwrap();
     // A row has only the hash of an IAM user. The block has the name that the state records.
-    state.rows[0].row.import_id_for_block(&|argument| {
-        let value = instance["attributes"][argument].as_str();
-        [value.map(|text| text.to_owned().into())].into()
-    })
+    state.rows.unpack_all()[0]
+        .row
+        .import_id_for_block(&|argument| {
+            let value = instance["attributes"][argument].as_str();
+            [value.map(|text| text.to_owned().into())].into()
+        })
 }
 
 /// The recording has no Terraform identities, like a state of OpenTofu 1.11.

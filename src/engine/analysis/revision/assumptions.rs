@@ -262,7 +262,11 @@ fn needs_assumed_state([old, new]: [&LazyStack; 2], current: &Snapshot) -> bool 
 fn hides_new_id(assumed: &StateRow, stacks: [&Stack; 2]) -> bool {
     let known = ResourceType::find(&assumed.address.resource_type);
     let find_id = |stack: &Stack| {
-        let row = stack.rows.iter().find(|row| row.address == assumed.address);
+        let row = stack
+            .rows
+            .unpack_all()
+            .iter()
+            .find(|row| row.address == assumed.address);
         Some(row?.planned_claim()?.id.clone())
     };
     known.recorded_names(assumed).is_empty()

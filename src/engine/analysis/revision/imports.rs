@@ -31,7 +31,7 @@ impl OlderSnapshot {
         subject: &ConflictSubject,
     ) -> Option<Action> {
         let stack = self.snapshot.stacks.get_lazy(row.stack)?.force();
-        let mut rows = stack.rows.iter_enumerated();
+        let mut rows = stack.rows.unpack_all().iter_enumerated();
         let (id, old) = rows.find(|(_, old)| old.address == *snapshot.address(row))?;
         let has_subject = match subject {
             // An import has the id of the scope, where a new resource has its label.

@@ -48,7 +48,7 @@ pub(super) struct ReaderSearch<'a> {
 impl<'a> OlderObject<'a> {
     /// The objects that a stack has after its apply.
     pub(super) fn list(stack: &'a Stack) -> impl Iterator<Item = Self> {
-        let identified = stack.rows.iter().filter_map(|row| {
+        let identified = stack.rows.unpack_all().iter().filter_map(|row| {
             let key = ObjectKey::new(&row.address, row.planned_claim()?);
             Some((row.planned_address(), key, None))
         });

@@ -75,7 +75,7 @@ pub(in crate::engine::analysis) fn add_broken_searches(
             criteria: search.criteria,
         };
         let answer = answers.entry(question);
-        let Some(lost) = answer.or_insert_with_key(|it| find_loss(snapshot, it)) else {
+        let Some(lost) = answer.or_insert_with_key(|it| find_lost_part(snapshot, it)) else {
             continue;
         };
         let facts = snapshot.claims.facts(reader.stack);
@@ -84,7 +84,7 @@ pub(in crate::engine::analysis) fn add_broken_searches(
             .entry((joins_users, owners))
             .or_default()
             .push(Victim {
-                part: Some(lost.clone().unwrap_or(ArcStr::from(FILTER_BLOCK))),
+                part: Some(lost.clone()),
                 doubt: facts.reader_doubt(search.doubt.as_ref()),
                 ..Victim::new(reader, false)
             });
@@ -105,22 +105,36 @@ pub(in crate::engine::analysis) fn add_broken_searches(
     }
 }
 
-/// `None` if the search may still find an object. Otherwise the label of a criterion that the
-/// first object no longer meets, if that object stays.
-fn find_loss(snapshot: &Snapshot, question: &SearchQuestion) -> Option<Option<ArcStr>> {
-    let losses = question.owners.iter();
-    let mut losses = losses.map(|owner| find_lost_criterion(snapshot, *owner, &question.criteria));
-    let first = losses.next()??;
-    let is_lost = losses.all(|loss| loss.is_some()) && !finds_other_object(snapshot, question);
-    is_lost.then(|| Some(first?.label.as_deref()?.into()))
+/// The reason why a search no longer finds an object.
+#[derive(Clone, Copy)]
+enum SearchLoss<'a> {
+    Removed,
+    /// The object stays, but no longer meets this criterion.
+    Mismatch(&'a Criterion),
 }
 
-/// `None` if the object may still match, or did not match before. The inner `None` is a removal.
-fn find_lost_criterion<'a>(
+/// The part of the search that its first object no longer meets. `None` if it may still find an
+/// object.
+fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcStr> {
+    let losses = question.owners.iter();
+    let mut losses = losses.map(|owner| find_loss(snapshot, *owner, &question.criteria));
+    let first = losses.next()??;
+    if losses.any(|loss| loss.is_none()) || finds_other_object(snapshot, question) {
+        return None;
+    }
+    let label = match first {
+        SearchLoss::Removed => None,
+        SearchLoss::Mismatch(criterion) => criterion.label.as_deref(),
+    };
+    Some(label.unwrap_or(FILTER_BLOCK).into())
+}
+
+/// `None` if the object may still match, or did not match before.
+fn find_loss<'a>(
     snapshot: &Snapshot,
     owner: RowRef,
     criteria: &'a [Criterion],
-) -> Option<Option<&'a Criterion>> {
+) -> Option<SearchLoss<'a>> {
     let stack = snapshot.stack(owner);
     let before = ObjectProperties::recorded(&stack.record(owner.row)?.row);
     if criteria.iter().any(|it| it.is_contradicted_by(&before)) {
@@ -128,13 +142,13 @@ fn find_lost_criterion<'a>(
     }
     let objects = &searchable_objects(stack).all;
     let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
-        return Some(None);
+        return Some(SearchLoss::Removed);
     };
     let is_lost = |criterion: &&Criterion| {
         criterion.matches(&before) == Some(true)
             && criterion.matches(&after.properties) == Some(false)
     };
-    criteria.iter().find(is_lost).map(Some)
+    criteria.iter().find(is_lost).map(SearchLoss::Mismatch)
 }
 
 /// Whether the search finds another object. An object of an owner counts if it may match. An
@@ -179,7 +193,7 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());
     let records = stack.temporary_records();
-    let rows = || records.iter().map(|record| &record.row);
+    let rows = || records.unpack_all().iter().map(|record| &record.row);
     let has_type = stack.plan.is_some()
         || blocks.any(
             |it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_type(name)),

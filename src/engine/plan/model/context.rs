@@ -55,7 +55,8 @@ impl StackContext {
         let observed_types = before.map(|it| it.observed_types.clone());
         let records = before.map_or_else(|| input.temporary_records(), |it| it.records.temporary());
         Self {
-            observed_types: observed_types.unwrap_or_else(|| observe_types(&records).into()),
+            observed_types: observed_types
+                .unwrap_or_else(|| observe_types(records.unpack_all()).into()),
             records,
             state_placement: before
                 .map(|it| it.state_placement.clone())
@@ -111,7 +112,7 @@ impl StackContext {
 
     /// It unpacks all rows. See [`Stack::temporary`](super::Stack::temporary).
     pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
-        self.records.iter()
+        self.records.unpack_all().iter()
     }
 
     /// The recorded rows with their ids.

@@ -104,6 +104,7 @@ impl GapReason {
             Self::MayReplace => "may-replace",
             Self::UnconfirmedImport => "unconfirmed-import",
             Self::UnknownRead => "unknown-read",
+            // Both say that a block may need a removed object. Only their remedies differ.
             Self::UnknownId | Self::HiddenParent => "unknown-id",
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider => "unsupported-provider",

@@ -1,7 +1,7 @@
 //! The rows of a planned stack. Few of them are ever needed again, so they can be packed.
 
 use std::fmt;
-use std::ops::{Deref, Index};
+use std::ops::Index;
 use std::sync::Arc;
 
 use index_vec::{IndexSlice, IndexVec};
@@ -18,18 +18,17 @@ use super::row_extras::SparseExtras;
 
 /// The recorded rows in the order of the state, then those that the next apply adds.
 ///
-/// An index unpacks one row. Every use as a slice unpacks all, so it should go to a
-/// [temporary copy](super::Stack::temporary) of the stack.
+/// An index unpacks one row.
 #[derive(Clone)]
 pub struct ResolvedRows {
     count: usize,
     unpacked: Arc<LazyList<ResolvedRow>>,
     /// `None` if `unpacked` has had all rows from the start.
-    packed: Option<(Arc<PackedRows>, RecordedRows)>,
+    packed: Option<(Arc<PackedPlan>, RecordedRows)>,
 }
 
 /// The parts of the rows that do not follow from the state.
-struct PackedRows {
+struct PackedPlan {
     registry: Arc<IdentityRegistry>,
     recorded: Box<[PackedRow]>,
     /// Most rows share one of a few changes.
@@ -41,7 +40,7 @@ struct PackedRows {
 struct PackedRow {
     resource_id: Option<ResourceId>,
     config_index: Option<u32>,
-    /// A position in [`PackedRows::changes`].
+    /// A position in [`PackedPlan::changes`].
     change: u32,
     is_ignored: bool,
     extras: SparseExtras,
@@ -64,6 +63,16 @@ impl ResolvedRows {
 
     pub fn get(&self, row: RowId) -> Option<&ResolvedRow> {
         (row.index() < self.count).then(|| &self[row])
+    }
+
+    /// The rows then stay in memory, so work on all rows should use a
+    /// [temporary copy](super::Stack::temporary) of the stack.
+    #[inline]
+    pub fn unpack_all(&self) -> &IndexSlice<RowId, [ResolvedRow]> {
+        IndexSlice::new(self.unpacked.all(|| {
+            let (packed, records) = self.packed_form();
+            packed.unpack_all(records.unpack_all().iter())
+        }))
     }
 
     /// The block that declares a row. It unpacks no recorded row.
@@ -90,7 +99,7 @@ impl ResolvedRows {
         }
     }
 
-    fn packed_row(&self, row: RowId) -> Option<(&PackedRows, &PackedRow)> {
+    fn packed_row(&self, row: RowId) -> Option<(&PackedPlan, &PackedRow)> {
         let (packed, _) = self.packed.as_ref()?;
         Some((packed, packed.recorded.get(row.index())?))
     }
@@ -104,7 +113,7 @@ impl ResolvedRows {
     ) -> Self {
         let packed = match &self.packed {
             Some((packed, _)) => packed.clone(),
-            None => PackedRows::new(self, stack, registry).into(),
+            None => PackedPlan::new(self, stack, registry).into(),
         };
         Self {
             count: self.count,
@@ -135,15 +144,15 @@ impl ResolvedRows {
         self.unpacked.unpacked_count()
     }
 
-    fn packed_form(&self) -> &(Arc<PackedRows>, RecordedRows) {
+    fn packed_form(&self) -> &(Arc<PackedPlan>, RecordedRows) {
         let packed = self.packed.as_ref();
         packed.expect("a list that was never packed is in memory")
     }
 }
 
-impl PackedRows {
+impl PackedPlan {
     fn new(rows: &ResolvedRows, stack: &StackContext, registry: &Arc<IdentityRegistry>) -> Self {
-        let (recorded, new) = rows.raw.split_at(stack.record_count());
+        let (recorded, new) = rows.unpack_all().raw.split_at(stack.record_count());
         let mut changes = ChangeList::default();
         let pack = |(row, record): (&ResolvedRow, &RecordedRow)| PackedRow {
             resource_id: row.resource_id,
@@ -161,12 +170,16 @@ impl PackedRows {
             changes: changes.all.into(),
             new: new.into(),
         };
-        debug_assert!((packed.unpack_all(stack.records()).iter().zip(rows)).all(
-            |(unpacked, row)| {
+        debug_assert!(
+            (packed
+                .unpack_all(stack.records())
+                .iter()
+                .zip(rows.unpack_all()))
+            .all(|(unpacked, row)| {
                 (&unpacked.address, &unpacked.claim, &unpacked.lookup)
                     == (&row.address, &row.claim, &row.lookup)
-            }
-        ));
+            })
+        );
         packed
     }
 
@@ -221,18 +234,6 @@ impl From<IndexVec<RowId, ResolvedRow>> for ResolvedRows {
     }
 }
 
-impl Deref for ResolvedRows {
-    type Target = IndexSlice<RowId, [ResolvedRow]>;
-
-    #[inline]
-    fn deref(&self) -> &Self::Target {
-        IndexSlice::new(self.unpacked.all(|| {
-            let (packed, records) = self.packed_form();
-            packed.unpack_all(records.iter())
-        }))
-    }
-}
-
 impl Index<RowId> for ResolvedRows {
     type Output = ResolvedRow;
 
@@ -256,17 +257,8 @@ impl Index<usize> for ResolvedRows {
     }
 }
 
-impl<'a> IntoIterator for &'a ResolvedRows {
-    type Item = &'a ResolvedRow;
-    type IntoIter = std::slice::Iter<'a, ResolvedRow>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.iter()
-    }
-}
-
 impl fmt::Debug for ResolvedRows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.deref().fmt(f)
+        self.unpack_all().fmt(f)
     }
 }

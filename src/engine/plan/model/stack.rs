@@ -121,14 +121,15 @@ impl Stack {
 
     /// The rows of the resources that the next apply adds. A new resource can also lack a row.
     pub(in crate::engine::plan) fn arriving_rows(&self) -> impl Iterator<Item = RowId> {
-        let arriving = self
-            .rows
-            .iter_enumerated()
-            .filter(|(_, row)| match row.change.action {
-                Action::Create | Action::Import => true,
-                Action::Replace => self.imports.by_address.contains_key(&row.address),
-                _ => false,
-            });
+        let arriving =
+            self.rows
+                .unpack_all()
+                .iter_enumerated()
+                .filter(|(_, row)| match row.change.action {
+                    Action::Create | Action::Import => true,
+                    Action::Replace => self.imports.by_address.contains_key(&row.address),
+                    _ => false,
+                });
         arriving.map(|(id, _)| id)
     }
 
@@ -265,7 +266,7 @@ impl Stack {
 
     pub(crate) fn search_index(&self) -> &SearchIndex {
         self.answers
-            .get_or_init(|| SearchIndex::new(&self.name, &self.temporary().rows))
+            .get_or_init(|| SearchIndex::new(&self.name, self.temporary().rows.unpack_all()))
     }
 
     pub fn address(&self, row: RowId) -> &Address {
@@ -274,9 +275,10 @@ impl Stack {
 
     /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
-        let unplanned = self
-            .answers
-            .get_or_init(|| self.successors.without_rows(&self.temporary().rows));
+        let unplanned = self.answers.get_or_init(|| {
+            self.successors
+                .without_rows(self.temporary().rows.unpack_all())
+        });
         let found = unplanned.find(&LookupName::certain(id)).into_iter();
         found.filter_map(|successor| successor.address.as_ref())
     }

@@ -121,7 +121,7 @@ fn list_new_resources(
     let addresses = instances.map(|(address, _)| address);
     let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
     let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
-    for row in &stack.rows {
+    for row in stack.rows.unpack_all() {
         new.remove(row.planned_address());
     }
     new.extend(

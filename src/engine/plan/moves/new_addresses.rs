@@ -100,6 +100,7 @@ fn created_resources(
     let types = FxHashSet::from_iter(types);
     let planned = stack
         .rows
+        .unpack_all()
         .iter()
         .filter(|row| row.change.action == Action::Create);
     let mut created = BTreeSet::from_iter(planned.map(|row| row.address.clone()));
@@ -148,6 +149,7 @@ fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
 fn find_namesakes<'a>(stack: &'a Stack, destroyed: &[RowId]) -> FxHashMap<RowId, &'a Address> {
     let created = stack
         .rows
+        .unpack_all()
         .iter()
         .filter(|row| row.change.action == Action::Create);
     let by_id = created.filter_map(|row| {

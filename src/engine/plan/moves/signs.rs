@@ -249,7 +249,7 @@ impl Stack {
                 .filter(|call| tree.child(id, call).is_none());
             calls.extend(unread.map(|call| (id, call)));
         }
-        for row in self.rows.iter().take(self.record_count()) {
+        for row in self.rows.unpack_all().iter().take(self.record_count()) {
             if calls.is_empty() {
                 break;
             }

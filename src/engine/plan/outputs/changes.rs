@@ -164,7 +164,7 @@ impl OutputPrediction {
     /// A default proves no other shape, because the user may override it. But if it gives the
     /// recorded value, that value stays.
     fn predict(stack: &Stack, state: &State, evaluations: &Evaluations) -> Self {
-        let objects = StackConfiguration::new(stack, &stack.rows, evaluations, false);
+        let objects = StackConfiguration::new(stack, stack.rows.unpack_all(), evaluations, false);
         let objects = objects.lasting_objects();
         let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
             .map(|evaluation| evaluation.with_objects(objects.clone()));

@@ -60,7 +60,8 @@ impl Stack {
     fn planned_output(&self, name: &str) -> Option<&Value> {
         let VisibleOutputs(outputs) = self.answers.get_or_init(|| {
             VisibleOutputs(with_evaluations(self, |evaluations| {
-                let objects = StackConfiguration::new(self, &self.rows, evaluations, false);
+                let objects =
+                    StackConfiguration::new(self, self.rows.unpack_all(), evaluations, false);
                 let evaluation = evaluations
                     .with_defaults
                     .with_objects(objects.lasting_objects());

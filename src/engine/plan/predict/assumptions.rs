@@ -87,7 +87,7 @@ fn build_rows(
     let mut reader = StackConfigReader::new(evaluations.tree, evaluations.with_defaults);
     let configuration =
         StackConfiguration::new(evaluations.stack, &no_rows, evaluations, mentions_gantrycd);
-    let rows = stack.rows.iter();
+    let rows = stack.rows.unpack_all().iter();
     let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
     let claims = BTreeMap::from_iter(claims);
     let assumed = addresses.iter().filter_map(|address| {
@@ -243,7 +243,7 @@ fn has_other_facts_with_other_value(
     let mut inputs = (*evaluations.stack.input_variables).clone();
     (inputs.values).insert(variable.into(), Value::text(&format!("{text}1")));
     let other = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
-    stack.rows.iter_enumerated().any(|(id, row)| {
+    stack.rows.unpack_all().iter_enumerated().any(|(id, row)| {
         let record = stack.record(id).map(|record| &record.row);
         compare_facts(&other, &row.address, record)
             != compare_facts(evaluations.with_defaults, &row.address, record)
@@ -260,7 +260,7 @@ fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) ->
     let inputs = inputs.with_unknown(variable);
     let without = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
     let mut is_confirmed = false;
-    for (id, row) in stack.rows.iter_enumerated() {
+    for (id, row) in stack.rows.unpack_all().iter_enumerated() {
         let record = stack.record(id).map(|record| &record.row);
         let with_default = compare_facts(evaluations.with_defaults, &row.address, record);
         let without_default = compare_facts(&without, &row.address, record);

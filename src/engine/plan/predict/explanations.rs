@@ -41,7 +41,8 @@ pub(crate) fn find_endpoint(stack: &Stack, address: &Address) -> Option<Resource
     let inputs = inputs_of_plan(stack, plan);
     let evaluation = Evaluation::new(tree, &inputs, stack);
     let evaluations = Evaluations::new([&evaluation; 2], |_, _, _| false);
-    StackConfiguration::new(stack, &stack.rows, &evaluations, false).explain_endpoint(address)
+    StackConfiguration::new(stack, stack.rows.unpack_all(), &evaluations, false)
+        .explain_endpoint(address)
 }
 
 fn explain_endpoint(evaluations: &Evaluations, address: &Address) -> Option<ResourceEndpoint> {

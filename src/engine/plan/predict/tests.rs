@@ -21,6 +21,7 @@ fn changes(configuration: &str, rows: &str) -> Vec<Change> {
     let snapshot = Fixture::new(&text).snapshot();
     snapshot.stacks[0]
         .rows
+        .unpack_all()
         .iter()
         .map(|row| row.change.clone())
         .collect()

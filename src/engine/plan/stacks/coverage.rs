@@ -75,7 +75,7 @@ impl StackCoverage {
             ..Self::default()
         };
         let mut calls_with_rows = FxHashSet::default();
-        for (id, row) in stack.rows.iter_enumerated() {
+        for (id, row) in stack.rows.unpack_all().iter_enumerated() {
             match stack.row_coverage(id, registry) {
                 ResourceCoverage::Compared => {
                     coverage.compared += 1;

@@ -37,13 +37,17 @@ pub(crate) struct StackOutline {
 
 impl StackOutline {
     pub(in crate::engine::plan) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
-        let not_compared = stack.rows.iter_enumerated().filter(|(index, row)| {
-            lacks_identity(row)
-                && !row.has_only_keys()
-                && !stack.has_slot(*index)
-                && row.address.mode == Mode::Managed
-        });
-        let recorded = stack.rows.iter().take(stack.record_count());
+        let not_compared = stack
+            .rows
+            .unpack_all()
+            .iter_enumerated()
+            .filter(|(index, row)| {
+                lacks_identity(row)
+                    && !row.has_only_keys()
+                    && !stack.has_slot(*index)
+                    && row.address.mode == Mode::Managed
+            });
+        let recorded = stack.rows.unpack_all().iter().take(stack.record_count());
         let claims = recorded.filter_map(ResolvedRow::recorded_claim);
         let without_row = stack.realms_without_row(registry);
         Self {
@@ -53,6 +57,7 @@ impl StackOutline {
             recorded_claims: claims.count(),
             removes_objects: stack
                 .rows
+                .unpack_all()
                 .iter()
                 .any(|row| row.change.action.removes_object()),
             has_harmful_imports: stack.imports.harmful().next().is_some(),

@@ -20,7 +20,11 @@ impl Stack {
         let mut input = self.input.clone();
         input.readable_states = states;
         let other = plan_stack(input, registry, None);
-        let new_rows = other.rows.iter_enumerated().skip(self.record_count());
+        let new_rows = other
+            .rows
+            .unpack_all()
+            .iter_enumerated()
+            .skip(self.record_count());
         let new_rows = FxHashMap::from_iter(new_rows.map(|(id, row)| (&row.address, id)));
         let needs_outputs = |id: &RowId| {
             let same_row = match self.record(*id) {

@@ -18,7 +18,9 @@ impl LazyStack {
     /// The recorded ids with a sensitive name. The stack is planned only if it has some.
     pub(crate) fn sensitive_ids(&self) -> impl Iterator<Item = &ArcStr> {
         let stack = self.has_sensitive_names().then(|| self.force());
-        let rows = stack.into_iter().flat_map(|it| it.records().zip(&it.rows));
+        let rows = stack
+            .into_iter()
+            .flat_map(|it| it.records().zip(it.rows.unpack_all()));
         let rows = rows.filter(|(record, _)| record.row.attributes.has_sensitive_name);
         let ids = rows.flat_map(|(record, row)| {
             let identities = row.objects().into_iter().flatten();

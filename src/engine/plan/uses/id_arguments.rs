@@ -57,7 +57,7 @@ pub(crate) fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec
 
 /// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
 fn find_id_arguments(evaluations: &Evaluations, stack: &Stack) -> Vec<IdArgument> {
-    let rows = stack.rows.iter_enumerated();
+    let rows = stack.rows.unpack_all().iter_enumerated();
     let rows: FxHashMap<_, _> = rows.map(|(id, row)| (row.planned_address(), id)).collect();
     let own: FxHashSet<_> = stack.records().flat_map(|it| it.row.own_ids()).collect();
     let mut found = Vec::new();

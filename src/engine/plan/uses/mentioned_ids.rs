@@ -137,7 +137,7 @@ fn read_state(stack: &Stack) -> RecordedIds {
     };
     let all = Vec::from_iter(rows().flat_map(|(id, row)| row.own_ids().map(move |it| (id, it))));
     let own: FxHashSet<_> = all.iter().map(|(_, id)| *id).collect();
-    let compared: Vec<bool> = (stack.records().zip(&stack.rows))
+    let compared: Vec<bool> = (stack.records().zip(stack.rows.unpack_all()))
         .map(|(record, row)| is_compared(&record.row, row))
         .collect();
     let foreign = rows().filter(|(id, _)| compared[id.index()]);
@@ -186,7 +186,11 @@ fn changes_by_row(stack: &Stack) -> Changes<'_> {
     let Some(plan) = stack.saved_plan() else {
         return Changes::default();
     };
-    let new = stack.rows.iter_enumerated().skip(stack.record_count());
+    let new = stack
+        .rows
+        .unpack_all()
+        .iter_enumerated()
+        .skip(stack.record_count());
     let new: FxHashMap<_, _> = new.map(|(id, row)| (&row.address, id)).collect();
     let entries = plan.changes.iter().filter_map(|entry| {
         let recorded = entry.row.map(RowId::new);

@@ -66,7 +66,7 @@ fn find_unknown_ids(evaluations: &Evaluations, stack: &Stack) -> Vec<UnknownId> 
     if stack.plan.is_some() {
         return found;
     }
-    let recorded = stack.rows.iter().take(stack.record_count());
+    let recorded = stack.rows.unpack_all().iter().take(stack.record_count());
     let recorded = FxHashSet::from_iter(recorded.map(|row| row.planned_address()));
     let with_rows = stack
         .arriving_rows()

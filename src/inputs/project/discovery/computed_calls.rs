@@ -74,7 +74,10 @@ impl CallEvaluator<'_> {
     fn may_override_defaults(&self, path: &[&ModuleNode], name: &str) -> bool {
         let calls = || path[1..].iter().map(|node| &*node.name).chain([name]);
         let records = self.stack.temporary_records();
-        let mut modules = records.iter().map(|it| it.row.address.module.steps());
+        let mut modules = records
+            .unpack_all()
+            .iter()
+            .map(|it| it.row.address.module.steps());
         self.stack.completeness.inputs.is_partial()
             || modules.any(|steps| steps.iter().map(|it| &*it.0).take(path.len()).eq(calls()))
     }

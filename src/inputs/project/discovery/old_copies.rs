@@ -53,7 +53,7 @@ impl StackInput {
     /// The called modules with a recorded row, at any depth.
     fn find_nodes_with_rows(&self, tree: &ModuleTree) -> FxHashSet<NodeId> {
         let records = self.temporary_records();
-        let paths = records.iter().flat_map(|record| {
+        let paths = records.unpack_all().iter().flat_map(|record| {
             let steps = record.row.address.module.steps().iter();
             steps.scan(NodeId::ROOT, |node, (name, _)| {
                 *node = tree.child(*node, name)?;

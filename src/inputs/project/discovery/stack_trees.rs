@@ -175,7 +175,7 @@ aws_s3_bucket.b[1] arn=arn:aws:s3:::second
         let tree = StackTrees::new(&workspace, &modules).get(&unit);
         let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);
         let stack = plan_stack(input, &workspace.registry, None);
-        let actions = stack.rows.iter().map(|row| row.change.action);
+        let actions = stack.rows.unpack_all().iter().map(|row| row.change.action);
         assert_eq!(Vec::from_iter(actions), [Action::Keep, Action::Destroy]);
     }
 }

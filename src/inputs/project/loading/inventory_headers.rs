@@ -32,7 +32,7 @@ fn read_header(path: Arc<Path>) -> Option<StateFile> {
     let header = InventoryHeader::read(&files::read_stamped(&path, stamp).ok()?)?;
     // `refresh` can replace the file, so it must be read only once.
     let state = LazyLock::new(move || read_state(&path).ok());
-    let load_rows = move || Some(state.as_ref()?.rows.to_vec());
+    let load_rows = move || Some(state.as_ref()?.rows.unpack_all().to_vec());
     let loaded = load_state(Ok(header.into_state(load_rows)), LoadedState::default());
     Some(StateFile { stamp, loaded })
 }

@@ -5,25 +5,12 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::identity::{EndpointObject, Mode, RowAttributes};
+use crate::identity::{EndpointObject, Mode};
 use crate::inputs::state::RecordedRow;
-
-/// Stands among the attributes of a row for the hashes of its addresses, one in each line.
-const ADDRESSES: &str = "@addresses";
-
-pub(in crate::inputs::state) fn keep_addresses<'a>(
-    attributes: &mut RowAttributes,
-    addresses: impl Iterator<Item = &'a str>,
-) {
-    let hashes = Vec::from_iter(addresses.filter_map(EndpointObject::hash_address));
-    if !hashes.is_empty() {
-        attributes.others.insert(ADDRESSES, &hashes.join("\n"));
-    }
-}
 
 pub(in crate::inputs::state) fn forget_addresses(rows: &mut [RecordedRow]) {
     for record in rows {
-        record.row.attributes.others.remove(ADDRESSES);
+        record.row.attributes.address_hashes = Box::default();
     }
 }
 
@@ -34,9 +21,8 @@ impl<'a> RowAddresses<'a> {
     pub(super) fn new(rows: &'a [RecordedRow]) -> Self {
         let mut positions = FxHashMap::default();
         for (position, RecordedRow { row, .. }) in rows.iter().enumerate() {
-            let hashes = row.attributes.others.get(ADDRESSES);
-            for hash in hashes.iter().flat_map(|it| it.lines()) {
-                let known = positions.entry((row.address.mode, hash));
+            for hash in &row.attributes.address_hashes {
+                let known = positions.entry((row.address.mode, &**hash));
                 let known = known.or_insert(Some(position));
                 if *known != Some(position) || row.deposed.is_some() {
                     *known = None;

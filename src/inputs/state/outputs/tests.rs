@@ -104,7 +104,7 @@ fn stored_shapes_have_no_key_and_no_value_and_can_be_read_again() {
     }});
     let ty = json!(["map", ["object", { "ids": ["set", "string"] }]]);
     let state = state_with(json!({ "x": { "value": value, "type": ty } }));
-    let json = state.output_shapes.to_json(&state.rows);
+    let json = state.output_shapes.to_json(state.rows.unpack_all());
     let bytes = binary::encode(&state).unwrap();
     for text in ["example.com", "password", "hunter2", "987654321"] {
         assert!(!json.to_string().contains(text), "{text}");
@@ -113,7 +113,7 @@ fn stored_shapes_have_no_key_and_no_value_and_can_be_read_again() {
     assert!(!json.to_string().contains("logs"));
     let shapes = &state.output_shapes;
     assert_eq!(
-        OutputShapes::from_json(&json, state.rows.iter().map(|it| &it.row)),
+        OutputShapes::from_json(&json, state.rows.unpack_all().iter().map(|it| &it.row)),
         *shapes
     );
     assert_eq!(binary::decode(&bytes).unwrap().output_shapes, *shapes);
@@ -141,13 +141,16 @@ fn a_damaged_shape_is_unknown() {
         json!({ "resource": "aws_vpc.gone", "attribute": "arn", "start": 0 }),
         json!({ "resource": "aws_subnet.a", "attribute": "other", "start": 0 }),
     ] {
-        let shapes =
-            OutputShapes::from_json(&json!({ "x": shape }), state.rows.iter().map(|it| &it.row));
+        let shapes = OutputShapes::from_json(
+            &json!({ "x": shape }),
+            state.rows.unpack_all().iter().map(|it| &it.row),
+        );
         assert!(shapes.is_empty(), "{shape}");
     }
     let beyond = json!({ "x": { "resource": "aws_subnet.a", "attribute": "arn", "start": 999 } });
-    let outputs = OutputShapes::from_json(&beyond, state.rows.iter().map(|it| &it.row))
-        .to_value(&state.rows, true);
+    let outputs =
+        OutputShapes::from_json(&beyond, state.rows.unpack_all().iter().map(|it| &it.row))
+            .to_value(&state.rows, true);
     assert!(!outputs.entry_value("x").unwrap().is_known());
 }
 
@@ -162,7 +165,10 @@ fn a_huge_or_deep_output_leaves_the_others_known() {
     let state = read(state.as_bytes()).unwrap();
     assert!(output(&state, "huge").is_none());
     assert_eq!(output(&state, "small").unwrap().elements().len(), 1);
-    let stored = state.output_shapes.to_json(&state.rows).to_string();
+    let stored = state
+        .output_shapes
+        .to_json(state.rows.unpack_all())
+        .to_string();
     assert!(stored.parse::<Json>().is_ok());
 }
 

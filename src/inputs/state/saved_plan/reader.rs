@@ -146,7 +146,7 @@ impl PlanReader {
             .iter()
             .filter(|(_, action)| **action != ResourceAction::Create);
         state.outputs = Some(recorded.map(|(name, _)| name.clone()).collect());
-        state.output_shapes = self.outputs.recorded_shapes(&state.rows);
+        state.output_shapes = self.outputs.recorded_shapes(state.rows.unpack_all());
         let plan = SavedPlan {
             made_at: self.made_at,
             changes,

@@ -59,7 +59,10 @@ fn each_change_of_a_large_plan_has_its_row() {
             (change.action, change.row),
             (ResourceAction::Delete, Some(2 * index))
         );
-        assert_eq!(state.rows[2 * index].row.address, change.address);
+        assert_eq!(
+            state.rows.unpack_all()[2 * index].row.address,
+            change.address
+        );
     }
 }
 
@@ -168,7 +171,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");
         // A plan decides the replacements itself, so its reader skips their arguments.
         let describe = |state: crate::inputs::state::State| {
-            let mut rows = state.rows.to_vec();
+            let mut rows = state.rows.unpack_all().to_vec();
             rows.iter_mut()
                 .for_each(|it| it.row.attributes.arguments = None);
             format!("{rows:?}")

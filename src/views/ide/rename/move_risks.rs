@@ -30,7 +30,11 @@ impl Renamer<'_> {
         };
         let calls = tree.call_path(at.node);
         let records = stack.temporary_records();
-        for address in records.iter().map(|record| &record.row.address) {
+        for address in records
+            .unpack_all()
+            .iter()
+            .map(|record| &record.row.address)
+        {
             let name = self.recorded_name(&calls, address);
             if name == Some(self.new) && !is_reversed {
                 return Err(Obstacle::NameInState(at.stack).into());

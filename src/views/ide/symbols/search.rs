@@ -284,7 +284,7 @@ mod tests {
     fn simple_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
         let mut all = Vec::new();
         for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
-            for (row, resolved) in stack_data.rows.iter_enumerated() {
+            for (row, resolved) in stack_data.rows.unpack_all().iter_enumerated() {
                 let (address, claim) = (
                     stack_data.address(row).to_string(),
                     resolved.recorded_claim().unwrap(),

@@ -89,7 +89,11 @@ fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
     let (stack, new) = (before.stack(at), after.row(at));
     let old = match stack.record(at.row) {
         Some(_) => Some(&stack.rows[at.row]),
-        None => stack.rows.iter().find(|row| row.address == new.address),
+        None => stack
+            .rows
+            .unpack_all()
+            .iter()
+            .find(|row| row.address == new.address),
     };
     let Some(old) = old else {
         // A new resource without an identity has no row.

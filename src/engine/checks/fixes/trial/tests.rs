@@ -17,7 +17,10 @@ fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
 /// The failure, or else the actions of all rows. These must equal those of a fresh analysis.
 fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
     let actions = |snapshot: &Snapshot| {
-        let rows = snapshot.stacks.plan_all().flat_map(|stack| &stack.rows);
+        let rows = snapshot
+            .stacks
+            .plan_all()
+            .flat_map(|stack| stack.rows.unpack_all());
         format!("{:?}", Vec::from_iter(rows.map(|row| row.change.action)))
     };
     let snapshot = fixture.snapshot();

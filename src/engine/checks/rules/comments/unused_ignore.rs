@@ -46,7 +46,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    for (row, resolved) in snapshot.stacks[stack].rows.iter_enumerated() {
+    for (row, resolved) in snapshot.stacks[stack].rows.unpack_all().iter_enumerated() {
         let row = RowRef { stack, row };
         let Some(resource_id) = resolved.resource_id else {
             continue;

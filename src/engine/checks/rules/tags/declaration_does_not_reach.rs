@@ -68,7 +68,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
     let effective: BTreeSet<_> = tag_keys::effective_keys(snapshot, stack).collect();
-    for (index, resolved) in stack.rows.iter_enumerated() {
+    for (index, resolved) in stack.rows.unpack_all().iter_enumerated() {
         let row = RowRef {
             stack: stack_id,
             row: index,

@@ -81,6 +81,7 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
     let location = tag_keys::editable_location(location, provider)?;
     let mut claims = stack
         .rows
+        .unpack_all()
         .iter()
         .filter_map(|it| it.planned_claim())
         .peekable();

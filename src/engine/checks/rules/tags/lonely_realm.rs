@@ -166,16 +166,20 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.
 fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
     let stack = snapshot.stacks[id].temporary();
-    let of_rows = stack.rows.iter_enumerated().filter_map(|(row, resolved)| {
-        if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
-            return None;
-        }
-        let config = stack.config_of(resolved);
-        match config.and_then(|config| config.realm_tag().as_realm(config.scheme)) {
-            Some((written, Some(location))) if written == realm => Some(location),
-            _ => snapshot.location(RowRef { stack: id, row }),
-        }
-    });
+    let of_rows = stack
+        .rows
+        .unpack_all()
+        .iter_enumerated()
+        .filter_map(|(row, resolved)| {
+            if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
+                return None;
+            }
+            let config = stack.config_of(resolved);
+            match config.and_then(|config| config.realm_tag().as_realm(config.scheme)) {
+                Some((written, Some(location))) if written == realm => Some(location),
+                _ => snapshot.location(RowRef { stack: id, row }),
+            }
+        });
     stack
         .realms_without_row(&snapshot.registry)
         .filter(|(other, _)| *other == realm)

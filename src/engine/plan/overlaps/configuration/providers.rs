@@ -148,7 +148,7 @@ impl StackConfiguration<'_> {
         }
         let recorded = self.recorded_providers.get_or_init(|| {
             let records = match self.stack.stored_state() {
-                Some(stored) if self.stack.plan.is_some() => stored.file.rows.iter(),
+                Some(stored) if self.stack.plan.is_some() => stored.file.rows.unpack_all().iter(),
                 _ => self.stack.records(),
             };
             let keys = records.filter_map(|record| {

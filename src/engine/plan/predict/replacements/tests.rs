@@ -56,7 +56,13 @@ fn describe(row: &ResolvedRow) -> Option<String> {
 fn predict(configuration: &str, state: &str) -> Vec<String> {
     let files = format!("#- terraform.tfstate\n{state}\n#- main.tf\n{configuration}");
     let snapshot = Fixture::new(&files).snapshot();
-    Vec::from_iter(snapshot.stacks[0].rows.iter().filter_map(describe))
+    Vec::from_iter(
+        snapshot.stacks[0]
+            .rows
+            .unpack_all()
+            .iter()
+            .filter_map(describe),
+    )
 }
 
 #[track_caller]
@@ -410,7 +416,7 @@ fn list_the_replacements_of_workspaces() {
         let mut workspace = Workspace::open(&root, IdentityRegistry::built_in().into());
         let (snapshot, _) = Analyzer::default().update(&mut workspace);
         for stack in snapshot.stacks.plan_all() {
-            for (row, record) in stack.rows.iter().zip(stack.records()) {
+            for (row, record) in stack.rows.unpack_all().iter().zip(stack.records()) {
                 compared += usize::from(
                     row.resource_id.is_some() && record.row.attributes.arguments.is_some(),
                 );

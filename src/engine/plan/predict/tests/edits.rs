@@ -89,7 +89,7 @@ output "name" {
 
 fn dump(stack: &Stack) -> String {
     let mut out = String::new();
-    for (at, row) in stack.rows.iter_enumerated() {
+    for (at, row) in stack.rows.unpack_all().iter_enumerated() {
         let refactoring = row
             .extras
             .refactoring_block
