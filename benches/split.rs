@@ -3,12 +3,11 @@
 //! Reads the directory in `GANTRYCD_HCL_CORPUS`, or repeats the files in `tests/hcl` if it is not set.
 //! Skips files that `hcl-edit` refuses, because it stops at the first error.
 
+use std::hint::black_box;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use divan::Bencher;
-use divan::counter::BytesCount;
 use gantrycd_ls::base::text::Source;
 use gantrycd_ls::language::syntax::HclFile;
 use hcl::edit::parser::parse_body;
@@ -39,13 +38,8 @@ fn size(files: &[Source]) -> usize {
     files.iter().map(|it| it.text().len()).sum()
 }
 
+/// Prints the best speed of several rounds for both, and for the search for comments.
 fn main() {
-    report();
-    divan::main();
-}
-
-/// Prints the best speed of several rounds for both.
-fn report() {
     let best = |work: &dyn Fn()| {
         let rounds = (0..7).map(|_| {
             let start = Instant::now();
@@ -61,43 +55,19 @@ fn report() {
             .for_each(|it| drop(HclFile::from_source(it.clone())))
     });
     let parse = best(&|| CORPUS.iter().for_each(|it| drop(parse_body(it.text()))));
+    let files = Vec::from_iter(CORPUS.iter().cloned().map(HclFile::from_source));
+    let comments = best(&|| {
+        for file in &files {
+            black_box(file.comments().len());
+        }
+    });
     println!(
-        "{:.1} MB in {} files: split {:.0} MB/s, parse {:.0} MB/s, ratio {:.1}",
+        "{:.1} MB in {} files: split {:.0} MB/s, parse {:.0} MB/s, ratio {:.1}; comments {:.0} MB/s",
         bytes / 1e6,
         CORPUS.len(),
         bytes / split / 1e6,
         bytes / parse / 1e6,
         parse / split,
+        bytes / comments / 1e6,
     );
-}
-
-#[divan::bench]
-fn split(bencher: Bencher) {
-    bencher.counter(BytesCount::new(size(&CORPUS))).bench(|| {
-        CORPUS
-            .iter()
-            .map(|it| HclFile::from_source(it.clone()).item_count())
-            .sum::<usize>()
-    });
-}
-
-#[divan::bench]
-fn comments(bencher: Bencher) {
-    let files: Vec<HclFile> = CORPUS
-        .iter()
-        .map(|it| HclFile::from_source(it.clone()))
-        .collect();
-    bencher
-        .counter(BytesCount::new(size(&CORPUS)))
-        .bench(|| files.iter().map(|it| it.comments().len()).sum::<usize>());
-}
-
-#[divan::bench]
-fn parse(bencher: Bencher) {
-    bencher.counter(BytesCount::new(size(&CORPUS))).bench(|| {
-        CORPUS
-            .iter()
-            .filter(|it| parse_body(it.text()).is_ok())
-            .count()
-    });
 }

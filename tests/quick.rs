@@ -4,6 +4,7 @@
 
 mod analysis;
 mod cli;
+mod dependencies;
 mod docs;
 mod fuzz;
 mod github;

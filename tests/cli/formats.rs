@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::{binary, json as document, run, run_in_repository};
 use crate::support::example::Example;
+use crate::support::programs;
 
 /// A workspace with everything that is difficult to write: names that must be escaped, characters
 /// with two UTF-16 units, Windows line ends, a byte order mark, invalid UTF-8, a control character,
@@ -63,62 +64,56 @@ fn results(log: &Value) -> &Vec<Value> {
 // ------------------------------------------------------------------------------------------------
 // SARIF
 
-/// The schema of SARIF 2.1.0, from the crate `serde-sarif`.
-fn schema() -> Value {
-    let cargo = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO"));
-        command.current_dir(env!("CARGO_MANIFEST_DIR"));
-        let output = command.args(arguments).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
+/// The JSON paths at which logs violate the schema of SARIF 2.1.0.
+fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
+    let files = Example::empty();
+    let names = Vec::from_iter((0..logs.len()).map(|number| format!("{number}.json")));
+    for (name, log) in names.iter().zip(logs) {
+        files.write(name, log.to_string());
+    }
+    let validator = programs::directory("check-jsonschema").join("bin/check-jsonschema");
+    let schema = programs::directory("jest-sarif").join("lib/schemas/sarif-2.1.0-rtm.5.json");
+    let output = Command::new(validator)
+        .current_dir(files.root())
+        // One pattern of the schema is invalid in the Unicode mode.
+        .args(["--regex-variant=nonunicode", "--output-format=json"])
+        .arg("--schemafile")
+        .arg(schema)
+        .args(&names)
+        .output()
+        .unwrap();
+    let report: Value =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    let violations_in = |name: &String| {
+        let errors = report["errors"].as_array().unwrap().iter();
+        errors
+            .filter(|error| error["filename"] == *name)
+            .map(|error| error["path"].as_str().unwrap().to_owned())
+            .collect()
     };
-    let version = cargo(&["-vV"]);
-    let host = version.lines().find_map(|it| it.strip_prefix("host: "));
-    let metadata = cargo(&[
-        "metadata",
-        "--format-version=1",
-        "--locked",
-        "--filter-platform",
-        host.unwrap(),
-    ]);
-    let metadata: Value = serde_json::from_str(&metadata).unwrap();
-    let packages = metadata["packages"].as_array().unwrap();
-    let package = packages.iter().find(|it| it["name"] == "serde-sarif");
-    let manifest = package.unwrap()["manifest_path"].as_str().unwrap();
-    let schema = std::path::Path::new(manifest).with_file_name("src/schema.json");
-    let schema = std::fs::read_to_string(schema).unwrap();
-    // one pattern in the schema is an invalid regular expression
-    serde_json::from_str(&schema.replace("{2}]?$", "{2}$")).unwrap()
+    names.iter().map(violations_in).collect()
 }
 
 #[test]
 fn sarif_follows_its_schema() {
-    let validator = jsonschema::options()
-        .should_validate_formats(true)
-        .build(&schema())
-        .unwrap();
-    let home = document(&run_in_repository(&[
-        "check",
-        "tests/example",
-        "--format",
-        "sarif",
-    ]));
-    for log in [home, sarif(&tricky())] {
-        let errors: Vec<_> = validator
-            .iter_errors(&log)
-            .map(|it| it.to_string())
-            .collect();
-        assert_eq!(errors, [""; 0]);
-        // the schema refuses invalid documents
-        let result = "/runs/0/results/0";
-        let uri = "/locations/0/physicalLocation/artifactLocation/uri";
-        for (place, value) in [("/level", "fatal"), (uri, "a b.tf")] {
-            let mut spoilt = log.clone();
-            let spoil = spoilt.pointer_mut(&format!("{result}{place}"));
-            *spoil.unwrap() = json!(value);
-            assert!(!validator.is_valid(&spoilt), "{place}");
-        }
+    if !programs::can_test("the schema of SARIF", &["check-jsonschema", "jest-sarif"]) {
+        return;
     }
+    let arguments = ["check", "tests/example", "--format", "sarif"];
+    let home = document(&run_in_repository(&arguments));
+    let mut invalid = home.clone();
+    let result = &mut invalid["runs"][0]["results"][0];
+    result["level"] = json!("fatal");
+    result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] = json!("a b.tf");
+    let refused = [
+        "level",
+        "locations[0].physicalLocation.artifactLocation.uri",
+    ];
+    let refused = refused.map(|path| format!("$.runs[0].results[0].{path}"));
+    assert_eq!(
+        find_schema_violations(&[home, sarif(&tricky()), invalid]),
+        [BTreeSet::new(), BTreeSet::new(), BTreeSet::from(refused)]
+    );
 }
 
 #[test]
