@@ -18,7 +18,10 @@
 //! After `#- path (UTF-16)`, the file is saved in this encoding, and marks stand for the whole file.
 //!
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
+//!
+//! A file in `tests/cases/findings` has the same format, and needs no compile: see [`case_files`].
 
+mod case_files;
 mod elsewhere;
 mod noise;
 mod wording;
@@ -412,20 +415,25 @@ pub(crate) fn check(text: &str) {
 pub(crate) fn check_with(editor: &Value, text: &str) {
     let (editor, problems) = Settings::of_editor(editor);
     assert!(problems.is_empty(), "{problems:#?}");
-    assert_findings(Fixture::new(text), &editor, |_| true);
-    assert_findings(Fixture::noisy(text), &editor, |_| true);
+    assert_findings(&Fixture::new(text), &editor, |_| true);
+    assert_findings(&Fixture::noisy(text), &editor, |_| true);
 }
 
 /// Like [`check`], but accepts syntax errors that are not marked.
 #[track_caller]
 pub(crate) fn check_with_syntax_errors(text: &str) {
-    assert_findings(Fixture::new(text), &Settings::default(), |finding| {
+    assert_findings(&Fixture::new(text), &Settings::default(), |finding| {
         !["syntax", "workspace-file"].contains(&finding.code)
     });
 }
 
+/// Returns the snapshot that has the findings.
 #[track_caller]
-fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Finding) -> bool) {
+fn assert_findings(
+    fixture: &Fixture,
+    editor: &Settings,
+    is_counted: impl Fn(&Finding) -> bool,
+) -> Snapshot {
     let mut workspace = fixture.workspace();
     workspace.set_variables(&editor.variables);
     let snapshot = fixture.analyze(&mut workspace);
@@ -471,6 +479,7 @@ fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Fin
             .map(|(location, finding)| (location, finding.message()))
             .collect::<Vec<_>>()
     );
+    snapshot
 }
 
 /// Applies the action at the cursor whose title contains `title`, and compares the file with

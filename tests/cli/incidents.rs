@@ -6,7 +6,6 @@ use std::sync::{LazyLock, OnceLock};
 
 use crate::cli::{Run, json, run};
 use crate::support::example::Example;
-use crate::support::tools::can_run_slow;
 
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/incidents");
 
@@ -40,9 +39,6 @@ pub(crate) fn read_incident(file: impl AsRef<Path>) -> (Example, String) {
 
 #[test]
 fn each_incident_is_reported_and_its_harmless_twin_is_not() {
-    if !can_run_slow("each_incident_is_reported_and_its_harmless_twin_is_not") {
-        return;
-    }
     for (name, _, checked) in incidents() {
         check_incident(&name, checked, &read_incident(&name).1);
     }
