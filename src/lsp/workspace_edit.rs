@@ -48,6 +48,10 @@ pub(super) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
         });
         files[position].1.push(text_edit);
     }
+    // The protocol allows any order, but simple clients apply the edits from the last to the first.
+    for (_, edits) in &mut files {
+        edits.sort_by_key(|edit| edit.range.start);
+    }
     let files = files.into_iter();
     if !capabilities.document_changes {
         let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));

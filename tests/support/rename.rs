@@ -34,10 +34,7 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
 
 fn apply(path: &Path, edits: &[Json]) {
     let mut text = fs::read_to_string(path).unwrap();
-    // The protocol allows any order. The edits that align a column come last.
-    let mut edits = Vec::from_iter(edits);
-    edits.sort_by_key(|edit| ["line", "character"].map(|it| edit["range"]["start"][it].as_u64()));
-    for edit in edits.into_iter().rev() {
+    for edit in edits.iter().rev() {
         let [start, end] = ["start", "end"].map(|side| {
             let [line, character] =
                 ["line", "character"].map(|it| edit["range"][side][it].as_u64().unwrap() as usize);
