@@ -18,7 +18,9 @@ use crate::identity::overlap::{
 };
 use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in, stand_in};
 use crate::identity::template::as_flag;
-use crate::identity::{Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE};
+use crate::identity::{
+    Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
+};
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
@@ -89,9 +91,8 @@ impl<'a> RowReader<'a, '_> {
             Some(_) => rule.keys(&recorded),
             None => Keys::new(),
         };
-        for id in self.find_hidden_ids(rule, old.is_empty()) {
-            old.push(rule.key_of_hidden_id(id));
-        }
+        let hidden = self.find_hidden_ids(rule, old.is_empty());
+        old.extend(hidden.iter().map(|id| rule.key_of_hidden_id(*id)));
         if old.is_empty() && !self.is_new_object() {
             return;
         }
@@ -100,6 +101,9 @@ impl<'a> RowReader<'a, '_> {
             _ if self.is_new_object() => rule.keys(&planned),
             _ if rule.role == OverlapRole::Parent && self.gets_generated_id() => Keys::new(),
             _ if self.is_replaced_beside_key(rule) => Keys::new(),
+            _ if rule.role == OverlapRole::Content && !hidden.is_empty() => self
+                .find_other_parent(rule, &hidden)
+                .unwrap_or_else(|| old.clone()),
             _ if self.may_change(rule) => {
                 self.edited_keys(rule, &old).unwrap_or_else(|| old.clone())
             }
@@ -218,6 +222,27 @@ impl<'a> RowReader<'a, '_> {
             }
             _ => Vec::new(),
         }
+    }
+
+    /// The keys of a content whose state hides its parent, if its block certainly names another one.
+    /// Only the hashes of the two ids can be compared.
+    fn find_other_parent(&self, rule: &OverlapRule, hidden: &[IdHash]) -> Option<Keys> {
+        let mut ids = Vec::new();
+        for path in rule.naming_attributes() {
+            if self.recorded(KeyInput::Attribute(path)).contains(&None) {
+                for text in self.edited_argument(path)? {
+                    find_ids(&text?, &mut |id, _| ids.push(id));
+                }
+            }
+        }
+        // A plain name has no hash, so it may still name the recorded parent.
+        if ids.is_empty() || ids.iter().any(|id| hidden.contains(id)) {
+            return None;
+        }
+        Some(rule.keys(&|input| match input {
+            KeyInput::Attribute(path) => self.new_argument(path),
+            _ => self.planned(input),
+        }))
     }
 
     /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
