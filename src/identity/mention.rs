@@ -23,8 +23,8 @@ use crate::base::text::find_substring;
 
 pub use attributes::{can_mention, is_echo};
 pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
-pub(crate) use document::{FoundId, IdFinder, MIN_DIGITS, is_unrepresentable, may_contain_id};
-pub(crate) use names::{is_ignored_start, may_contain_name};
+pub(crate) use document::{FoundId, IdFinder, is_unrepresentable, may_contain_id};
+pub(crate) use names::is_ignored_start;
 pub(super) use own_ids::FurtherId;
 pub(crate) use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,

@@ -1,35 +1,23 @@
 //! Runs all searches for conflicts, and locates their victims.
 
 use crate::engine::claims::{
-    Conflict, ConflictSubject, HarmDoubt, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
+    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
 };
-use crate::engine::plan::Doubt;
 
 use super::Snapshot;
-use super::outputs::{add_failing_readers, unstable_output_owners};
+use super::outputs::add_failing_readers;
 use super::state_conflicts::find_state_conflicts;
-use super::uses::{ConfiguredUsers, add_broken_searches, add_used_object};
+use super::uses::find_harmed_users;
 
 /// All conflicts about an object, a key or a state: within the workspace, and with other
-/// repositories. `users` must have been found for this key.
-pub(crate) fn find_conflicts(
-    snapshot: &Snapshot,
-    key: &SharedKey,
-    users: &ConfiguredUsers,
-) -> Vec<Conflict> {
+/// repositories.
+pub(crate) fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
     let indexes = || snapshot.claim_indexes();
     let mut conflicts = Vec::new();
     match key {
         SharedKey::Object(key) => {
             let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
             conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
-            if snapshot.claims.removed_objects.contains(key) {
-                let aliases = snapshot.claims.alias_readers(key, snapshot.stacks.ids());
-                conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
-                conflicts
-                    .iter_mut()
-                    .for_each(|it| doubt_names_from_outputs(snapshot, it));
-            }
         }
         SharedKey::LostIds(_) => {}
         SharedKey::Overlap(key) => {
@@ -41,30 +29,13 @@ pub(crate) fn find_conflicts(
         }
     }
     for owner in snapshot.claims.losing_rows(key) {
-        add_used_object(snapshot, owner, users, &mut conflicts);
-        add_broken_searches(snapshot, owner, &mut conflicts);
+        conflicts.extend(find_harmed_users(snapshot, owner));
     }
     locate_victims(snapshot, &mut conflicts);
     if let SharedKey::State(state) = key {
         add_failing_readers(snapshot, state, &mut conflicts);
     }
     conflicts
-}
-
-/// A data source that takes its name from an output of the owner may follow it to a new object.
-fn doubt_names_from_outputs(snapshot: &Snapshot, conflict: &mut Conflict) {
-    if !matches!(conflict.subject, ConflictSubject::ReadObject(_)) {
-        return;
-    }
-    let owner = conflict.causes[0].stack;
-    for victim in conflict.victims.to_mut() {
-        if let (Some(row), None) = (victim.party.row(), &victim.doubt)
-            && unstable_output_owners(snapshot, row).contains(&owner)
-        {
-            let address = snapshot.planned_address(row).to_string();
-            victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
-        }
-    }
 }
 
 fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {

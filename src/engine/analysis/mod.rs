@@ -55,6 +55,6 @@ pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_
 pub use update::{Analyzer, analyze};
 pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};
 pub(crate) use uses::{
-    find_configured_losses, find_configured_users, is_needed_by_others, known_configured_losses,
-    row_coverage,
+    find_configured_losses, find_holder, is_needed_by_others, known_configured_losses,
+    prepare_users, row_coverage,
 };

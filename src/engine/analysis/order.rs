@@ -12,7 +12,7 @@ use crate::identity::naming::id_segments;
 use crate::identity::{IdHash, find_ids};
 
 use super::Snapshot;
-use super::uses::{add_used_object, find_configured_users};
+use super::uses::find_harmed_users;
 
 /// The conflicts whose only cause must be applied after the victims. All parties are in the
 /// workspace, because nothing is known about the next applies of other repositories.
@@ -73,17 +73,13 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
 
 /// The rows that lose an id which other stacks mention only until their own next apply.
 fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
-    let mut conflicts = Vec::new();
+    // Only a recorded use can end, so the other losses need no search.
     let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
         let mut users = (lost.ids.iter()).flat_map(|id| snapshot.claims.mentions_of(*owner, *id));
         users.next().is_some()
     });
-    let owners = Vec::from_iter(mentioned.map(|(owner, _)| owner));
-    let keys = Vec::from_iter(owners.iter().map(|owner| snapshot.claims.loss_key(*owner)));
-    let configured = find_configured_users(snapshot, &keys);
-    for owner in owners {
-        add_used_object(snapshot, owner, &configured, &mut conflicts);
-    }
+    let mut conflicts =
+        Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));
     conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
     conflicts
 }

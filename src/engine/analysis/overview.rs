@@ -1,10 +1,11 @@
-//! Results about all stacks that many fixes need. Each is computed once, when it is first needed.
+//! Results about all stacks that many findings and fixes need. Each is computed once, when it is first needed.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use rustc_hash::FxHashSet;
 
+use crate::engine::claims::ConfiguredUses;
 use crate::identity::Realm;
 use crate::inputs::project::StackId;
 
@@ -14,6 +15,7 @@ use super::{Snapshot, StackMove};
 /// Each update of a snapshot starts with an empty one.
 #[derive(Default)]
 pub(super) struct Overview {
+    pub(super) configured_uses: OnceLock<ConfiguredUses>,
     stack_moves: OnceLock<Vec<StackMove>>,
     realms: OnceLock<BTreeMap<Realm, usize>>,
     stacks_with_harm: OnceLock<FxHashSet<StackId>>,

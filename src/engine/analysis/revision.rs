@@ -15,7 +15,7 @@ mod pasted_blocks;
 mod readers;
 mod successors;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::base::files::Overlay;
@@ -30,7 +30,7 @@ use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
-use orphans::{OrphanedRead, find_orphaned_reads};
+use orphans::{OrphanedUse, find_orphaned_uses};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
@@ -50,7 +50,7 @@ pub(crate) struct Revision {
     pub(super) inherited_states: Vec<AbandonedState>,
     added: AddedSigns,
     pub(super) pasted: PastedBlocks,
-    pub(crate) orphaned_reads: BTreeSet<OrphanedRead>,
+    pub(crate) orphaned_uses: Vec<OrphanedUse>,
 }
 
 /// The workspace with the files of an older revision.
@@ -144,12 +144,11 @@ impl Revision {
             edited,
             abandoned_states,
             inherited_states: Vec::new(),
-            orphaned_reads: BTreeSet::new(),
+            orphaned_uses: Vec::new(),
         };
-        let deleted = Vec::from_iter(revision.deleted_stacks());
-        revision.orphaned_reads = find_orphaned_reads([older, current], &deleted);
         revision.inherited_states =
             find_inherited_states(&revision, [older, current], &diff.stacks);
+        revision.orphaned_uses = find_orphaned_uses(&revision, [older, current]);
         revision
     }
 

@@ -15,7 +15,7 @@ use crate::base::files::file_name;
 use crate::base::text::TextChange;
 use crate::engine::analysis::{
     MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
-    find_configured_users, find_conflicts, is_skipped, known_configured_losses,
+    find_conflicts, is_skipped, known_configured_losses, prepare_users,
 };
 use crate::engine::claims::{ClaimIndex, SharedKey};
 use crate::inputs::config::is_test_file;
@@ -86,9 +86,8 @@ impl Findings {
         let mut findings = Self::empty(snapshot, &Settings::default(), false);
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
-        let users = find_configured_users(snapshot, &keys);
         keys.retain(|key| {
-            let conflicts = find_conflicts(snapshot, key, &users);
+            let conflicts = find_conflicts(snapshot, key);
             conflicts.iter().any(|it| !it.is_mutual())
         });
         findings.check_shared(snapshot, Vec::from_iter(keys), None);
@@ -344,10 +343,10 @@ impl Findings {
         keys: Vec<SharedKey>,
         cache: Option<&FindingCache>,
     ) {
-        let users = find_configured_users(snapshot, &keys);
+        prepare_users(snapshot, &keys);
         let check_key = |key: SharedKey| {
             let run_all = || {
-                let conflicts = find_conflicts(snapshot, &key, &users);
+                let conflicts = find_conflicts(snapshot, &key);
                 let findings = self.scopes().flat_map(|(_, scope)| match scope {
                     CheckScope::Conflicts(run) => run(snapshot, &conflicts),
                     _ => Vec::new(),

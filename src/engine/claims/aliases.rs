@@ -4,11 +4,11 @@
 
 use rustc_hash::FxHashSet;
 
+use crate::engine::plan::LookupName;
 use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
 
 use super::facts::{ObjectReader, ObjectUse, UseRole};
-use super::{ClaimIndex, ObjectKey, RowRef, SharedKey, StackFacts, Victim};
+use super::{ClaimIndex, ObjectKey, Reader, RowRef, SharedKey, StackFacts};
 
 impl ClaimIndex {
     /// The removed aliases that a data source of a stack may ask for.
@@ -22,19 +22,15 @@ impl ClaimIndex {
         aliases.cloned().map(SharedKey::Object)
     }
 
-    /// The data sources of some stacks that need an alias. Leaves out those whose object is removed
-    /// too, because that has its own conflict.
-    pub(crate) fn alias_readers(
-        &self,
-        alias: &ObjectKey,
-        stacks: impl Iterator<Item = StackId>,
-    ) -> Vec<Victim> {
+    /// The data sources that need an alias. Leaves out those whose object is removed, because that has
+    /// its own conflict.
+    pub(super) fn alias_readers(&self, alias: &ObjectKey) -> Vec<Reader<'_>> {
         let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
             return Vec::new();
         };
-        let uses = stacks.flat_map(|stack| {
-            let readers = self.facts(stack).objects.select(|key| key.is_reader);
-            readers.map(move |used| (stack, used))
+        let uses = self.all_facts().flat_map(|facts| {
+            let readers = facts.objects.select(|key| key.is_reader);
+            readers.map(move |used| (facts.id, used))
         });
         let is_needed = |used: &ObjectUse| {
             let UseRole::Reader(ObjectReader {
@@ -50,17 +46,18 @@ impl ClaimIndex {
                 && !self.removed_objects.contains(&used.key())
         };
         let readers = uses.filter(|(_, used)| is_needed(used));
-        readers
-            .map(|(stack, used)| {
-                Victim::new(
-                    RowRef {
-                        stack,
-                        row: used.row,
-                    },
-                    !used.timing.is_recorded(),
-                )
-            })
-            .collect()
+        Vec::from_iter(readers.map(|(stack, used)| {
+            Reader {
+                party: RowRef {
+                    stack,
+                    row: used.row,
+                }
+                .into(),
+                is_new: !used.timing.is_recorded(),
+                new_read: None,
+                name: Some(LookupName::certain(alias.id.clone())),
+            }
+        }))
     }
 }
 

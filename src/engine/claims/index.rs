@@ -376,8 +376,14 @@ data.aws_s3_bucket.x arn=arn:aws:s3:::logs
         assert!(index.dependencies().eq(snapshot.dependencies()));
         let (key, group) = index.duplicates.get_min().unwrap();
         assert_eq!(group.harm(), Some(Harm::Destroys));
+        let owner = index.managers_of(key)[0].row();
+        let readers = index.readers_of(&index.object_of(owner), key);
         assert_eq!(
-            index.broken_readers(key, &[])[0].victim_stacks()[0].name(),
+            index
+                .broken_readers(owner, &readers)
+                .unwrap()
+                .victim_stacks()[0]
+                .name(),
             "d"
         );
 

@@ -47,8 +47,8 @@ impl ClaimIndex {
         !changes.is_empty()
     }
 
-    /// The uses of the object of a row, sorted by user.
-    pub(crate) fn users_of(&self, owner: RowRef) -> Vec<IdUse> {
+    /// The mentions of a row's object in states and plans, sorted by user.
+    pub(crate) fn id_uses_of(&self, owner: RowRef) -> Vec<IdUse> {
         let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
         let mentions = ids.flat_map(|id| self.mentions_of(owner, id));
         merge_uses(mentions.map(|(user, used)| IdUse::new(owner, user, used)))
@@ -108,10 +108,19 @@ impl ClaimIndex {
         owner: RowRef,
         id: IdHash,
     ) -> impl Iterator<Item = (RowRef, &RowMention)> {
+        self.mentions_of_id(self.facts(owner.stack), owner.row, id)
+    }
+
+    pub(super) fn mentions_of_id<'a>(
+        &'a self,
+        owner: &StackFacts,
+        row: RowId,
+        id: IdHash,
+    ) -> impl Iterator<Item = (RowRef, &'a RowMention)> {
         let entries = self.id_entries.with_hash(id.into()).iter();
         let users = entries.filter(|entry| entry.is_reader);
         let users = users.map(|entry| self.facts(entry.stack).row(entry.row));
-        let users = users.filter(move |user| self.can_use((*user).into(), owner, id));
+        let users = users.filter(move |user| self.can_use_id((*user).into(), owner, row, id));
         users.flat_map(move |user| {
             let mentions = self.facts(user.stack).ids.mentions_of_row(user.row).iter();
             let mentions = mentions.filter(move |used| used.mention.id == id);
@@ -121,18 +130,31 @@ impl ClaimIndex {
 
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
     pub(crate) fn can_use(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
-        let (facts, owning) = (self.facts(user.stack), self.facts(owner.stack));
-        self.may_mean_object(user, owner, id) && owning.may_be_in_realm_of(owner.row, facts)
+        self.can_use_id(user, self.facts(owner.stack), owner.row, id)
+    }
+
+    pub(super) fn can_use_id(
+        &self,
+        user: RowOrStack,
+        owner: &StackFacts,
+        row: RowId,
+        id: IdHash,
+    ) -> bool {
+        self.may_mean_object(user, owner, row, id)
+            && owner.may_be_in_realm_of(row, self.facts(user.stack))
     }
 
     /// Like [`Self::can_use`], whatever the realms are.
-    pub(super) fn may_mean_object(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
-        let (facts, owning) = (self.facts(user.stack), self.facts(owner.stack));
-        self.compares(owner.stack, user.stack)
-            && owner.stack != user.stack
-            && !facts.state.is_same(&owning.state)
-            && !(id.is_regional() && facts.ids.owned.is_apart_from(&owning.ids.owned))
-            && !(user.row).is_some_and(|row| facts.is_apart(row, owning, owner.row))
+    pub(super) fn may_mean_object(
+        &self,
+        user: RowOrStack,
+        owner: &StackFacts,
+        row: RowId,
+        id: IdHash,
+    ) -> bool {
+        let own_ids = &self.facts(user.stack).ids.owned;
+        self.can_reach(user, owner, row)
+            && !(id.is_regional() && own_ids.is_apart_from(&owner.ids.owned))
     }
 
     /// All rows that lose ids.
@@ -217,15 +239,13 @@ impl ClaimIndex {
         !user.is_new && held_by.iter().any(|name| *name == attribute.as_str())
     }
 
-    /// The first recorded row of another stack that makes the cloud refuse to delete an object.
-    pub(crate) fn find_holder(&self, owner: RowRef) -> Option<RowRef> {
-        let held_by = &ResourceType::find(&self.removed_object(owner)?.resource_type).held_by;
-        let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
-        let mut mentions = ids.flat_map(|id| self.mentions_of(owner, id));
-        let (holder, _) = mentions.find(|(_, used)| {
-            used.action == Action::Keep && held_by.contains(&used.mention.attribute.as_str())
-        })?;
-        Some(holder)
+    /// Whether a user makes the cloud refuse to delete the object of a row.
+    pub(crate) fn holds_object(&self, owner: RowRef, used: &RowMention) -> bool {
+        let Some(key) = self.removed_object(owner) else {
+            return false;
+        };
+        let held_by = &ResourceType::find(&key.resource_type).held_by;
+        used.action == Action::Keep && held_by.contains(&used.mention.attribute.as_str())
     }
 
     /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
@@ -303,7 +323,7 @@ impl ClaimIndex {
         users
     }
 
-    pub(super) fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
+    pub(crate) fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
         let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
         uses.find(|used| used.removes_object()).map(|it| it.key())
     }

@@ -14,6 +14,7 @@ mod families;
 mod harm;
 mod index;
 mod keys;
+mod managed_ids;
 mod mentions;
 mod new_readers;
 mod object_uses;
@@ -50,7 +51,9 @@ pub(crate) use published::{
     IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedId, RecordedUse, ScopedId,
 };
 
+pub(crate) use managed_ids::ManagedId;
+pub(crate) use readers::Reader;
 pub(crate) use timing::Timing;
 pub(crate) use unknown_scopes::{OtherScope, PossibleCollision};
-pub(crate) use users::ManagedId;
+pub(crate) use users::{ConfiguredUses, OwnedObject, User};
 pub(crate) use victims::Victims;

@@ -6,9 +6,11 @@ use crate::engine::plan::{LookupName, NewRead};
 use crate::identity::ResourceType;
 use crate::inputs::project::{RowId, StackId};
 
+use super::facts::ObjectReader;
 use super::index::FactsChange;
+use super::object_uses::ObjectUser;
 use super::table::{ClaimEntry, SortedEntries, object_hash};
-use super::{ClaimIndex, ObjectKey, SharedKey, StackFacts, Victim};
+use super::{ClaimIndex, ObjectKey, Reader, SharedKey, StackFacts, Victim};
 
 impl ClaimIndex {
     pub(super) fn update_new_reads(&mut self, changes: &[FactsChange]) {
@@ -34,9 +36,12 @@ impl ClaimIndex {
         objects.cloned().map(SharedKey::Object).collect()
     }
 
-    /// The readers of an object that have no row for it, each with the name that it asks for.
-    pub(super) fn new_readers(&self, key: &ObjectKey) -> Vec<(Victim, LookupName)> {
-        let rows = self.object_uses(key).readers;
+    /// The readers of an object that are not among its `rows`.
+    pub(super) fn new_readers(
+        &self,
+        key: &ObjectKey,
+        rows: &[ObjectUser<&ObjectReader>],
+    ) -> Vec<Reader<'_>> {
         let with_rows = BTreeSet::from_iter(
             rows.iter()
                 .filter(|it| it.role.name.is_some())
@@ -45,12 +50,14 @@ impl ClaimIndex {
         let reads = self
             .new_reads_of(key)
             .filter(|(stack, read)| !with_rows.contains(&(stack.id, &read.address)));
-        let readers = reads.map(|(stack, read)| {
-            let victim = Victim {
-                part: Some(read.to_string().into()),
-                ..Victim::new(stack.id, true)
-            };
-            (victim, LookupName::certain(read.name.clone()))
+        let readers = reads.map(|(stack, read)| Reader {
+            party: stack.id.into(),
+            is_new: true,
+            new_read: Some(read),
+            name: Some(LookupName {
+                doubt: read.doubt.clone(),
+                ..LookupName::certain(read.name.clone())
+            }),
         });
         readers.collect()
     }

@@ -176,7 +176,9 @@ impl ClaimIndex {
     /// The data sources of a stack that ask for an object which only another stack's apply creates.
     pub(crate) fn waiting_for_objects(&self, reader: StackId) -> impl Iterator<Item = Conflict> {
         let reader = self.facts(reader);
-        reader.new_reads.iter().filter_map(move |read| {
+        // A block that may have no instance proves no order.
+        let reads = reader.new_reads.iter().filter(|read| read.doubt.is_none());
+        reads.filter_map(move |read| {
             // A data source can also ask with the whole id.
             let id = read.id.as_ref().unwrap_or(&read.name);
             let creator = self.find_creator(reader.id, id, &read.address.resource_type);

@@ -1,14 +1,26 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
+use crate::engine::plan::{Action, LookupName, NewRead, Successor};
+use crate::identity::ResourceType;
+use crate::inputs::project::StackId;
+
 use super::facts::{ObjectUse, UseRole};
 use super::object_uses::Claimant;
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowOrStack, RowRef,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, OwnedObject, RowOrStack, RowRef,
     StackDependency, StackFacts, Timing, Usage, Victim, harm,
 };
-use crate::engine::plan::{Action, LookupName, Successor};
-use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
+
+/// A `data` or `ephemeral` block that has read an object, or that asks for it.
+pub(crate) struct Reader<'a> {
+    /// The stack, if no row has the object.
+    pub party: RowOrStack,
+    pub is_new: bool,
+    /// Set if no row has the object.
+    pub new_read: Option<&'a NewRead>,
+    /// `None` if it no longer asks for the object by name after its next apply.
+    pub name: Option<LookupName>,
+}
 
 /// Whether a new object gets the name of a removed one.
 #[derive(PartialEq, Eq)]
@@ -28,36 +40,38 @@ impl Succession {
 }
 
 impl ClaimIndex {
-    /// One conflict for each row whose next apply takes the object away from other stacks.
-    /// `arguments` are the data sources that ask for it as an alias.
-    pub(crate) fn broken_readers(&self, key: &ObjectKey, arguments: &[Victim]) -> Vec<Conflict> {
-        let uses = self.object_uses(key);
-        let owners = uses.managers.iter().filter(|owner| {
-            owner.role.action.removes_object() && !owner.has_equal_successor(&uses.managers)
-        });
-        let id = LookupName::certain(key.id.clone());
-        let new_readers = self.new_readers(key);
-        let conflicts = owners.filter_map(|owner| {
-            let readers = uses.readers.iter().filter_map(|reader| {
-                let victim = Victim::new(reader.row(), !reader.object.timing.is_recorded());
-                Some((victim, reader.role.name.as_deref()?))
-            });
-            let victims = readers
-                .chain(arguments.iter().map(|victim| (victim.clone(), &id)))
-                .chain(
-                    new_readers
-                        .iter()
-                        .map(|(victim, name)| (victim.clone(), name)),
-                )
-                .filter_map(|(reader, wanted)| self.as_victim(owner, reader, wanted));
-            Conflict::with_readers(
-                ConflictSubject::ReadObject(key.clone()),
-                owner.row().into(),
-                harm(owner.role.action, Usage::Reads),
-                victims.collect(),
-            )
-        });
-        conflicts.collect()
+    /// The readers of one identity of an object in other stacks.
+    pub(super) fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
+        let rows = self.object_uses(key).readers;
+        let mut readers = Vec::from_iter(rows.iter().map(|reader| Reader {
+            party: reader.row().into(),
+            is_new: !reader.object.timing.is_recorded(),
+            new_read: None,
+            name: reader.role.name.as_deref().cloned(),
+        }));
+        readers.extend(self.alias_readers(key));
+        readers.extend(self.new_readers(key, &rows));
+        readers.retain(|reader| self.can_reach(reader.party, object.owner, object.row));
+        readers
+    }
+
+    /// The conflict of a row whose next apply takes its object away from its `readers`.
+    pub(crate) fn broken_readers(&self, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
+        let key = self.removed_object(owner)?;
+        let managers = self.managers_of(&key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner)?;
+        if claimant.has_equal_successor(&managers) {
+            return None;
+        }
+        let victims = readers
+            .iter()
+            .filter_map(|reader| self.as_victim(claimant, reader));
+        Conflict::with_readers(
+            ConflictSubject::ReadObject(key),
+            owner.into(),
+            harm(claimant.role.action, Usage::Reads),
+            victims.collect(),
+        )
     }
 
     /// The data sources of a stack whose dependency [is broken](Self::is_broken).
@@ -75,10 +89,14 @@ impl ClaimIndex {
     /// Whether the next apply of the owner ends a dependency by removing the object.
     pub(crate) fn is_broken(&self, dependency: &StackDependency) -> bool {
         let owner = dependency.owner.row();
-        let owner = owner.filter(|_| dependency.timing == Timing::UntilApply);
-        let keys = owner.into_iter().flat_map(|owner| self.object_keys(owner));
-        let mut conflicts = keys.flat_map(|key| self.broken_readers(&key, &[]));
-        conflicts.any(|conflict| conflict.parties().any(|party| party == dependency.reader))
+        let Some(owner) = owner.filter(|_| dependency.timing == Timing::UntilApply) else {
+            return false;
+        };
+        let Some(key) = self.removed_object(owner) else {
+            return false;
+        };
+        let conflict = self.broken_readers(owner, &self.readers_of(&self.object_of(owner), &key));
+        conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
     }
 
     /// Whether a row destroys an object that holds data, and a new object certainly gets its id.
@@ -96,16 +114,10 @@ impl ClaimIndex {
         })
     }
 
-    /// A reader of a removed object, with its doubt. `None` if it certainly finds a successor.
-    fn as_victim(&self, owner: &Claimant, reader: Victim, wanted: &LookupName) -> Option<Victim> {
-        let stack = self.facts(reader.party.stack);
-        let is_apart = |row| stack.is_apart(row, owner.stack, owner.object.row);
-        if !self.compares(owner.stack.id, stack.id)
-            || stack.state.is_same(&owner.stack.state)
-            || reader.party.row.is_some_and(is_apart)
-        {
-            return None;
-        }
+    /// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
+    /// certainly finds a successor.
+    fn as_victim(&self, owner: &Claimant, reader: &Reader) -> Option<Victim> {
+        let (stack, wanted) = (self.facts(reader.party.stack), reader.name.as_ref()?);
         let resource_type = &owner.object.address.resource_type;
         let succession = if self.empties_object(owner.row()) {
             Succession::Impossible
@@ -118,7 +130,8 @@ impl ClaimIndex {
         let doubt = stack.reader_doubt(wanted.doubt.as_ref());
         Some(Victim {
             doubt: doubt.or(succession.into_doubt()),
-            ..reader
+            part: reader.new_read.map(|read| read.to_string().into()),
+            ..Victim::new(reader.party, reader.is_new)
         })
     }
 }

@@ -165,16 +165,23 @@ impl ClaimIndex {
     /// The data sources that have found the object of a row. One can occur twice.
     pub(super) fn searches_of(&self, owner: RowRef) -> impl Iterator<Item = RowRef> {
         let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
-        ids.flat_map(move |id| {
-            let readers = self.rows_with_id(id, true);
-            readers.filter(move |reader| self.can_find(*reader, owner, id))
-        })
+        ids.flat_map(move |id| self.searches_with_id(self.facts(owner.stack), owner.row, id))
+    }
+
+    pub(super) fn searches_with_id(
+        &self,
+        owner: &StackFacts,
+        row: RowId,
+        id: IdHash,
+    ) -> impl Iterator<Item = RowRef> {
+        let readers = self.rows_with_id(id, true);
+        readers.filter(move |reader| self.can_find(*reader, owner, row, id))
     }
 
     /// The rows of other stacks that own an id which a row has found.
     fn owners_of_id(&self, reader: RowRef, id: IdHash) -> impl Iterator<Item = RowRef> {
         let owners = self.rows_with_id(id, false);
-        owners.filter(move |owner| self.can_find(reader, *owner, id))
+        owners.filter(move |owner| self.can_find(reader, self.facts(owner.stack), owner.row, id))
     }
 
     /// The rows that own the objects of a result.
@@ -185,24 +192,28 @@ impl ClaimIndex {
             .collect()
     }
 
-    /// The data sources whose found objects all change, with the sorted rows of these objects. A data
-    /// source is returned only for the first of these rows, so that a list has one finding.
-    pub(crate) fn endangered_searches(&self, owner: RowRef) -> Vec<(RowRef, Vec<RowRef>)> {
+    /// Those `readers` of an owner whose found objects all change, with the sorted rows of these
+    /// objects. A reader is returned only for the first of these rows, so that a list has one finding.
+    pub(crate) fn endangered_searches(
+        &self,
+        owner: RowRef,
+        readers: BTreeSet<RowRef>,
+    ) -> Vec<(RowRef, Vec<RowRef>)> {
         let is_changed = |row: &RowRef| self.searched_stacks.is_changed(*row);
-        let readers = self.searches_of(owner).take_while(|_| is_changed(&owner));
-        let endangered = BTreeSet::from_iter(readers)
-            .into_iter()
-            .filter_map(|reader| {
-                let results = &self.facts(reader.stack).searches.results;
-                let position = results.binary_search_by_key(&reader.row, |it| it.row);
-                let result = Some(&results[position.ok()?]).filter(|result| !result.is_gone)?;
-                let owners = result.ids.iter().map(|id| {
-                    let changed = self.owners_of_id(reader, *id).find(is_changed);
-                    changed.filter(|row| *row >= owner)
-                });
-                let owners: BTreeSet<_> = owners.collect::<Option<_>>()?;
-                (owners.first() == Some(&owner)).then(|| (reader, Vec::from_iter(owners)))
+        if !is_changed(&owner) {
+            return Vec::new();
+        }
+        let endangered = readers.into_iter().filter_map(|reader| {
+            let results = &self.facts(reader.stack).searches.results;
+            let position = results.binary_search_by_key(&reader.row, |it| it.row);
+            let result = Some(&results[position.ok()?]).filter(|result| !result.is_gone)?;
+            let owners = result.ids.iter().map(|id| {
+                let changed = self.owners_of_id(reader, *id).find(is_changed);
+                changed.filter(|row| *row >= owner)
             });
+            let owners: BTreeSet<_> = owners.collect::<Option<_>>()?;
+            (owners.first() == Some(&owner)).then(|| (reader, Vec::from_iter(owners)))
+        });
         endangered.collect()
     }
 
@@ -221,13 +232,16 @@ impl ClaimIndex {
     }
 
     /// A data source for one object records its realm. A list can be in each realm of its stack.
-    fn can_find(&self, reader: RowRef, owner: RowRef, id: IdHash) -> bool {
-        let realm = |row: RowRef| Some(&self.facts(row.stack).uses_of_row(row.row).first()?.realm);
-        match realm(reader) {
+    fn can_find(&self, reader: RowRef, owner: &StackFacts, row: RowId, id: IdHash) -> bool {
+        match self.facts(reader.stack).uses_of_row(reader.row).first() {
             Some(found) => {
-                realm(owner) == Some(found) && self.may_mean_object(reader.into(), owner, id)
+                owner
+                    .uses_of_row(row)
+                    .first()
+                    .is_some_and(|it| it.realm == found.realm)
+                    && self.may_mean_object(reader.into(), owner, row, id)
             }
-            None => self.can_use(reader.into(), owner, id),
+            None => self.can_use_id(reader.into(), owner, row, id),
         }
     }
 }

@@ -52,8 +52,14 @@ impl ClaimIndex {
             let short_ids = &self.facts(stack).short_ids;
             let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
                 let mut owners = self.rows_with_id(id, false);
-                let owner = owners
-                    .find(|it| self.may_mean_object(RowRef { stack, row }.into(), *it, id))?;
+                let owner = owners.find(|it| {
+                    self.may_mean_object(
+                        RowRef { stack, row }.into(),
+                        self.facts(it.stack),
+                        it.row,
+                        id,
+                    )
+                })?;
                 Some((row, self.object_keys(owner).next()?))
             });
             let resolved = Vec::from_iter(resolved);

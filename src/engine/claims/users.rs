@@ -1,85 +1,135 @@
-//! Lists the rows and data sources that use an object or a key, whether or not they are harmed.
+//! Answers "who needs this object?", whether or not an apply harms these users.
+//!
+//! [`ClaimIndex::users_of`] is the only list of the kinds of users. A caller that treats them
+//! differently must `match` them without a wildcard, so that a new kind is a compile error there.
 
-use crate::engine::plan::{NewRead, ScopeKey, UniqueName, overlap_uses_of_row};
-use crate::identity::overlap::{OverlapKey, OverlapRole};
-use crate::identity::{Address, IdHash};
-use crate::inputs::project::StackId;
+use rustc_hash::FxHashMap;
 
-use super::{ClaimIndex, ObjectKey, RowRef, StackFacts};
+use crate::engine::plan::uses::{IdArgument, RowMention};
+use crate::engine::plan::{OverlapUse, overlap_uses_of_row};
+use crate::identity::overlap::OverlapRole;
+use crate::identity::{IdHash, find_ids};
+use crate::inputs::project::{RowId, StackId};
 
-/// The id of an object that a stack manages, now or after its next apply.
-pub(crate) struct ManagedId<'a> {
-    pub stack: StackId,
-    pub address: &'a Address,
-    pub id: &'a str,
-    /// The setting that would give the unknown part of the id.
-    pub missing_scope: Option<&'a ScopeKey>,
+use super::readers::Reader;
+use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, StackFacts};
+
+/// A part of another stack that needs an object.
+pub(crate) enum User<'a> {
+    /// A resource that manages the same object, now or after its next apply.
+    Manager(RowRef),
+    /// A block that has read the object, or that asks for its name, id or alias.
+    Reader(Reader<'a>),
+    /// A data source that has found the object, and whose type can search by tags or filters.
+    Search(RowRef),
+    /// A resource whose state or real plan has an id of the object.
+    Mention(RowRef, &'a RowMention),
+    /// A block that has such an id only in its configuration.
+    Argument(RowOrStack, &'a IdArgument),
+    /// A resource that the object contains.
+    Content(RowRef, &'a OverlapUse),
 }
 
-impl StackFacts {
-    pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
-        let objects = self.objects.select(|key| !key.is_reader);
-        let known = objects.map(|object| (&object.address, &object.id, None));
-        let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
-            UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
-            UniqueName::Slot(_) => None,
-        });
-        (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
-            stack: self.id,
-            address,
-            id,
-            missing_scope,
-        })
+/// The object of one row, with the names by which other stacks may know it.
+pub(crate) struct OwnedObject<'a> {
+    /// They can belong to an older revision.
+    pub(super) owner: &'a StackFacts,
+    pub(super) row: RowId,
+    keys: Vec<ObjectKey>,
+    ids: Vec<IdHash>,
+}
+
+/// The arguments of all stacks, by the id that they have. The facts lack them, because finding them
+/// is slow.
+#[derive(Default)]
+pub(crate) struct ConfiguredUses(FxHashMap<IdHash, Vec<(StackId, IdArgument)>>);
+
+impl ConfiguredUses {
+    pub(crate) fn add(&mut self, stack: StackId, argument: &IdArgument) {
+        let arguments = self.0.entry(argument.mention.id).or_default();
+        arguments.push((stack, argument.clone()));
+    }
+}
+
+impl OwnedObject<'_> {
+    /// Keeps only one identity. A replaced row has two objects.
+    pub(crate) fn with_key(mut self, key: Option<ObjectKey>) -> Self {
+        self.keys = Vec::from_iter(key);
+        self
+    }
+
+    /// Adds the ids in its identity. Without a state, its row has no others.
+    pub(crate) fn with_predicted_ids(mut self) -> Self {
+        for key in &self.keys {
+            find_ids(&key.id, &mut |id, _| self.ids.push(id));
+        }
+        self.ids.sort_unstable();
+        self.ids.dedup();
+        self
     }
 }
 
 impl ClaimIndex {
-    pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
-        self.all_facts().flat_map(StackFacts::managed_ids)
-    }
-
-    /// The rows that manage or read an object.
-    pub(crate) fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
-        let uses = self.object_uses(key);
-        let managers = uses.managers.iter().map(|manager| manager.row());
-        let readers = uses.readers.iter().map(|reader| reader.row());
-        managers.chain(readers).collect()
-    }
-
-    /// The rows that have a role in a slot, a list or a parent.
-    pub(crate) fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
-        self.key_users(key).map(|user| user.row())
-    }
-
-    /// Whether another stack manages, reads or uses the object of a row, or has contents in it.
-    pub(crate) fn is_needed_by_others(&self, owner: RowRef) -> bool {
+    pub(crate) fn object_of(&self, owner: RowRef) -> OwnedObject<'_> {
         let facts = self.facts(owner.stack);
-        let is_other = |row: RowRef| !self.facts(row.stack).state.is_same(&facts.state);
-        let mut ids = facts.ids.owned.ids_of_row(owner.row);
-        let uses = overlap_uses_of_row(&facts.overlap_uses, owner.row).iter();
-        let mut parents = uses.filter(|used| used.role() == OverlapRole::Parent);
-        let has_other_content = |key| {
-            let mut users = self.key_users(key);
-            users.any(|user| user.used.role() == OverlapRole::Content && is_other(user.row()))
-        };
-        ids.any(|id| self.mentions_of(owner, id).next().is_some())
-            || self.object_keys(owner).any(|key| {
-                self.rows_with_object(&key).into_iter().any(is_other)
-                    || !self.new_readers(&key).is_empty()
-            })
-            || self.searches_of(owner).next().is_some()
-            || parents.any(|parent| has_other_content(parent.key))
+        OwnedObject {
+            owner: facts,
+            row: owner.row,
+            keys: self.object_keys(owner).collect(),
+            ids: facts.ids.owned.ids_of_row(owner.row).collect(),
+        }
     }
 
-    /// Whether any row mentions an id.
-    pub(crate) fn is_mentioned(&self, id: IdHash) -> bool {
-        let mut entries = self.id_entries.with_hash(id.into()).iter();
-        entries.any(|entry| entry.is_reader)
+    /// All users of an object in other stacks. One block can be several kinds of user.
+    pub(crate) fn users_of<'a>(
+        &'a self,
+        object: &OwnedObject,
+        configured: &'a ConfiguredUses,
+    ) -> Vec<User<'a>> {
+        let mut users = Vec::new();
+        for key in &object.keys {
+            let managers = self.managers_of(key).into_iter().map(|it| it.row());
+            let others =
+                managers.filter(|row| self.can_reach((*row).into(), object.owner, object.row));
+            users.extend(others.map(User::Manager));
+            users.extend(self.readers_of(object, key).into_iter().map(User::Reader));
+        }
+        for &id in &object.ids {
+            users.extend(
+                self.searches_with_id(object.owner, object.row, id)
+                    .map(User::Search),
+            );
+            let mentions = self.mentions_of_id(object.owner, object.row, id);
+            users.extend(mentions.map(|(row, used)| User::Mention(row, used)));
+            for (stack, argument) in configured.0.get(&id).into_iter().flatten() {
+                let party = RowOrStack {
+                    stack: *stack,
+                    row: argument.row,
+                };
+                if self.has_stack(*stack) && self.can_use_id(party, object.owner, object.row, id) {
+                    users.push(User::Argument(party, argument));
+                }
+            }
+        }
+        let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
+        for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
+            for user in self.key_users(parent.key) {
+                if user.used.role() == OverlapRole::Content
+                    && self.can_reach(user.row().into(), object.owner, object.row)
+                {
+                    users.push(User::Content(user.row(), user.used));
+                }
+            }
+        }
+        users
     }
 
-    /// The data sources that ask for an object which they have not read before.
-    pub(crate) fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
-        self.all_facts()
-            .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))
+    /// Whether a party has another state than an owner, and may use the same server.
+    pub(super) fn can_reach(&self, user: RowOrStack, owner: &StackFacts, row: RowId) -> bool {
+        let facts = self.facts(user.stack);
+        self.compares(owner.id, user.stack)
+            && owner.id != user.stack
+            && !facts.state.is_same(&owner.state)
+            && !user.row.is_some_and(|own| facts.is_apart(own, owner, row))
     }
 }

@@ -16,6 +16,7 @@ mod endpoints;
 mod equal_expressions;
 mod ignored_removals;
 mod inspection;
+mod instance_lists;
 mod instances;
 mod lookups;
 mod manifests;
@@ -53,12 +54,12 @@ use compact_str::CompactString;
 use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
 
-use crate::base::text::{Source, Span};
+use crate::base::text::Span;
 use crate::identity::ModulePath;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
-use crate::language::syntax::{BlockId, Expression, parse_expression};
+use crate::language::syntax::{BlockId, Expression};
 
 use super::model::{DataFiles, StackContext, UnknownReference};
 
@@ -72,10 +73,10 @@ pub(super) use addresses::AddressTime;
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
-pub(super) use declarations::has_instance;
-pub(super) use defaults::Evaluations;
+pub(super) use defaults::{Evaluated, Evaluations};
 pub(super) use ignored_removals::find_ignored_removal;
 pub(crate) use inspection::{InspectedExpression, InspectedValue};
+pub(super) use instance_lists::Instance;
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
@@ -258,29 +259,6 @@ impl<'a> Evaluation<'a> {
         expression: &Expression,
     ) -> Value {
         self.evaluate_in_loop((instance, repetition), file, &[], expression)
-    }
-
-    /// Evaluates a text such as `var.name`. The result may lack its origin.
-    pub(super) fn evaluate_reference(
-        &self,
-        instance: InstanceId,
-        file: &ConfigFile,
-        reference: &str,
-    ) -> Value {
-        let symbol = match reference
-            .split_once('.')
-            .filter(|(_, name)| !name.contains('.'))
-        {
-            Some(("var", name)) => ModuleSymbol::Variable(name.into()),
-            Some(("local", name)) => ModuleSymbol::Local(name.into()),
-            _ => {
-                let expression =
-                    parse_expression(&Source::new(reference), Span::new(0, reference.len()));
-                return self.evaluate_expression(instance, &Repetition::Single, file, &expression);
-            }
-        };
-        self.symbol_value(instance, symbol)
-            .unwrap_or_else(Value::unknown)
     }
 
     /// Evaluates an expression for one element of the loops around it.

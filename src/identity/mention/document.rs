@@ -19,7 +19,7 @@ const MAX_DEPTH: usize = 48;
 const MIN_LENGTH: usize = 10;
 
 /// The digits of the shortest id.
-pub(crate) const MIN_DIGITS: usize = 8;
+const MIN_DIGITS: usize = 8;
 
 /// An id in a value.
 pub(crate) struct FoundId {

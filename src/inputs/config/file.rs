@@ -5,7 +5,6 @@ use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
 use smallvec::SmallVec;
 
 use crate::base::cache::{Cache, Digest};
@@ -22,7 +21,6 @@ use super::block::{BlockHeader, HeaderLabel};
 use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
 use super::mentions::{Mentions, Topic};
-use super::possible_ids::PossibleIds;
 
 /// One configuration file.
 #[derive(Debug)]
@@ -40,7 +38,6 @@ pub struct ConfigFile {
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     pub(super) mentions: Mentions,
-    possible_ids: Mutex<Option<Arc<PossibleIds>>>,
     digest: OnceLock<Digest>,
 }
 
@@ -98,7 +95,6 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             outlines: BlockOutlines::default(),
             mentions,
-            possible_ids: Mutex::default(),
             digest: OnceLock::new(),
             syntax_errors,
         }
@@ -393,9 +389,8 @@ impl ConfigFile {
         body
     }
 
-    /// Frees the memory of all bodies, and of the ids in them. They are parsed again when needed.
+    /// Frees the memory of all bodies. They are parsed again when needed.
     pub fn drop_bodies(&self) {
-        *self.possible_ids.lock() = None;
         self.bodies.clear();
     }
 
@@ -433,12 +428,6 @@ impl ConfigFile {
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
     pub(crate) fn mentions_gantrycd(&self) -> bool {
         self.mentions.contains(Topic::Tag)
-    }
-
-    /// The ids of objects that the expressions of the file may evaluate to.
-    pub(crate) fn possible_ids(&self) -> Arc<PossibleIds> {
-        let find = || PossibleIds::find(self.source().text()).into();
-        self.possible_ids.lock().get_or_insert_with(find).clone()
     }
 
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.

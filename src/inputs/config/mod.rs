@@ -18,13 +18,11 @@ mod mentions;
 mod merged_block;
 mod module;
 mod named_blocks;
-mod possible_ids;
 mod provider;
 mod refactoring;
 mod references;
 mod static_scope;
 mod variable;
-mod wanted_ids;
 mod written_arguments;
 
 pub(crate) use address_index::AddressIndex;
@@ -43,7 +41,6 @@ pub(crate) use module::{
 };
 pub use module::{Module, is_configuration};
 pub(crate) use named_blocks::NamedBlocks;
-pub(crate) use possible_ids::{PossibleIds, ReferencedText};
 pub(crate) use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,
@@ -51,5 +48,4 @@ pub(crate) use provider::{
 pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
 pub(crate) use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;
-pub(crate) use wanted_ids::WantedIds;
 pub(crate) use written_arguments::{WrittenArguments, WrittenDetail};

@@ -185,7 +185,7 @@ pub(super) fn related_rows_in(
             }
         }
     }
-    let uses = own.iter().flat_map(|row| claims.users_of(*row));
+    let uses = own.iter().flat_map(|row| claims.id_uses_of(*row));
     related.extend(rows_of_uses(uses, RowRelation::User));
     related
 }

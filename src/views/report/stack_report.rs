@@ -53,7 +53,7 @@ impl<'a> StackReport<'a> {
             stack: stack.id,
             row,
         });
-        let mut used_by = Vec::from_iter(rows.flat_map(|row| snapshot.claims.users_of(row)));
+        let mut used_by = Vec::from_iter(rows.flat_map(|row| snapshot.claims.id_uses_of(row)));
         used_by.sort_unstable();
         Self {
             stack,

@@ -219,7 +219,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnknownId => {
             let users = join_briefly(gap.stacks.len(), &gap.stacks);
             return format!(
-                "{users} may start to use an object that an apply removes, through {}",
+                "{users} may use an object that an apply removes, through {}",
                 causes("unknown argument")
             );
         }

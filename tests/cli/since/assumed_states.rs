@@ -104,6 +104,61 @@ fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
+fn alarm(extra: &str, arn: &str) -> String {
+    format!(
+        "resource \"aws_cloudwatch_metric_alarm\" \"x\" {{\n{extra}\nalarm_actions = [\"{arn}\"]\n}}\n"
+    )
+}
+
+/// Blocks that need the topic in different ways.
+fn list_users() -> [String; 6] {
+    let region = "variable \"region\" {\n  default = \"eu-west-1\"\n}\n";
+    let count = "count = length(data.external.on.result)";
+    let subscription = "resource \"aws_sns_topic_subscription\" \"s\"";
+    [
+        READER.to_owned(),
+        READER.replace("{\n", &format!("{{\n{count}\n")),
+        alarm("", TOPIC_ARN),
+        alarm(count, TOPIC_ARN),
+        alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
+        format!("{subscription} {{\ntopic_arn = \"{TOPIC_ARN}\"\n}}\n"),
+    ]
+}
+
+#[test]
+fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
+    for user in list_users() {
+        for (name, count) in [("sales", 1), ("other", 0)] {
+            let user = user.replace("sales", name);
+            let repository = Repository::new(&[("events", TOPIC), ("orders", &user)]);
+            repository.write("events/main.tf", "");
+            assert_eq!(repository.new_findings().len(), count, "{user}");
+            repository.delete_directory("events");
+            let expected = vec!["warning missing-stack orders"; count];
+            assert_eq!(repository.new_findings(), expected, "{user}");
+        }
+    }
+}
+
+#[test]
+fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
+    let repository = Repository::new(&[("events", TOPIC), ("orders", &alarm("", TOPIC_ARN))]);
+    let attributes = json!({ "alarm_actions": [TOPIC_ARN] });
+    repository.import_state("orders", &[("aws_cloudwatch_metric_alarm.x", attributes)]);
+    repository.delete_directory("events");
+    assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(
+        text.contains("orders uses a topic of the deleted stack events"),
+        "{text}"
+    );
+    repository.write(
+        "orders/main.tf",
+        alarm("", &TOPIC_ARN.replace("sales", "other")),
+    );
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
 #[test]
 fn the_older_version_of_each_input_counts() {
     let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));

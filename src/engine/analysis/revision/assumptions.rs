@@ -11,15 +11,15 @@ use arcstr::ArcStr;
 use rayon::prelude::*;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ObjectKey, RowRef};
+use crate::engine::claims::{ObjectKey, RowRef, User};
 use crate::engine::plan::predict::{
     assume_rows, deciding_variables, is_default_in_use, is_value_shown,
 };
 use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
 use crate::identity::{
-    Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow, find_ids,
+    Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow,
 };
-use crate::inputs::config::{Module, WantedIds};
+use crate::inputs::config::Module;
 use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
 use crate::inputs::state::{RecordedRow, RowVerdict};
 
@@ -135,8 +135,7 @@ impl<'a> ConcernSearch<'a> {
         let mut used = Vec::new();
         for object in OlderObject::list(old) {
             if !kept.contains(&(object.address, object.key.id.as_str()))
-                && (self.add_users_of_object(id, &object)
-                    || self.may_be_configured(id, &object.key))
+                && self.add_users_of_object(id, &object)
             {
                 used.push(object.address);
             }
@@ -178,6 +177,7 @@ impl<'a> ConcernSearch<'a> {
             if let Some(claim) = row.recorded_claim() {
                 let object = OlderObject {
                     owner: old.id,
+                    row: Some(id).filter(|_| old.has_same_state(new)),
                     address: &row.address,
                     key: ObjectKey::new(&row.address, claim),
                     missing_scope: None,
@@ -193,12 +193,20 @@ impl<'a> ConcernSearch<'a> {
         }
     }
 
-    /// Returns whether another stack manages or reads the object. `owner` is today's id of its stack.
+    /// Returns whether another stack needs the object. `owner` is today's id of its stack.
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn add_users_of_object(&mut self, owner: StackId, object: &OlderObject) -> bool {
-        let has_rows = self.add_rows(
-            owner,
-            self.older.current.claims.rows_with_object(&object.key),
-        );
+        let (older, mut has_users) = (self.older, false);
+        for user in object.find_users([&older.snapshot, &older.current]) {
+            has_users |= match user {
+                User::Manager(row) | User::Content(row, _) => self.add_rows(owner, [row]),
+                // The search below finds the readers without a row.
+                User::Reader(reader) => self.add_rows(owner, reader.party.row()),
+                // These count as they are, so only the owner needs an assumed row.
+                User::Search(row) | User::Mention(row, _) => row.stack != owner,
+                User::Argument(party, _) => party.stack != owner,
+            };
+        }
         let reads = self.readers.find(object, Some(owner));
         let key = LazyCell::new(|| find_assumed_key(&self.older.snapshot, object));
         // No state has a row for an ephemeral resource.
@@ -210,7 +218,7 @@ impl<'a> ConcernSearch<'a> {
             (parts.reads).extend((*key).clone().map(|key| (found.read.address.clone(), key)));
             parts.has_assumed_scope |= found.is_scope_assumed;
         }
-        has_rows || !reads.is_empty()
+        has_users || !reads.is_empty()
     }
 
     /// Returns whether one of the rows is in another stack than `owner`.
@@ -224,17 +232,6 @@ impl<'a> ConcernSearch<'a> {
             }
         }
         has_others
-    }
-
-    /// Whether another stack may have the id of an object in its state or in an argument.
-    fn may_be_configured(&self, owner: StackId, object: &ObjectKey) -> bool {
-        let mut ids = Vec::new();
-        find_ids(&object.id, &mut |id, _| ids.push(id));
-        let current = &self.older.current;
-        let mut others = current.stacks.iter_lazy().filter(|it| it.id != owner);
-        let wanted = WantedIds::new([(Some(object.id.as_str()), &ids[..])]);
-        ids.iter().any(|id| current.claims.is_mentioned(*id))
-            || !ids.is_empty() && others.any(|it| it.written_ids().contains_any(&wanted))
     }
 }
 

@@ -1,72 +1,175 @@
-//! Finds the data sources that read an object whose stack was deleted.
+//! Finds the blocks that need an object whose stack was deleted.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+
+use arcstr::ArcStr;
 
 use crate::engine::analysis::Snapshot;
-use crate::identity::Address;
-use crate::inputs::project::{ResourceId, StackId};
+use crate::engine::analysis::uses::IdUsers;
+use crate::engine::claims::{HarmDoubt, RowRef, User, Victim};
+use crate::engine::plan::Doubt;
+use crate::engine::plan::uses::find_search;
+use crate::identity::ResourceType;
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
 
+use super::Revision;
 use super::readers::{OlderObject, ReaderSearch};
 
-/// A data source that reads an object which no stack manages any more.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct OrphanedRead {
-    pub reader: StackId,
-    pub block: ResourceId,
-    pub address: Address,
+/// A block that needs an object which no stack manages any more.
+pub(crate) struct OrphanedUse {
+    pub user: StackId,
+    pub address: String,
+    pub location: Location,
     /// The deleted stack.
     pub owner: StackId,
+    pub object_type: ArcStr,
+    /// Whether the block asks for this one object, so that its plan fails without it.
+    pub is_read: bool,
+    /// The reason why the block may not need the object.
+    pub doubt: Option<Doubt>,
     /// Whether only the name shows that it reads this object.
     pub is_scope_assumed: bool,
 }
 
-pub(super) fn find_orphaned_reads(
-    snapshots @ [older, current]: [&Snapshot; 2],
-    deleted: &[StackId],
-) -> BTreeSet<OrphanedRead> {
-    let mut found = BTreeSet::new();
+/// Sorted by user and address.
+pub(super) fn find_orphaned_uses(
+    revision: &Revision,
+    snapshots @ [older, _]: [&Snapshot; 2],
+) -> Vec<OrphanedUse> {
+    let deleted = Vec::from_iter(revision.deleted_stacks());
     if deleted.is_empty() {
-        return found;
+        return Vec::new();
     }
-    let search = ReaderSearch::new(snapshots);
-    for object in (deleted.iter()).flat_map(|id| OlderObject::list(&older.stacks[*id])) {
-        let mut rows = current.claims.rows_with_object(&object.key);
-        // The cached state of the deleted stack can still have the object.
-        rows.retain(|row| row.stack != object.owner);
-        if rows
-            .iter()
-            .any(|row| current.row(*row).planned_claim().is_some())
-        {
-            continue;
+    let (search, mut found) = (ReaderSearch::new(snapshots), BTreeMap::new());
+    for object in deleted
+        .iter()
+        .flat_map(|id| OlderObject::list(&older.stacks[*id]))
+    {
+        let is_declared_elsewhere = revision.has_new_block(&object);
+        for used in find_uses(snapshots, &search, &object) {
+            // A reader asks for a name, whereas the move of the block decides about the id.
+            if used.is_read || !is_declared_elsewhere {
+                found
+                    .entry((used.user, used.address.clone(), used.owner))
+                    .or_insert(used);
+            }
         }
-        let recorded = rows.into_iter().filter_map(|row| {
-            let resolved = Some(current.row(row)).filter(|it| it.has_certain_lookup())?;
-            Some((
-                row.stack,
-                resolved.resource_id?,
-                resolved.planned_address(),
-                false,
-            ))
-        });
-        let new = search.find(&object, None).into_iter();
-        let new = new.filter_map(|it| {
-            Some((
-                it.stack,
-                it.read.block.data_source()?,
-                &it.read.address,
-                it.is_scope_assumed,
-            ))
-        });
-        let reads = recorded.chain(new);
+    }
+    found.into_values().collect()
+}
+
+impl Revision {
+    /// Whether another stack has got the block of a deleted stack's object.
+    fn has_new_block(&self, object: &OlderObject) -> bool {
+        let pasted = self
+            .pasted
+            .iter()
+            .filter(|((old, _), _)| *old == object.owner);
+        let mut blocks = pasted.flat_map(|(_, blocks)| blocks);
+        !self.heirs(object.owner).is_empty()
+            || blocks.any(|it| it.find_new_address(object.address).is_some())
+    }
+}
+
+/// The readers come first. Empty if another stack manages the object.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn find_uses(
+    snapshots @ [_, current]: [&Snapshot; 2],
+    search: &ReaderSearch,
+    object: &OlderObject,
+) -> Vec<OrphanedUse> {
+    let to_use = |row, is_read, doubt| OrphanedUse::for_row(current, object, row, is_read, doubt);
+    let (mut found, mut contents) = (Vec::new(), Vec::new());
+    let mut ids = IdUsers::new(current, &object.key.resource_type, &object.key.id);
+    for user in object.find_users(snapshots) {
+        match user {
+            User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
+            User::Manager(_) => {}
+            // The search below finds the readers without a row.
+            User::Reader(reader) => {
+                if let (Some(row), Some(name)) = (reader.party.row(), reader.name) {
+                    found.extend(to_use(row, true, name.doubt));
+                }
+            }
+            // Another object may match too, so it is unknown whether the plan fails.
+            User::Search(row) => {
+                if let Some(search) = find_search(current.stack(row), row.row) {
+                    found.extend(to_use(row, false, search.doubt));
+                }
+            }
+            User::Mention(row, used) => ids.add_mention(row, used),
+            User::Argument(party, argument) => ids.add_argument(party, argument),
+            User::Content(row, used) if used.stays() => {
+                contents.extend(to_use(row, false, used.doubt.as_deref().cloned()));
+            }
+            User::Content(..) => {}
+        }
+    }
+    for it in search.find(object, None) {
         found.extend(
-            reads.map(|(reader, block, address, is_scope_assumed)| OrphanedRead {
-                reader,
-                block,
-                address: address.clone(),
-                owner: object.owner,
-                is_scope_assumed,
-            }),
+            current
+                .read_location(it.stack, it.read)
+                .map(|location| OrphanedUse {
+                    is_read: true,
+                    doubt: it.read.doubt.clone(),
+                    is_scope_assumed: it.is_scope_assumed,
+                    ..OrphanedUse::at(object, it.stack, it.read.to_string(), location)
+                }),
         );
     }
+    if !ResourceType::find(&object.key.resource_type).users_survive {
+        let [staying, _] = ids.finish();
+        let harmed = staying.into_iter().filter(Victim::is_harmed);
+        found.extend(harmed.filter_map(|victim| OrphanedUse::for_id(current, object, victim)));
+    }
+    found.append(&mut contents);
+    // The change may delete the user too, and leave only its stored state.
+    found.retain(|used| current.stacks.lazy(used.user).tree.is_some());
     found
+}
+
+impl OrphanedUse {
+    fn at(object: &OlderObject, user: StackId, address: String, location: Location) -> Self {
+        Self {
+            user,
+            address,
+            location,
+            owner: object.owner,
+            object_type: object.key.resource_type.clone(),
+            is_read: false,
+            doubt: None,
+            is_scope_assumed: false,
+        }
+    }
+
+    fn for_row(
+        current: &Snapshot,
+        object: &OlderObject,
+        row: RowRef,
+        is_read: bool,
+        doubt: Option<Doubt>,
+    ) -> Option<Self> {
+        let address = current.planned_address(row).to_string();
+        Some(Self {
+            is_read,
+            doubt,
+            ..Self::at(object, row.stack, address, current.target_location(row)?)
+        })
+    }
+
+    fn for_id(current: &Snapshot, object: &OlderObject, victim: Victim) -> Option<Self> {
+        let address = match victim.party.row() {
+            Some(row) => current.planned_address(row).to_string(),
+            None => victim.part?.to_string(),
+        };
+        let location = victim
+            .location
+            .or_else(|| current.target_location(victim.party))?;
+        let mut used = Self::at(object, victim.party.stack, address, location);
+        if let Some(HarmDoubt::Use(doubt)) = victim.doubt {
+            used.doubt = Some(doubt);
+        }
+        Some(used)
+    }
 }

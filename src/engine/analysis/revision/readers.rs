@@ -8,12 +8,13 @@ use std::collections::HashMap;
 use arcstr::ArcStr;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ManagedId, ObjectKey};
+use crate::engine::analysis::uses::configured_uses;
+use crate::engine::claims::{ManagedId, ObjectKey, RowRef, User};
 use crate::engine::plan::predict::unscoped_id;
 use crate::engine::plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName};
 use crate::identity::Address;
 use crate::identity::stand_in::{find_unknown_part, last_name};
-use crate::inputs::project::StackId;
+use crate::inputs::project::{RowId, StackId};
 
 /// The type of an object and the last part of its id.
 type ShortName<'a> = (&'a str, &'a str);
@@ -22,6 +23,8 @@ type ShortName<'a> = (&'a str, &'a str);
 pub(super) struct OlderObject<'a> {
     /// The older id of the stack.
     pub owner: StackId,
+    /// `None` if it lacks a scope.
+    pub row: Option<RowId>,
     pub address: &'a Address,
     /// Its id has an unknown part if it lacks a scope.
     pub key: ObjectKey,
@@ -48,10 +51,14 @@ pub(super) struct ReaderSearch<'a> {
 impl<'a> OlderObject<'a> {
     /// The objects that a stack has after its apply.
     pub(super) fn list(stack: &'a Stack) -> impl Iterator<Item = Self> {
-        let identified = stack.rows.unpack_all().iter().filter_map(|row| {
-            let key = ObjectKey::new(&row.address, row.planned_claim()?);
-            Some((row.planned_address(), key, None))
-        });
+        let identified = stack
+            .rows
+            .unpack_all()
+            .iter_enumerated()
+            .filter_map(|(id, row)| {
+                let key = ObjectKey::new(&row.address, row.planned_claim()?);
+                Some((Some(id), row.planned_address(), key, None))
+            });
         let names = stack.new_names.iter().filter(|new| new.lacks_only_scope);
         let unscoped = names.filter_map(|new| {
             let UniqueName::Id {
@@ -67,14 +74,29 @@ impl<'a> OlderObject<'a> {
                 realm,
                 resource_type,
             };
-            Some((&new.address, key, Some(new.missing_scope.as_ref()?)))
+            Some((None, &new.address, key, Some(new.missing_scope.as_ref()?)))
         });
-        (identified.chain(unscoped)).map(|(address, key, missing_scope)| Self {
+        (identified.chain(unscoped)).map(|(row, address, key, missing_scope)| Self {
             owner: stack.id,
+            row,
             address,
             key,
             missing_scope,
         })
+    }
+
+    /// Its users in today's workspace. [`ReaderSearch`] also finds readers whose scope is unknown.
+    pub(super) fn find_users<'s>(&self, [older, current]: [&'s Snapshot; 2]) -> Vec<User<'s>> {
+        // An id with an unknown part equals no other.
+        let Some(row) = self.row else {
+            return Vec::new();
+        };
+        let object = older.claims.object_of(RowRef {
+            stack: self.owner,
+            row,
+        });
+        let object = object.with_key(Some(self.key.clone())).with_predicted_ids();
+        current.claims.users_of(&object, configured_uses(current))
     }
 }
 

@@ -10,7 +10,7 @@ use rustc_hash::FxHashSet;
 use crate::engine::analysis::Snapshot;
 use crate::engine::analysis::labels::{find_label_ids, has_imported_labels};
 use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
-use crate::engine::analysis::uses::find_possible_ids;
+use crate::engine::analysis::uses::argument_ids;
 use crate::engine::claims::StackFacts;
 use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
 use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
@@ -86,7 +86,7 @@ impl AnalysisCache {
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
         let recompute_count = stacks.stacks.len();
-        let (are_all, has_loss) = (stacks.are_all, AtomicBool::new(false));
+        let (are_all, needs_users) = (stacks.are_all, AtomicBool::new(false));
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
@@ -110,12 +110,14 @@ impl AnalysisCache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
-            has_loss.fetch_or(!facts.ids.lost.is_empty(), Relaxed);
+            let may_lose_object =
+                !facts.ids.lost.is_empty() || !stack.outline.coverage.doubtful_rows.is_empty();
+            needs_users.fetch_or(may_lose_object, Relaxed);
             // The facts read some bodies, so this must follow them.
             if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
-                // The checks would parse the bodies again to search for the lost id.
-                if are_all && has_loss.load(Relaxed) {
-                    find_possible_ids(snapshot, &stack);
+                // The search for users would parse the bodies again.
+                if are_all && needs_users.load(Relaxed) {
+                    argument_ids(snapshot, &stack);
                 }
                 stack.drop_root_bodies();
             }

@@ -1,4 +1,4 @@
-//! Lists the ids in the arguments of stacks, if an apply removes an id that they may have.
+//! Lists the ids in the arguments of all stacks, if an apply may take an object away.
 //!
 //! That needs all arguments of a stack, which takes as long as its plan. So the stacks are evaluated
 //! side by side, and the cache keeps their ids.
@@ -6,58 +6,42 @@
 use std::collections::BTreeSet;
 
 use rayon::prelude::*;
-use rustc_hash::FxHashMap;
 
 use crate::engine::analysis::stack_moves::has_state_file;
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
-use crate::engine::claims::SharedKey;
+use crate::engine::claims::{ConfiguredUses, SharedKey};
 use crate::engine::plan::LazyStack;
-use crate::engine::plan::uses::{LostIds, UnknownId, all_id_arguments, unknown_ids};
-use crate::identity::IdHash;
-use crate::inputs::config::{PossibleIds, WantedIds};
+use crate::engine::plan::uses::{ArgumentIds, UnknownId, find_argument_ids};
 use crate::inputs::project::StackId;
 
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
-/// The sorted ids of other objects in the arguments of a stack.
-type ConfiguredIds = Box<[IdHash]>;
-
-/// The stacks that have each of some lost ids in an argument. One search of all stacks serves any
-/// number of losses.
-#[derive(Default)]
-pub(crate) struct ConfiguredUsers(FxHashMap<IdHash, Vec<StackId>>);
-
-impl ConfiguredUsers {
-    pub(super) fn stacks_with(&self, lost: &LostIds) -> BTreeSet<StackId> {
-        let lists = lost.ids.iter().filter_map(|id| self.0.get(id));
-        lists.flatten().copied().collect()
-    }
-}
-
-/// The users of the ids whose loss has one of the keys. It waits for other threads, so the caller
-/// must hold no lock.
-pub(crate) fn find_configured_users<'a>(
-    snapshot: &Snapshot,
-    keys: impl IntoIterator<Item = &'a SharedKey>,
-) -> ConfiguredUsers {
-    let owners = keys
-        .into_iter()
-        .flat_map(|key| snapshot.claims.losing_rows(key));
-    let losses = owners.filter_map(|owner| snapshot.claims.lost_ids(owner));
-    let wanted = WantedIds::new(losses.map(|lost| (lost.full_id.as_deref(), &*lost.ids)));
-    let mut users = ConfiguredUsers::default();
-    if wanted.is_empty() {
-        return users;
+/// The first call waits for other threads, so the caller must hold no lock.
+pub(in crate::engine::analysis) fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
+    let known = &snapshot.overview.configured_uses;
+    if let Some(uses) = known.get() {
+        return uses;
     }
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let found = stacks.map(|stack| (stack.id, find_wanted_ids(snapshot, stack, &wanted)));
+    let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
+    let mut uses = ConfiguredUses::default();
     for (stack, ids) in found.collect::<Vec<_>>() {
-        for id in ids {
-            users.0.entry(id).or_default().push(stack);
+        for argument in &ids.known {
+            uses.add(stack, argument);
         }
     }
-    users
+    known.get_or_init(|| uses)
+}
+
+/// Call this before you search some keys side by side. Otherwise each thread would list all uses.
+pub(crate) fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
+    if keys
+        .iter()
+        .any(|key| !snapshot.claims.losing_rows(key).is_empty())
+    {
+        configured_uses(snapshot);
+    }
 }
 
 /// The keys of the losses whose ids these stacks may have in an argument.
@@ -74,8 +58,8 @@ pub(crate) fn find_configured_losses(
         return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    let ids = stacks.flat_map(|stack| find_configured_ids(snapshot, stack));
-    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(*id)))
+    let arguments = stacks.flat_map(|stack| &argument_ids(snapshot, stack).known);
+    Vec::from_iter(arguments.flat_map(|it| snapshot.claims.loss_keys_of_id(it.mention.id)))
 }
 
 /// The part of [`find_configured_losses`] that a search has found already. A finding can name
@@ -85,83 +69,48 @@ pub(crate) fn known_configured_losses(
     stacks: &BTreeSet<StackId>,
 ) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    let ids = stacks
-        .flat_map(|stack| stack.answers.get::<ConfiguredIds>())
-        .flatten();
-    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(*id)))
+    let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
+    let arguments = answers.flat_map(|ids| &ids.known);
+    Vec::from_iter(arguments.flat_map(|it| snapshot.claims.loss_keys_of_id(it.mention.id)))
 }
 
-/// Like [`configured_ids`], but evaluates no stack whose texts lack all wanted ids.
-fn find_wanted_ids(snapshot: &Snapshot, stack: &LazyStack, wanted: &WantedIds) -> Vec<IdHash> {
-    let is_evaluated = stack.answers.get::<ConfiguredIds>().is_some();
-    if !is_evaluated && !find_possible_ids(snapshot, stack).contains_any(wanted) {
-        return Vec::new();
-    }
-    let ids = find_configured_ids(snapshot, stack).iter().copied();
-    ids.filter(|id| wanted.contains(*id)).collect()
-}
-
-/// The sorted ids of other objects in the arguments of a stack.
-fn find_configured_ids<'a>(snapshot: &Snapshot, stack: &'a LazyStack) -> &'a [IdHash] {
-    // A real plan shows the ids, so the facts have them already.
-    if stack.plan.is_some() {
-        return &[];
-    }
-    let find = || {
-        let arguments = all_id_arguments(stack.force());
-        let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
-        ids.dedup();
-        stack.drop_inactive_bodies();
-        ids.into()
-    };
-    stack
-        .answers
-        .get_or_init::<ConfiguredIds>(|| snapshot.query("configured ids", stack, find))
-}
-
-/// It needs no plan, and only skips work.
-pub(in crate::engine::analysis) fn find_possible_ids<'a>(
+pub(in crate::engine::analysis) fn argument_ids<'a>(
     snapshot: &Snapshot,
     stack: &'a LazyStack,
-) -> &'a PossibleIds {
+) -> &'a ArgumentIds {
     let find = || {
-        let ids = stack.find_possible_ids();
+        let ids = find_argument_ids(stack.force());
         stack.drop_inactive_bodies();
         ids
     };
     stack
         .answers
-        .get_or_init(|| snapshot.query("possible ids", stack, find))
+        .get_or_init(|| snapshot.query("argument ids", stack, find))
 }
 
-/// The unknown arguments by which a stack may start to use an object that another stack removes.
+/// The unknown arguments by which a stack may use an object that another stack removes.
 pub(in crate::engine::analysis) fn find_unknown_uses(
     snapshot: &Snapshot,
     user: StackId,
 ) -> Vec<&UnknownId> {
-    let stack = snapshot.stacks.lazy(user);
-    let has_new_blocks =
-        stack.outline.has_unnamed_reads || !stack.outline.move_signs.arriving.is_empty();
+    let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
     // Without its remote state, each block looks new. That stack has a gap already.
-    if !has_new_blocks
-        || !snapshot.claims.has_stack(user)
+    if claims.losses().next().is_none()
+        || !claims.has_stack(user)
         || !snapshot.knows_all_rows(user) && has_state_file(stack).is_none()
     {
         return Vec::new();
     }
-    let losses = Vec::from_iter(snapshot.claims.losses().filter(|(owner, lost)| {
-        lost.ids
-            .iter()
-            .any(|id| snapshot.claims.can_use(user.into(), *owner, *id))
-            && snapshot.claims.lost_ids(*owner).is_some()
-    }));
-    if losses.is_empty() {
+    let all = &argument_ids(snapshot, stack).unknown;
+    if all.is_empty() {
         return Vec::new();
     }
-    let find = || unknown_ids(stack.force());
-    let all = stack
-        .answers
-        .get_or_init(|| snapshot.query("unknown ids", stack, find));
+    let losses = Vec::from_iter(claims.losses().filter(|(owner, lost)| {
+        lost.ids
+            .iter()
+            .any(|id| claims.can_use(user.into(), *owner, *id))
+            && claims.lost_ids(*owner).is_some()
+    }));
     Vec::from_iter(all.iter().filter(|unknown| {
         losses
             .iter()

@@ -2,8 +2,10 @@
 //! apply may replace this object.
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
+use crate::engine::claims::{RowRef, User};
 use crate::engine::plan::{GapReason, ResourceCoverage};
+
+use super::configured_ids::configured_uses;
 
 pub(crate) fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage {
     let is_in_doubt = snapshot.row(row).extras.replacement_doubt.is_some();
@@ -18,8 +20,33 @@ pub(crate) fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage
     }
 }
 
-/// It plans no stack.
 pub(crate) fn is_needed_by_others(snapshot: &Snapshot, row: RowRef) -> bool {
-    let mut indexes = snapshot.claim_indexes();
-    indexes.any(|claims| claims.has_stack(row.stack) && claims.is_needed_by_others(row))
+    !users_of(snapshot, row).is_empty()
+}
+
+/// The first row of another stack that makes the cloud refuse to delete the object of a row.
+#[deny(clippy::wildcard_enum_match_arm)]
+pub(crate) fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
+    users_of(snapshot, owner)
+        .into_iter()
+        .find_map(|user| match user {
+            User::Mention(row, used) if snapshot.claims.holds_object(owner, used) => Some(row),
+            User::Mention(..) => None,
+            // A parent says in its own conflict whether a content holds it.
+            User::Content(..) => None,
+            // The cloud knows nothing of these.
+            User::Manager(_) | User::Reader(_) | User::Search(_) | User::Argument(..) => None,
+        })
+}
+
+/// The users within the workspace, then those in other repositories.
+fn users_of(snapshot: &Snapshot, owner: RowRef) -> Vec<User<'_>> {
+    let mut users = Vec::new();
+    for claims in snapshot
+        .claim_indexes()
+        .filter(|it| it.has_stack(owner.stack))
+    {
+        users.extend(claims.users_of(&claims.object_of(owner), configured_uses(snapshot)));
+    }
+    users
 }

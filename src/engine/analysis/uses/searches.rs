@@ -48,16 +48,17 @@ fn find_rows_leaving_searches(snapshot: &Snapshot, stack: StackId) -> Arc<[RowId
     })
 }
 
-/// Adds the searches that lose the object of a row, and find no other one.
-pub(in crate::engine::analysis) fn add_broken_searches(
+/// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.
+pub(super) fn add_broken_searches(
     snapshot: &Snapshot,
     owner: RowRef,
+    endangered: Vec<(RowRef, Vec<RowRef>)>,
     conflicts: &mut Vec<Conflict>,
 ) {
     // Many stacks ask the same question.
     let mut answers = FxHashMap::default();
     let mut victims: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (reader, owners) in snapshot.claims.endangered_searches(owner) {
+    for (reader, owners) in endangered {
         let Some(search_type) = SearchType::find(&snapshot.address(reader).resource_type) else {
             continue;
         };
@@ -94,9 +95,7 @@ pub(in crate::engine::analysis) fn add_broken_searches(
             matches!(
                 conflict.subject,
                 ConflictSubject::ReadObject(_) | ConflictSubject::UsedObject
-            ) && conflict.causing_row() == Some(owner)
-                && conflict.timing == Timing::AfterApply
-                && std::ptr::eq(snapshot.claims_of(conflict), &snapshot.claims)
+            ) && conflict.timing == Timing::AfterApply
         };
         match conflicts.iter_mut().find(has_users).filter(|_| joins_users) {
             Some(conflict) => conflict.add_users(victims),

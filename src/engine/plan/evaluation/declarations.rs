@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId, InstancePaths,
+    BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId,
 };
 use crate::engine::plan::model::{Action, Doubt, Exclusion, ResolvedRow};
 use crate::identity::{Address, InstanceKey, ModulePath};
@@ -23,6 +23,10 @@ pub(super) struct ModuleContext {
 }
 
 impl<'a> Evaluations<'a> {
+    pub(crate) fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
+        self.stack.resource(resource_id)
+    }
+
     pub(crate) fn find_resource(&self, address: &Address) -> Option<ResourceId> {
         let node = self.module_context(&address.module).module_node?;
         let module = &self.tree.nodes()[node].module;
@@ -259,7 +263,7 @@ impl<'a> Evaluations<'a> {
 }
 
 /// Whether a block has an instance with this key. `None` if it is unknown.
-pub(in crate::engine::plan) fn has_instance(
+fn has_instance(
     evaluation: &Evaluation,
     instance: InstanceId,
     block: &MergedBlock,
@@ -271,59 +275,5 @@ pub(in crate::engine::plan) fn has_instance(
             None => known.all.iter().any(|instance| instance.key().is_none()),
         }),
         BlockInstances::Unknown => None,
-    }
-}
-
-impl<'a> Evaluations<'a> {
-    pub(crate) fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
-        self.stack.resource(resource_id)
-    }
-
-    /// The known instances of a resource block, and whether these are all.
-    pub(crate) fn instances(&self, id: ResourceId) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
-        self.instances_in(
-            self.resource(id),
-            &self.with_defaults.module_instances(id.module_node),
-        )
-    }
-
-    pub(crate) fn instances_in(
-        &self,
-        block: &'a MergedBlock,
-        modules: &Option<InstancePaths>,
-    ) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
-        let (mut instances, mut are_all_known) = (Vec::new(), modules.is_some());
-        let Some((mode, resource_type, name)) = block.base().resource_or_ephemeral() else {
-            return (instances, are_all_known);
-        };
-        for &(module_instance, ref path) in modules.iter().flatten() {
-            let BlockInstances::Known(known) =
-                self.with_defaults.block_instances(module_instance, block)
-            else {
-                are_all_known = false;
-                if self.with_defaults.lacks_room_for_instances() {
-                    break;
-                }
-                continue;
-            };
-            instances.extend(known.all.iter().cloned().map(|repetition| {
-                let address = Address {
-                    module: path.clone(),
-                    mode,
-                    resource_type: resource_type.into(),
-                    name: name.into(),
-                    key: repetition.key().cloned(),
-                };
-                (
-                    address,
-                    BlockInstance {
-                        block,
-                        module_instance,
-                        repetition,
-                    },
-                )
-            }));
-        }
-        (instances, are_all_known)
     }
 }

@@ -5,13 +5,15 @@
 //! its state is stronger evidence than any default.
 
 use std::cell::{OnceCell, RefCell};
+use std::hash::Hash;
 use std::rc::Rc;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::model::{Footprint, StackContext};
+use crate::engine::plan::model::{Doubt, Footprint, StackContext};
 use crate::identity::{ModulePath, StateRow};
 use crate::inputs::project::{ModuleTree, RowId};
+use crate::language::eval::Value;
 
 use super::Evaluation;
 use super::declarations::ModuleContext;
@@ -19,7 +21,20 @@ use super::declarations::ModuleContext;
 /// Whether an evaluation certainly gives a row another id than the recorded one.
 type IdTest = fn(&Evaluation, &StateRow, are_names_confirmed: bool) -> bool;
 
+/// A result of the configuration, with its evidence.
+#[derive(PartialEq, Debug)]
+pub(in crate::engine::plan) enum Evaluated<T> {
+    /// It holds for all values that a pipeline may pass.
+    Certain(T),
+    /// It needs the default of a root variable, and nothing shows that the stack gets other values.
+    /// That is enough for a new object. For an existing one, its state is stronger evidence.
+    ByDefault(T),
+    Unknown(Doubt),
+}
+
 /// The two evaluations of a stack. They are the same one if no variable needs its default.
+///
+/// A query should not choose one of them, but call [`Self::evaluate`] or [`Self::evaluate_parts`].
 pub(in crate::engine::plan) struct Evaluations<'a> {
     pub stack: &'a StackContext,
     pub tree: &'a ModuleTree,
@@ -81,7 +96,52 @@ impl<'a> Evaluations<'a> {
                 && (stack.state.is_none() || !*self.are_contradicted.get_or_init(are_contradicted))
     }
 
-    /// The most complete result that counts.
+    /// Evaluates a result that is either known or not. `find` returns `None` if it is unknown.
+    pub(crate) fn evaluate<T>(
+        &self,
+        find: impl Fn(&Evaluation) -> Option<T>,
+        doubt: impl FnOnce() -> Doubt,
+    ) -> Evaluated<T> {
+        if let Some(certain) = find(self.without_defaults) {
+            return Evaluated::Certain(certain);
+        }
+        if self.have_defaults()
+            && let Some(likely) = find(self.with_defaults)
+            && self.accepts(false)
+        {
+            return Evaluated::ByDefault(likely);
+        }
+        Evaluated::Unknown(doubt())
+    }
+
+    /// The same for a value that can be partly known, such as a list. `find` lists the results in
+    /// its known parts. One further element stands for all unknown parts.
+    pub(crate) fn evaluate_parts<T: Eq + Hash>(
+        &self,
+        evaluate: impl Fn(&Evaluation) -> Value,
+        find: impl Fn(&Value) -> Vec<T>,
+        doubt: impl FnOnce() -> Doubt,
+    ) -> Vec<Evaluated<T>> {
+        let value = evaluate(self.without_defaults);
+        let (certain, mut is_known) = (find(&value), value.is_wholly_known());
+        let mut by_default = Vec::new();
+        if !is_known && self.have_defaults() {
+            let value = evaluate(self.with_defaults);
+            let (mut likely, known) = (find(&value), FxHashSet::from_iter(&certain));
+            likely.retain(|part| !known.contains(part));
+            if (value.is_wholly_known() || !likely.is_empty()) && self.accepts(false) {
+                (by_default, is_known) = (likely, value.is_wholly_known());
+            }
+        }
+        let mut parts = Vec::from_iter(certain.into_iter().map(Evaluated::Certain));
+        parts.extend(by_default.into_iter().map(Evaluated::ByDefault));
+        if !is_known {
+            parts.push(Evaluated::Unknown(doubt()));
+        }
+        parts
+    }
+
+    /// The most complete result that counts for a new object.
     pub(crate) fn prove<T: PartialEq>(
         &self,
         is_complete: impl Fn(&T) -> bool,

@@ -9,7 +9,9 @@ use crate::identity::{Address, Mode, ModulePath, ResourceType};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId, StackInput};
 
-/// A new or edited data source, or an ephemeral resource. It certainly asks for one object by its name or id.
+use super::doubt::Doubt;
+
+/// A new or edited data source, or an ephemeral resource. It asks for one object by its name or id.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct NewRead {
     /// An ephemeral resource has the mode of a data source here.
@@ -22,6 +24,8 @@ pub(crate) struct NewRead {
     pub id: Option<ArcStr>,
     /// Whether the name comes from an output of another stack, and so changes with that output.
     pub follows_output: bool,
+    /// The reason why the block may have no instance.
+    pub doubt: Option<Doubt>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

@@ -19,7 +19,7 @@ use super::footprint::{ExceededLimits, Footprint};
 use super::gap::{KeyGaps, UnidentifiedInstances};
 use super::imports::PendingImports;
 use super::lookup_name::LookupName;
-use super::new_read::{NewRead, ReadingBlock};
+use super::new_read::NewRead;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
@@ -50,8 +50,6 @@ pub struct Stack {
     pub(crate) servers: RowServers,
     /// The data sources that ask for an object which they have not read before.
     pub(crate) new_reads: Box<[NewRead]>,
-    /// The further `data` and `ephemeral` blocks without a row. Their object is unknown.
-    pub(in crate::engine::plan) unnamed_reads: Box<[(Address, ReadingBlock)]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
@@ -92,7 +90,6 @@ pub(crate) struct StackPlan {
     pub successors: Vec<Successor>,
     pub servers: RowServers,
     pub new_reads: Vec<NewRead>,
-    pub unnamed_reads: Vec<(Address, ReadingBlock)>,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
     pub remote_states: Vec<RemoteState>,
@@ -171,7 +168,6 @@ impl Stack {
             successors: Successors::new(plan.successors),
             servers: plan.servers,
             new_reads: plan.new_reads.into(),
-            unnamed_reads: plan.unnamed_reads.into(),
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,
             remote_states: plan.remote_states,

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::evaluation::{Evaluations, Instance};
 use crate::engine::plan::model::{Action, Doubt, Stack};
 use crate::engine::plan::predict::{generates_new_values, with_evaluations};
 use crate::identity::{Address, IdentityRegistry};
@@ -115,12 +115,17 @@ fn list_new_resources(
     evaluations: &Evaluations,
     stack: &Stack,
 ) -> BTreeMap<Address, Option<RowId>> {
-    let instances = stack
+    let imported = stack.imports.by_address.keys();
+    let mut new = BTreeMap::from_iter(imported.map(|address| (address.clone(), None)));
+    for instance in stack
         .unidentified_blocks()
-        .flat_map(|block| evaluations.instances(block).0);
-    let addresses = instances.map(|(address, _)| address);
-    let addresses = addresses.chain(stack.imports.by_address.keys().cloned());
-    let mut new = BTreeMap::from_iter(addresses.map(|address| (address, None)));
+        .flat_map(|block| evaluations.instances(block))
+    {
+        // `explain_unknown_instance` finds the objects that may move to the other instances.
+        if let Instance::Known(address) = instance {
+            new.insert(address, None);
+        }
+    }
     for row in stack.rows.unpack_all() {
         new.remove(row.planned_address());
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::evaluation::{Evaluations, Instance};
 use crate::engine::plan::model::{Action, Stack};
 use crate::engine::plan::predict::with_evaluations;
 use crate::identity::overlap::{OverlapEffect, OverlapRole};
@@ -113,8 +113,12 @@ fn created_resources(
             if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
                 && types.contains(resource_type)
             {
-                let (instances, _) = evaluations.instances(ResourceId::new(module_node, resource));
-                created.extend(instances.into_iter().map(|(address, _)| address));
+                for instance in evaluations.instances(ResourceId::new(module_node, resource)) {
+                    // A `moved` block needs the keys of the new address.
+                    if let Instance::Known(address) = instance {
+                        created.insert(address);
+                    }
+                }
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Explains which state each instance of a data source reads, or why that is unknown.
 
-use crate::engine::plan::evaluation::{Evaluations, OutputSource};
+use crate::engine::plan::evaluation::{Evaluations, Instance, OutputSource};
 use crate::engine::plan::model::{ReadTarget, Stack, StackContext};
 use crate::engine::plan::predict::with_evaluations;
 use crate::identity::Address;
@@ -42,15 +42,18 @@ fn explain_targets(
     }
     evaluation.collect_unknown_references();
 
-    let (instances, are_all_known) = evaluations.instances(id);
-    let targets = instances.into_iter().map(|(address, instance)| {
-        (
-            Some(address),
-            source.explain_state(evaluations.stack, evaluation, &instance),
-        )
-    });
-    let mut targets: Vec<_> = targets.collect();
-    if !are_all_known {
+    let (mut targets, mut has_unknown_instances) = (Vec::new(), false);
+    for instance in evaluations.instances(id) {
+        let Instance::Known(address) = instance else {
+            has_unknown_instances = true;
+            continue;
+        };
+        if let Some(data) = evaluation.instance_at(&address, block) {
+            let target = source.explain_state(evaluations.stack, evaluation, &data);
+            targets.push((Some(address), target));
+        }
+    }
+    if has_unknown_instances {
         targets.push((
             None,
             unknown_instances_target(evaluations, id, source, has_rows),

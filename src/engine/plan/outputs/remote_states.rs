@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluations, OutputSource};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, Instance, OutputSource};
 use crate::engine::plan::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPlan};
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
@@ -35,12 +35,18 @@ fn plan_remote_state(
     mut recorded: RowsByAddress,
     plan: &mut StackPlan,
 ) {
-    let (instances, _) = evaluations.instances(resource_id);
-    let has_instances = !instances.is_empty() || !recorded.is_empty();
+    let (evaluation, block) = (evaluations.with_defaults, evaluations.resource(resource_id));
+    let mut has_instances = !recorded.is_empty();
     let mut found = Vec::new();
-    for (address, instance) in instances {
+    for instance in evaluations.instances(resource_id) {
+        // The unknown instances get no rows. Their state follows below.
+        let Instance::Known(address) = instance else {
+            continue;
+        };
+        has_instances = true;
         let row = recorded.remove(&address);
-        if let Some(state) = read_state(evaluations, &instance) {
+        let data = evaluation.instance_at(&address, block);
+        if let Some(state) = data.and_then(|it| read_state(evaluations, &it)) {
             found.push((row.or(Some(plan.rows.next_idx())), state));
             if row.is_none() {
                 let change = PlannedOutcome::kept(PlanReason::DataSource).change;
@@ -51,7 +57,7 @@ fn plan_remote_state(
     }
     // If all instances read the same state, uncertain and removed instances read it too.
     if !has_instances || !recorded.is_empty() {
-        let instance = evaluations.with_defaults.any_resource_instance(resource_id);
+        let instance = evaluation.any_resource_instance(resource_id);
         if let Some(state) = read_state(evaluations, &instance) {
             let rows = recorded.into_values().map(Some);
             let rows = rows.chain((!has_instances).then_some(None));

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashSet;
 
+use crate::engine::plan::evaluation::Instance;
 use crate::engine::plan::model::ResolvedRow;
 use crate::identity::{Address, Mode, ProviderRules};
 use crate::inputs::project::ResourceId;
@@ -75,8 +76,11 @@ impl Planner<'_> {
                     .resource()
                     .is_some_and(|(_, it, _)| it == data_type)
                 {
-                    let (instances, _) = self.evaluations.instances(ResourceId::new(id, at));
-                    addresses.extend(instances.into_iter().map(|(address, _)| address));
+                    for instance in self.evaluations.instances(ResourceId::new(id, at)) {
+                        // With unknown instances, the reader stays and gets a doubt.
+                        let (Instance::Known(address) | Instance::Any(address, _)) = instance;
+                        addresses.push(address);
+                    }
                 }
             }
         }

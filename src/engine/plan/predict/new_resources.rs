@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use crate::engine::plan::evaluation::{
-    BlockInstance, InstancePaths, is_repeated, shows_tags, takes_tags,
+    BlockInstance, Instance, InstancePaths, is_repeated, shows_tags, takes_tags,
 };
 use crate::engine::plan::model::{
     Action, Change, GapReason, IdentityAfter, IdentityGap, PendingImports, PlanReason,
@@ -67,14 +67,28 @@ impl<'a> Planner<'a> {
                 {
                     continue;
                 }
-                let (instances, are_all_known) = self.evaluations.instances_in(block, &modules);
-                if instances.is_empty() && rows.is_empty() && !are_all_known {
-                    self.plan_unknown_instances(id, &mut new);
-                }
                 let taken: FxHashSet<_> = rows.iter().map(|row| row.planned_address()).collect();
-                for (address, instance) in instances {
+                let mut has_unknown_instances = false;
+                for instance in evaluation.list_instances(module_node, &modules, block) {
+                    let address = match instance {
+                        Instance::Known(address) if taken.contains(&address) => continue,
+                        Instance::Known(address) => address,
+                        // A data source has no gap, so one row with a doubt stands for these.
+                        Instance::Any(address, _)
+                            if rows.is_empty()
+                                && address.mode == Mode::Data
+                                && reads_slot(&address.resource_type) =>
+                        {
+                            address
+                        }
+                        Instance::Any(..) => {
+                            has_unknown_instances = true;
+                            continue;
+                        }
+                    };
+                    let instance = evaluation.instance_at(&address, block);
+                    let instance = instance.expect("this evaluation has listed its module");
                     match address.mode {
-                        _ if taken.contains(&address) => {}
                         Mode::Data if reads_slot(&address.resource_type) => {
                             let change = PlannedOutcome::kept(PlanReason::DataSource).change;
                             new.without_identity.push(ResolvedRow::planned(
@@ -93,6 +107,13 @@ impl<'a> Planner<'a> {
                             &mut new,
                         ),
                     }
+                }
+                // A row among the unknown instances has their gap already.
+                let is_known = |row: &&ResolvedRow| {
+                    (self.evaluations).is_declared_with_defaults(row.planned_address(), id)
+                };
+                if has_unknown_instances && rows.iter().all(is_known) {
+                    self.plan_unknown_instances(id, &mut new);
                 }
             }
         }

@@ -10,6 +10,7 @@ use crate::engine::plan::model::{
     Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
+use crate::identity::Mode;
 use crate::identity::overlap::OverlapRole;
 use crate::inputs::project::{ResourceId, RowId};
 
@@ -37,9 +38,12 @@ impl Planner<'_> {
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
             let (count, is_new) = (uses.len(), stack.record(id).is_none());
             finder.add_uses(&OverlapRow::new(stack, id, row), uses);
-            if is_new && uses.len() > count && !self.evaluations.is_certainly_created(&row.address)
-            {
-                uses.truncate(count);
+            if is_new && uses.len() > count {
+                match row.address.mode {
+                    Mode::Data => self.mark_possible_reader(row, &mut uses[count..]),
+                    Mode::Managed if self.evaluations.is_certainly_created(&row.address) => {}
+                    Mode::Managed => uses.truncate(count),
+                }
             }
             // A new resource without a use gets no row, so its block takes the reason.
             if is_new
@@ -78,6 +82,18 @@ impl Planner<'_> {
             .extend(self.evaluations.find_shown_scopes());
         plan.rows.extend(without_identity);
         self.mark_parents_from_outputs(plan);
+    }
+
+    /// Adds a doubt to the uses of a new data source that may have no instance.
+    fn mark_possible_reader(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+        let (evaluations, address) = (self.evaluations, &row.address);
+        let is_declared = |id| evaluations.is_declared_with_defaults(address, id);
+        if !row.resource_id.is_some_and(is_declared) || !evaluations.is_certainly_created(address) {
+            let doubt = Arc::new(Doubt::UnknownInstances(address.to_string().into()));
+            for used in uses {
+                used.doubt = Some(doubt.clone());
+            }
+        }
     }
 
     /// Adds a doubt to each new content that may take its parent from an output of another stack.

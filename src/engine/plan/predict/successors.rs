@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations};
+use crate::engine::plan::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, Evaluations, Instance,
+};
 use crate::engine::plan::model::{
     Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
 };
@@ -93,8 +95,12 @@ impl Planner<'_> {
                     doubt: doubt.clone().or(name_doubt),
                 }));
             };
-        let (instances, are_all_known) = self.evaluations.instances(id);
-        for (address, _) in instances {
+        let mut has_unknown_instances = false;
+        for instance in self.evaluations.instances(id) {
+            let Instance::Known(address) = instance else {
+                has_unknown_instances = true;
+                continue;
+            };
             let replaced = recorded.get(&address).copied();
             if replaced
                 .is_some_and(|(row, _)| !row.change.action.removes_object() || leaves_region(row))
@@ -112,7 +118,7 @@ impl Planner<'_> {
             let address = replaced.map_or(&address, |(row, _)| &row.address);
             add(Some(address), names, doubt);
         }
-        if !are_all_known {
+        if has_unknown_instances {
             let resource = format!("{resource_type}.{block_name}");
             let names = self.possible_names(id, None, &resource);
             let is_complete = self.evaluations.resource(id).is_complete();

@@ -8,9 +8,7 @@ use crate::engine::plan::evaluation::Evaluation;
 use crate::engine::plan::model::{
     Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext,
 };
-use crate::engine::plan::uses::{find_possible_ids, find_written_ids};
 use crate::identity::IdentityRegistry;
-use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, Toolchain};
 
 use super::outline::StackOutline;
@@ -30,9 +28,6 @@ pub(crate) struct LazyStack {
     /// The results of slow queries. The cache can have them without a plan.
     pub(crate) answers: Arc<Answers>,
 }
-
-/// The ids that the arguments of a stack may have in any scope.
-struct WrittenIds(PossibleIds);
 
 #[derive(Clone)]
 enum Planning {
@@ -200,18 +195,5 @@ impl LazyStack {
             None => login.key.provider() == key.provider(),
         });
         other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
-    }
-
-    /// The ids that its arguments may have. It needs no plan.
-    pub(crate) fn find_possible_ids(&self) -> PossibleIds {
-        find_possible_ids(&self.evaluation_context())
-    }
-
-    /// The ids that its arguments may have in any scope.
-    pub(crate) fn written_ids(&self) -> &PossibleIds {
-        &self
-            .answers
-            .get_or_init(|| WrittenIds(find_written_ids(self)))
-            .0
     }
 }

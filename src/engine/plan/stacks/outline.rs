@@ -27,7 +27,6 @@ pub(crate) struct StackOutline {
     pub(crate) removes_objects: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub(crate) has_harmful_imports: bool,
-    pub(crate) has_unnamed_reads: bool,
     pub(crate) move_signs: MoveSigns,
     pub(crate) coverage: StackCoverage,
     /// See [`Stack::read_states`].
@@ -61,7 +60,6 @@ impl StackOutline {
                 .iter()
                 .any(|row| row.change.action.removes_object()),
             has_harmful_imports: stack.imports.harmful().next().is_some(),
-            has_unnamed_reads: !stack.unnamed_reads.is_empty(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states(),

@@ -50,7 +50,7 @@ pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) 
 
 fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> StackPlan {
     let (mut plan, evaluations) = (planner.plan_rows(), planner.evaluations);
-    (plan.new_reads, plan.unnamed_reads) = find_new_reads(evaluations, registry, &plan);
+    plan.new_reads = find_new_reads(evaluations, registry, &plan);
     plan_remote_states(evaluations, &mut plan);
     plan.provider_configs.extend(planner.provider_configs());
     plan.footprint = evaluations.take_footprint();

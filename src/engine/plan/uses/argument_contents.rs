@@ -14,8 +14,8 @@ use crate::identity::stand_in::last_name;
 use crate::identity::{Address, IdHash, Mention, Mode, ResourceType};
 use crate::language::eval::{Value, value_to_json};
 
+use super::found_ids::find_ids_in;
 use super::future_uses::FutureUse;
-use super::id_arguments::find_ids_in;
 
 /// The objects that an argument may name. A user's state has only the hash of an id, so the owner
 /// must supply the type and the name to compare them with.

@@ -13,8 +13,9 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::{Location, Value};
 
 use super::argument_contents::{ArgumentContent, read_content};
-use super::id_arguments::{find_argument, find_ids_in};
+use super::found_ids::find_ids_in;
 use super::mentioned_ids::{RowMention, StackIds};
+use super::using_blocks::find_argument;
 
 /// A recorded row that mentions an id.
 struct UsingRow<'a> {

@@ -1,172 +1,284 @@
-//! Finds the ids that the arguments of a stack evaluate to. They count also without a state.
+//! Finds the ids in the arguments of a stack. They count also if no state has them.
+//!
+//! One pass gives each argument its known ids, and says whether it may have further ones. So no
+//! argument is left to another pass.
 
-use rustc_hash::{FxHashMap, FxHashSet};
-use serde::de::DeserializeSeed as _;
-use serde_json::Value as Json;
+use std::cell::LazyCell;
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::model::{Stack, StackContext};
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations};
+use crate::engine::plan::model::{Doubt, Stack};
 use crate::engine::plan::predict::with_evaluations;
-use crate::identity::mention::{FoundId, IdFinder};
-use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, can_mention};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ReadableStates, RowId};
+use crate::identity::{IdHash, Mention, ResourceType, can_mention};
+use crate::inputs::project::RowId;
 use crate::language::eval::{Location, Value};
-use crate::language::syntax::{Expression, ExpressionKind};
 
-/// An argument of a resource evaluates to a value that mentions an id.
-#[derive(Debug)]
+use super::found_ids::{find_ids_in, find_ids_in_json, to_mentions};
+use super::new_reads::find_name_argument;
+use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
+use super::using_blocks::{BlockKind, UsingBlock, UsingInstance, find_argument, list_using_blocks};
+
+/// The ids of other stacks' objects that only the configuration of a stack shows.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct ArgumentIds {
+    pub known: Vec<IdArgument>,
+    pub unknown: Vec<UnknownId>,
+}
+
+/// An argument has an id that the state does not have there.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct IdArgument {
     pub mention: Mention,
-    pub address: Address,
-    /// `None` for a new resource without an identity or a key.
+    /// `None` unless the block is a resource with a row.
     pub row: Option<RowId>,
+    /// The name of the argument. Without a row, the address of the block comes first.
+    pub part: ArcStr,
+    /// Whether no state has the block.
+    pub is_new: bool,
+    /// The reason why the block may not exist, or may get another value.
+    pub doubt: Option<Doubt>,
     pub location: Option<Location>,
 }
 
-/// The arguments of a stack that evaluate to a value with this id.
-pub(crate) fn id_arguments<'a>(stack: &'a Stack, id: IdHash) -> &'a [IdArgument] {
-    let arguments = all_id_arguments(stack);
-    let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
-    &rest[..rest.partition_point(|it| it.mention.id == id)]
+/// Evaluates all arguments of a stack, which is about as slow as its plan.
+pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
+    let stack = &stack.temporary();
+    let found = with_evaluations(stack, |evaluations| {
+        let mut search = IdSearch {
+            evaluations,
+            stack,
+            without_outputs: evaluations.with_defaults.without_outputs(),
+            own_ids: stack.records().flat_map(|it| it.row.own_ids()).collect(),
+            found: ArgumentIds::default(),
+        };
+        for block in list_using_blocks(evaluations) {
+            search.add_block(&block);
+        }
+        search.add_backend();
+        search.found
+    });
+    found.unwrap_or_default()
 }
 
-/// The arguments with any id, sorted by id. An id from an output does not
-/// count: the apply that removes the object changes the output too.
-pub(crate) fn all_id_arguments<'a>(stack: &'a Stack) -> &'a [IdArgument] {
-    stack.answers.get_or_init(|| {
-        let stack = &stack.temporary();
-        let without_outputs = (!stack.readable_states.is_empty()).then(|| {
-            let mut input = stack.input.clone();
-            input.readable_states = ReadableStates::default();
-            StackContext::new(input, Some(stack)).with_toolchain(stack.toolchain())
-        });
-        with_evaluations(without_outputs.as_ref().unwrap_or(stack), |it| {
-            find_id_arguments(it, stack)
-        })
-        .unwrap_or_default()
-    })
+struct IdSearch<'a> {
+    evaluations: &'a Evaluations<'a>,
+    stack: &'a Stack,
+    without_outputs: Option<Evaluation<'a>>,
+    own_ids: FxHashSet<IdHash>,
+    found: ArgumentIds,
 }
 
-/// The ids in the value of an argument that [bind](MentionKind::Binding) its resource.
-pub(crate) fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
-    let mut found = find_ids_in(value);
-    found.retain(|it| it.kind_in(&address.resource_type, argument) == Some(MentionKind::Binding));
-    Vec::from_iter(found.iter().map(|it| it.id))
-}
-
-/// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
-fn find_id_arguments(evaluations: &Evaluations, stack: &Stack) -> Vec<IdArgument> {
-    let rows = stack.rows.unpack_all().iter_enumerated();
-    let rows: FxHashMap<_, _> = rows.map(|(id, row)| (row.planned_address(), id)).collect();
-    let own: FxHashSet<_> = stack.records().flat_map(|it| it.row.own_ids()).collect();
-    let mut found = Vec::new();
-    for (node, module_node) in evaluations.tree.current_nodes() {
-        let modules = evaluations.with_defaults.module_instances(node);
-        for block in module_node.module.resources() {
-            let names = names_with_possible_ids(block);
-            if names.is_empty() {
+impl IdSearch<'_> {
+    fn add_block(&mut self, block: &UsingBlock) {
+        let (evaluations, stack) = (self.evaluations, self.stack);
+        let names = block.list_arguments();
+        if names.is_empty() && block.kind != BlockKind::Reader
+            || block.is_unused_alias(evaluations, stack)
+        {
+            return;
+        }
+        for instance in block.list_instances(evaluations, stack) {
+            // Only its state shows that a stack such as an example is ever applied.
+            if !stack.completeness.is_deployed() && !self.is_recorded(&instance) {
                 continue;
             }
-            for (address, _) in evaluations.instances_in(block, &modules).0 {
-                let row = rows.get(&address).copied();
-                let is_recorded = row.is_some_and(|row| stack.record(row).is_some());
-                let mut mentions = find_mentions(evaluations, &address, &names);
-                mentions.retain(|mention| !own.contains(&mention.id));
-                if mentions.is_empty()
-                    || !is_recorded && !evaluations.is_certainly_created(&address)
-                {
-                    continue;
-                }
-                found.extend(mentions.into_iter().map(|mention| {
-                    IdArgument {
-                        location: find_argument(block, &mention.attribute).and_then(|location| {
-                            evaluations.tree.editable_location(node, location)
-                        }),
-                        mention,
-                        address: address.clone(),
-                        row,
-                    }
-                }));
+            for name in &names {
+                self.add_argument(block, &instance, name);
+            }
+            if block.kind == BlockKind::Reader && instance.row.is_none() {
+                self.add_wanted_name(block, &instance);
             }
         }
     }
-    found.sort_by_key(|argument| argument.mention.id);
-    found
-}
 
-fn find_mentions(evaluations: &Evaluations, address: &Address, names: &[Box<str>]) -> Vec<Mention> {
-    // The pipeline may pass another id than the default of a variable.
-    let evaluation = evaluations.without_defaults;
-    let Some(instance) = evaluation.resource_at(address) else {
-        return Vec::new();
-    };
-    let mut mentions = Vec::new();
-    for name in names {
-        for found in find_ids_in(&evaluation.argument_or_blocks(&instance, name)) {
-            let kind = found.kind_in(&address.resource_type, name);
-            mentions.extend(kind.map(|kind| Mention {
-                id: found.id,
-                attribute: (**name).into(),
-                kind,
-            }));
+    /// Adds the name that a reader without a row asks for, unless a new read shows its object.
+    fn add_wanted_name(&mut self, block: &UsingBlock, instance: &UsingInstance) {
+        let (address, reads) = (&instance.address, &self.stack.new_reads);
+        let read = reads.get(reads.partition_point(|it| it.address < *address));
+        let read = read.filter(|read| read.address == *address);
+        if !ResourceType::find(&address.resource_type).is_read_by_name()
+            || read.is_some_and(|read| read.id.is_some() || read.follows_output)
+        {
+            return;
+        }
+        let evaluation = self.evaluations.with_defaults;
+        let data = evaluation.instance_at(address, block.block);
+        let Some((argument, _)) = data.and_then(|it| find_name_argument(evaluation, address, &it))
+        else {
+            return;
+        };
+        // A short id needs no account to name its object.
+        let count = self.found.known.len();
+        self.add_argument(block, instance, &argument);
+        if self.found.known.len() == count {
+            let unknown = find_unknown_name(self.evaluations, block, instance, &argument, read);
+            self.found.unknown.extend(unknown);
         }
     }
-    mentions.sort_unstable();
-    mentions.dedup();
+
+    fn is_recorded(&self, instance: &UsingInstance) -> bool {
+        instance
+            .row
+            .is_some_and(|row| self.stack.record(row).is_some())
+    }
+
+    fn add_argument(&mut self, block: &UsingBlock, instance: &UsingInstance, name: &str) {
+        let (evaluations, stack, address) = (self.evaluations, self.stack, &instance.address);
+        let evaluate = |evaluation: &Evaluation| match evaluation.instance_at(address, block.block)
+        {
+            Some(found) => evaluation.argument_or_blocks(&found, name),
+            None => Value::unknown(),
+        };
+        let find = |value: &Value| to_mentions(&find_ids_in(value), &address.resource_type, name);
+        let doubt = || Doubt::UnknownArgument(block.describe_argument(address, name).into());
+        let parts = evaluations.evaluate_parts(evaluate, find, doubt);
+
+        let is_recorded = self.is_recorded(instance);
+        let recorded = LazyCell::new(|| list_recorded_mentions(stack, block, instance, name));
+        let without_outputs = self.without_outputs.as_ref();
+        let own_parts = LazyCell::new(|| without_outputs.map(|it| find(&evaluate(it))));
+        for part in &parts {
+            let (mention, is_by_default) = match part {
+                Evaluated::Certain(mention) => (mention, false),
+                Evaluated::ByDefault(mention) => (mention, true),
+                // The state has the ids of the last apply, and `future_use` gives them the doubt.
+                Evaluated::Unknown(_) if is_recorded => continue,
+                Evaluated::Unknown(_) => {
+                    self.found
+                        .unknown
+                        .extend(find_unknown_ids(evaluations, block, address, name));
+                    continue;
+                }
+            };
+            // The apply that removes an object also changes the output with its id.
+            let is_from_output = || {
+                own_parts
+                    .as_ref()
+                    .is_some_and(|it| it.binary_search(mention).is_err())
+            };
+            let is_same = |other: &&Mention| match block.kind {
+                BlockKind::Resource => *other == mention,
+                _ => other.id == mention.id,
+            };
+            if self.own_ids.contains(&mention.id)
+                || recorded.iter().any(is_same)
+                || is_from_output()
+            {
+                continue;
+            }
+            let mut argument = IdArgument::new(evaluations, block, instance, mention, !is_recorded);
+            if is_by_default && is_recorded {
+                if block.kind == BlockKind::Resource && !has_all_ids(&parts, &recorded) {
+                    // Either the user has edited the argument, or the pipeline overrides the default.
+                    self.found
+                        .unknown
+                        .push(UnknownId::by_default(block, address, mention));
+                    continue;
+                }
+                argument.doubt.get_or_insert_with(doubt);
+            }
+            self.found.known.push(argument);
+        }
+    }
+
+    /// A backend can log in with a role, and encrypt the state with a key.
+    fn add_backend(&mut self) {
+        let stack = self.stack;
+        let Some(backend) = stack
+            .backend
+            .as_ref()
+            .filter(|_| stack.completeness.is_deployed())
+        else {
+            return;
+        };
+        for (name, value) in backend
+            .arguments
+            .iter()
+            .filter(|(name, _)| can_mention("", name))
+        {
+            let found = value.clone().map(find_ids_in_json).unwrap_or_default();
+            let mut mentions = to_mentions(&found, "", name);
+            mentions.retain(|mention| !self.own_ids.contains(&mention.id));
+            self.found
+                .known
+                .extend(mentions.into_iter().map(|mention| IdArgument {
+                    mention,
+                    row: None,
+                    part: format!("backend.{name}").into(),
+                    is_new: false,
+                    doubt: None,
+                    location: stack.backend_location(),
+                }));
+        }
+    }
+}
+
+impl IdArgument {
+    fn new(
+        evaluations: &Evaluations,
+        block: &UsingBlock,
+        instance: &UsingInstance,
+        mention: &Mention,
+        lacks_record: bool,
+    ) -> Self {
+        let (name, is_resource) = (&mention.attribute, block.kind == BlockKind::Resource);
+        let row = instance.row.filter(|_| is_resource);
+        let location = find_argument(block.block, name);
+        Self {
+            mention: mention.clone(),
+            row,
+            part: match row {
+                Some(_) => name.clone(),
+                None => block.describe_argument(&instance.address, name).into(),
+            },
+            // No state shows whether a provider block is new.
+            is_new: lacks_record && block.kind != BlockKind::Provider,
+            doubt: instance.doubt.clone(),
+            location: location.and_then(|it| evaluations.tree.editable_location(block.node, it)),
+        }
+    }
+}
+
+/// The mentions by which the state already shows the uses of an argument.
+fn list_recorded_mentions<'a>(
+    stack: &'a Stack,
+    block: &UsingBlock,
+    instance: &UsingInstance,
+    name: &str,
+) -> Vec<&'a Mention> {
+    let mut mentions = Vec::new();
+    let record = instance.row.and_then(|row| stack.record(row));
+    let own = record
+        .into_iter()
+        .flat_map(|it| &it.row.attributes.mentions);
+    match block.kind {
+        BlockKind::Resource => mentions.extend(own.filter(|it| it.attribute == name)),
+        BlockKind::Reader => mentions.extend(own),
+        BlockKind::Provider => {}
+        BlockKind::UnreadCall => {
+            let depth = instance.address.module.steps().len();
+            for record in stack.records() {
+                let call = record.row.address.module.steps().get(depth);
+                if call.is_some_and(|(call, _)| **call == *instance.address.name) {
+                    mentions.extend(&record.row.attributes.mentions);
+                }
+            }
+        }
+    }
     mentions
 }
 
-/// The arguments and nested blocks of a block that may mention an object.
-pub(super) fn names_with_possible_ids(block: &MergedBlock) -> Vec<Box<str>> {
-    let resource = block
-        .base()
-        .resource()
-        .filter(|_| !block.base().is_opted_out());
-    let Some((Mode::Managed, resource_type, _)) = resource else {
-        return Vec::new();
+/// Whether an argument still has all its recorded ids, so that the state agrees with its defaults.
+fn has_all_ids(parts: &[Evaluated<Mention>], recorded: &[&Mention]) -> bool {
+    let has_id = |id| {
+        parts.iter().any(|part| match part {
+            Evaluated::Certain(mention) | Evaluated::ByDefault(mention) => mention.id == id,
+            // Any recorded id can come from the unknown part.
+            Evaluated::Unknown(_) => true,
+        })
     };
-    let lacks_ids = |value: &Expression| match value.literal() {
-        Some((text, _)) => IdFinder::search_text(text).is_empty(),
-        None => matches!(
-            value.kind,
-            ExpressionKind::Bool(_) | ExpressionKind::Number(_)
-        ),
-    };
-    let names = block.provider_arguments().into_iter();
-    names
-        .filter(|name| !block.attribute(name).is_some_and(|it| lacks_ids(&it.value)))
-        .filter(|name| can_mention(resource_type, name))
-        .collect()
-}
-
-/// The value of an argument, or the keyword of the first nested block with this name.
-pub(super) fn find_argument(block: &MergedBlock, name: &str) -> Option<Location> {
-    if let Some(argument) = block.attribute(name) {
-        return Some(Location::new(&argument.file.path, argument.value.span));
-    }
-    let nested = block.blocks(name).into_iter();
-    let (file, nested) = nested.chain(block.dynamic_blocks(name)).next()?;
-    Some(Location::new(&file.path, nested.keyword.span))
-}
-
-/// The ids in the known parts of a value, by the rules for states.
-pub(super) fn find_ids_in(value: &Value) -> Vec<FoundId> {
-    let mut found = Vec::new();
-    // The finder accepts any value.
-    _ = IdFinder::new(&mut found).deserialize(known_texts(value));
-    found
-}
-
-fn known_texts(value: &Value) -> Json {
-    match (value.as_text(), value.entries()) {
-        (Some(text), _) => text.into(),
-        (None, []) => value.elements().iter().map(known_texts).collect(),
-        (None, entries) => {
-            let entries = entries.iter();
-            entries
-                .map(|it| (&*it.key, known_texts(&it.value)))
-                .collect()
-        }
-    }
+    recorded.iter().all(|mention| has_id(mention.id))
 }

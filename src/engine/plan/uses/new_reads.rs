@@ -5,28 +5,30 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Evaluations, PlacedProvider, PlannedObject, has_instance,
+    BlockInstance, Evaluated, Evaluation, Evaluations, Instance, PlacedProvider, PlannedObject,
 };
-use crate::engine::plan::model::{IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan};
+use crate::engine::plan::model::{
+    Doubt, IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan,
+};
 use crate::engine::plan::predict::{name_argument, searches};
 use crate::identity::naming::{OWNER_ARGUMENTS, id_prefixes};
 use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::project::ResourceId;
 use crate::language::eval::Value;
 
 /// Finds a part of the placement that neither a provider block nor its resources show.
 type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
-/// Sorted by address. The second list has the blocks whose name is unknown.
+/// The blocks whose name is known, sorted by address.
 pub(in crate::engine::plan) fn find_new_reads(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
     plan: &StackPlan,
-) -> (Vec<NewRead>, Vec<(Address, ReadingBlock)>) {
+) -> Vec<NewRead> {
     let rows = plan
         .rows
         .iter_enumerated()
@@ -41,37 +43,52 @@ pub(in crate::engine::plan) fn find_new_reads(
         let first = values.next()?;
         values.all(|value| value == first).then(|| first.clone())
     };
-    let (mut reads, mut unnamed) = (Vec::new(), Vec::new());
+    let mut reads = Vec::new();
     for (id, row) in rows
         .values()
         .filter(|(_, row)| may_ask_for_unrecorded_object(row))
     {
         if let Some(block) = row.resource_id {
-            let previous = evaluations.stack.record(*id).map(|_| *id);
-            reads.extend(new_read(
+            let address = row.planned_address();
+            let read = new_read(
                 evaluations,
                 registry,
-                row.planned_address(),
+                address,
                 ReadingBlock::Data(block),
-                previous,
                 &fallback,
-            ));
+            );
+            if let Some(mut read) = read {
+                read.previous = evaluations.stack.record(*id).map(|_| *id);
+                if !evaluations.accepts(evaluations.is_declared(address)) {
+                    read.doubt = Some(Doubt::UnknownInstances(address.to_string().into()));
+                }
+                reads.push(read);
+            }
         }
     }
+    // The rows of a block also stand for its unknown instances.
+    let staying = rows
+        .values()
+        .filter(|(_, row)| row.change.identity_after != IdentityAfter::Gone);
+    let with_rows = FxHashSet::from_iter(staying.filter_map(|(_, row)| row.resource_id));
     for block in list_reading_blocks(evaluations) {
-        let modules = evaluations.with_defaults.module_instances(block.node());
-        for (address, _) in evaluations
-            .instances_in(block.find(evaluations.stack), &modules)
-            .0
+        let data_source = block.data_source();
+        for instance in evaluations.possible_instances(block.node(), block.find(evaluations.stack))
         {
-            if block.data_source().is_some() && rows.contains_key(&address) {
-                continue;
-            }
-            if let Some(read) = new_read(evaluations, registry, &address, block, None, &fallback) {
-                reads.push(read);
-            } else if !evaluations.stack.is_ignored(block.data_source()) {
-                unnamed.push((address, block));
-            }
+            let (address, doubt) = match instance {
+                Instance::Known(address)
+                    if data_source.is_some() && rows.contains_key(&address) =>
+                {
+                    continue;
+                }
+                Instance::Any(..) if data_source.is_some_and(|it| with_rows.contains(&it)) => {
+                    continue;
+                }
+                Instance::Known(address) => (address, None),
+                Instance::Any(address, doubt) => (address, Some(doubt)),
+            };
+            let read = new_read(evaluations, registry, &address, block, &fallback);
+            reads.extend(read.map(|read| NewRead { doubt, ..read }));
         }
     }
     if let Some(evaluation) = evaluations.with_defaults.without_outputs() {
@@ -85,7 +102,7 @@ pub(in crate::engine::plan) fn find_new_reads(
         }
     }
     reads.sort_by(|a, b| a.address.cmp(&b.address));
-    (reads, unnamed)
+    reads
 }
 
 /// The blocks of the types whose names show their object.
@@ -105,36 +122,34 @@ fn list_reading_blocks(evaluations: &Evaluations) -> impl Iterator<Item = Readin
     })
 }
 
+/// `None` if the block does not ask for one known name.
 fn new_read(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
     address: &Address,
     block: ReadingBlock,
-    previous: Option<RowId>,
     fallback: PlacementFallback,
 ) -> Option<NewRead> {
     let declared = block.find(evaluations.stack);
     if !evaluations.stack.completeness.is_deployed()
         || searches(
             evaluations.with_defaults,
-            &find_instance(evaluations.with_defaults, address, declared)?,
+            &evaluations.with_defaults.instance_at(address, declared)?,
         )
         || evaluations.stack.is_ignored(block.data_source())
         || !declared.is_complete()
     {
         return None;
     }
-    let name = evaluations.prove(Option::is_some, |evaluation| {
-        find_name(evaluation, address, declared)
-    })?;
-    let module = evaluations
-        .without_defaults
-        .find_instance(&address.module)?;
-    let is_declared = evaluations.has_module_instance(&address.module)
-        && has_instance(evaluations.without_defaults, module, declared, &address.key) == Some(true);
-    if !evaluations.accepts(is_declared) {
-        return None;
-    }
+    let name = evaluations.evaluate(
+        |evaluation| find_name(evaluation, address, declared),
+        || Doubt::UnknownName(address.to_string().into()),
+    );
+    let name = match name {
+        Evaluated::Certain(name) | Evaluated::ByDefault(name) => name,
+        // `ArgumentIds` has this block, and gives a gap while an object of its type is removed.
+        Evaluated::Unknown(_) => return None,
+    };
     let id = evaluations.prove(Option::is_some, |evaluation| {
         if id_prefixes().any(|prefix| name.starts_with(prefix)) {
             return Some(ArcStr::from(&*name));
@@ -144,10 +159,11 @@ fn new_read(
     Some(NewRead {
         address: address.clone(),
         block,
-        previous,
+        previous: None,
         name: ArcStr::from(&*name),
         id,
         follows_output: false,
+        doubt: None,
     })
 }
 
@@ -158,7 +174,7 @@ fn predict_read_id(
     block: &MergedBlock,
     fallback: PlacementFallback,
 ) -> Option<ArcStr> {
-    let object = evaluation.object(find_instance(evaluation, address, block)?);
+    let object = evaluation.object(evaluation.instance_at(address, block)?);
     let (provider, behavior) = (
         evaluation.placed_provider(&object.resource)?,
         object.id_provider()?,
@@ -237,7 +253,7 @@ fn may_ask_for_unrecorded_object(row: &ResolvedRow) -> bool {
 }
 
 fn find_name(evaluation: &Evaluation, address: &Address, block: &MergedBlock) -> Option<Arc<str>> {
-    let instance = find_instance(evaluation, address, block)?;
+    let instance = evaluation.instance_at(address, block)?;
     find_name_argument(evaluation, address, &instance)?
         .1
         .to_visible_text()
@@ -253,16 +269,4 @@ pub(super) fn find_name_argument(
         Some((_, argument)) => Some((argument.into(), evaluation.argument(instance, argument))),
         None => name_argument(evaluation, instance),
     }
-}
-
-pub(super) fn find_instance<'b>(
-    evaluation: &Evaluation,
-    address: &Address,
-    block: &'b MergedBlock,
-) -> Option<BlockInstance<'b>> {
-    Some(evaluation.block_instance(
-        evaluation.find_instance(&address.module)?,
-        block,
-        &address.key,
-    ))
 }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluations, PlannedObject, ServingBlock};
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluations, Instance, PlannedObject, ServingBlock,
+};
 use crate::engine::plan::model::{Action, ResolvedRow, Stack};
 use crate::engine::plan::predict::{successors_in_unread_modules, with_evaluations};
 use crate::identity::search::{Property, PropertyKind, SearchType, TextHash};
@@ -205,20 +207,23 @@ fn new_searchable_objects(
     objects
 }
 
-/// One instance without a key stands for all unknown ones.
+/// The instances that may get a new object.
 fn new_instances<'a>(
     evaluations: &Evaluations<'a>,
     id: ResourceId,
     kept: &FxHashSet<&Address>,
 ) -> Vec<BlockInstance<'a>> {
     let evaluation = evaluations.without_defaults;
-    let (instances, are_all_known) = evaluations.instances(id);
-    let new = instances
-        .iter()
-        .filter(|(address, _)| !kept.contains(address));
-    let new = new.filter_map(|(address, _)| evaluation.resource_at(address));
-    let unknown = (!are_all_known).then(|| evaluation.any_resource_instance(id));
-    new.chain(unknown).collect()
+    let mut instances = Vec::new();
+    for instance in evaluations.instances(id) {
+        match instance {
+            Instance::Known(address) if kept.contains(&address) => {}
+            Instance::Known(address) | Instance::Any(address, _) => {
+                instances.extend(evaluation.resource_at(&address));
+            }
+        }
+    }
+    instances
 }
 
 fn new_object(

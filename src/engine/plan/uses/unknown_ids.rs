@@ -1,135 +1,221 @@
-//! Finds the arguments of new blocks that take their value from outside of the configuration.
+//! Describes the arguments that take their value from outside of the configuration.
 //!
 //! Neither a state nor the code shows which object `topic_arn = var.topic` will use. That matters
 //! only while another stack removes an object.
 
-use std::collections::BTreeSet;
-
-use rustc_hash::FxHashSet;
+use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluations, OutputSource, SourceAttribute};
-use crate::engine::plan::model::{Stack, may_be_named};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{Address, Mode, ProviderRules, ResourceType};
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, Evaluations, OutputSource, SourceAttribute,
+};
+use crate::engine::plan::model::{NewRead, may_be_named};
+use crate::identity::naming::{id_prefixes, is_name_argument};
+use crate::identity::{Address, IdHash, Mention, Mode, ModulePath, ProviderRules, ResourceType};
 use crate::language::eval::{TextPattern, Type};
 
-use super::id_arguments::names_with_possible_ids;
 use super::mentioned_ids::LostIds;
-use super::new_reads::{find_instance, find_name_argument};
+use super::using_blocks::{BlockKind, UsingBlock, UsingInstance};
 
-/// An argument of a new block whose value comes from outside of the configuration.
+/// An argument that may have the id of another stack's object.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct UnknownId {
-    pub address: Address,
     /// Such as `data.aws_sns_topic.sales.name`.
     pub argument: String,
-    pub pattern: TextPattern,
+    candidates: Candidates,
+}
+
+/// The objects that an argument may name.
+#[derive(PartialEq, Debug, Serialize, Deserialize)]
+enum Candidates {
+    /// Those of the type that a data source reads.
+    ByName {
+        data_type: ArcStr,
+        name: TextPattern,
+    },
+    /// Those of the provider of a resource.
+    OfProvider {
+        own_type: ArcStr,
+        id: TextPattern,
+    },
+    /// Those whose id starts like an argument of a provider block.
+    ById(TextPattern),
+    /// Those of the types that an argument such as `role_arn` names.
+    ByKey(ArcStr),
+    One(IdHash),
 }
 
 impl UnknownId {
+    fn new(block: &UsingBlock, address: &Address, name: &str, candidates: Candidates) -> Self {
+        // All instances have one cause.
+        let address = Address {
+            module: ModulePath::default(),
+            key: None,
+            ..address.clone()
+        };
+        Self {
+            argument: block.describe_argument(&address, name),
+            candidates,
+        }
+    }
+
+    /// An argument that has an id only if a default counts, although the state has other ids there.
+    pub(super) fn by_default(block: &UsingBlock, address: &Address, mention: &Mention) -> Self {
+        Self::new(
+            block,
+            address,
+            &mention.attribute,
+            Candidates::One(mention.id),
+        )
+    }
+
     /// Whether it may be an id of a removed object.
     pub(crate) fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
-        let (own_type, id) = (self.address.resource_type.as_str(), lost.full_id.as_deref());
-        match self.address.mode {
-            Mode::Data => {
-                let read = ResourceType::find(own_type).reads;
-                read.map_or(own_type, |(object_type, _)| object_type) == resource_type
-                    && id.is_none_or(|id| may_be_named(id, &self.pattern))
+        let lost_id = lost.full_id.as_deref();
+        match &self.candidates {
+            Candidates::ByName { data_type, name } => {
+                let read = ResourceType::find(data_type).reads;
+                read.map_or(data_type.as_str(), |(object_type, _)| object_type) == resource_type
+                    && lost_id.is_none_or(|id| may_be_named(id, name))
             }
-            Mode::Managed => {
+            Candidates::OfProvider { own_type, id } => {
                 std::ptr::eq(
                     ProviderRules::for_type(own_type),
                     ProviderRules::for_type(resource_type),
-                ) && (!self.pattern.has_text() || id.is_some_and(|id| self.pattern.may_match(id)))
+                ) && (!id.has_text() || lost_id.is_some_and(|it| id.may_match(it)))
             }
+            Candidates::ById(id) => lost_id.is_some_and(|it| id.may_match(it)),
+            Candidates::ByKey(key) => is_name_argument(resource_type, key),
+            Candidates::One(id) => lost.ids.contains(id),
         }
     }
 }
 
-/// The arguments of new blocks that may have the id of any object.
-pub(crate) fn unknown_ids(stack: &Stack) -> Vec<UnknownId> {
-    let stack = &stack.temporary();
-    with_evaluations(stack, |it| find_unknown_ids(it, stack)).unwrap_or_default()
-}
-
-fn find_unknown_ids(evaluations: &Evaluations, stack: &Stack) -> Vec<UnknownId> {
-    let (evaluation, mut found) = (evaluations.with_defaults, Vec::new());
-    for (address, block) in &stack.unnamed_reads {
-        if let Some(instance) = find_instance(evaluation, address, block.find(stack))
-            && let Some((argument, _)) = find_name_argument(evaluation, address, &instance)
-        {
-            found.extend(find_unknown_id(evaluations, address, &instance, &argument));
-        }
-    }
-    // A real plan has the values of its resources.
-    if stack.plan.is_some() {
-        return found;
-    }
-    let recorded = stack.rows.unpack_all().iter().take(stack.record_count());
-    let recorded = FxHashSet::from_iter(recorded.map(|row| row.planned_address()));
-    let with_rows = stack
-        .arriving_rows()
-        .filter_map(|row| stack.rows[row].resource_id);
-    for block in BTreeSet::from_iter(with_rows.chain(stack.unidentified_blocks())) {
-        let names = names_with_possible_ids(evaluations.resource(block));
-        for (address, _) in evaluations.instances(block).0 {
-            if !recorded.contains(&address)
-                && let Some(instance) = evaluation.resource_at(&address)
-            {
-                found.extend(
-                    names
-                        .iter()
-                        .filter_map(|name| find_unknown_id(evaluations, &address, &instance, name)),
-                );
-            }
-        }
-    }
-    found
-}
-
-fn find_unknown_id(
+/// The ids that an argument may get from outside. Its value must be partly unknown.
+pub(super) fn find_unknown_ids(
     evaluations: &Evaluations,
+    block: &UsingBlock,
     address: &Address,
-    instance: &BlockInstance,
-    argument: &str,
-) -> Option<UnknownId> {
-    let value = evaluations
-        .with_defaults
-        .argument_or_blocks(instance, argument);
-    if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
-        return None;
-    }
-    let sources = evaluations
-        .with_defaults
-        .find_sources(instance, argument)
-        .attributes;
-    if !value.all_marks().has_unknown_input()
-        && !sources
-            .iter()
-            .any(|source| may_give_any_id(evaluations, source))
-    {
-        return None;
-    }
-    // A document can have the id anywhere.
-    let pattern = evaluations
-        .with_defaults
-        .argument_pattern(instance, argument)
-        .filter(|text| !text.contains('{'));
-    let keyword = instance.block.base().block().keyword;
-    let argument = format!(
-        "{keyword}.{}.{}.{argument}",
-        address.resource_type, address.name
-    );
-    Some(UnknownId {
-        address: address.clone(),
-        argument: argument.trim_start_matches("resource.").to_owned(),
-        pattern: pattern.unwrap_or_else(TextPattern::unknown),
-    })
+    name: &str,
+) -> Vec<UnknownId> {
+    let find = |evaluation: &Evaluation| {
+        let instance = evaluation.instance_at(address, block.block);
+        let Some(instance) =
+            instance.filter(|it| is_from_outside(evaluations, evaluation, it, name))
+        else {
+            return Vec::new();
+        };
+        match block.kind {
+            BlockKind::Resource => vec![Candidates::OfProvider {
+                own_type: address.resource_type.clone(),
+                id: find_pattern(evaluation, &instance, name),
+            }],
+            BlockKind::Provider => list_provider_candidates(evaluation, &instance, name),
+            // A reader needs the object of its name, and an unread module has a gap of its own.
+            BlockKind::Reader | BlockKind::UnreadCall => Vec::new(),
+        }
+    };
+    let all = evaluations.prove(Vec::is_empty, find).into_iter();
+    Vec::from_iter(all.map(|candidates| UnknownId::new(block, address, name, candidates)))
 }
 
-/// Whether it is the content of a parameter, a secret or the like. The object that a data source
-/// names, and an output, have their own comparisons.
+/// The objects that a reader may ask for in an argument. `read` has its name, if only its account
+/// or its region is unknown.
+pub(super) fn find_unknown_name(
+    evaluations: &Evaluations,
+    block: &UsingBlock,
+    instance: &UsingInstance,
+    argument: &str,
+    read: Option<&NewRead>,
+) -> Option<UnknownId> {
+    let address = &instance.address;
+    let find = |evaluation: &Evaluation| {
+        let data = evaluation.instance_at(address, block.block)?;
+        // The keys of unknown instances can be any names.
+        let needs_key = || {
+            instance.doubt.is_some()
+                && evaluation.find_sources(&data, argument).has_other_source
+                && !evaluation.argument(&data, argument).is_known()
+        };
+        if is_from_outside(evaluations, evaluation, &data, argument) || needs_key() {
+            return Some(find_pattern(evaluation, &data, argument));
+        }
+        None
+    };
+    let name = match read {
+        Some(read) => TextPattern::from(read.name.as_str()),
+        None => evaluations.prove(Option::is_none, find)?,
+    };
+    let data_type = address.resource_type.clone();
+    Some(UnknownId::new(
+        block,
+        address,
+        argument,
+        Candidates::ByName { data_type, name },
+    ))
+}
+
+/// Most arguments of a provider block are no ids. So one counts only if its text or its name says so.
+fn list_provider_candidates(
+    evaluation: &Evaluation,
+    provider: &BlockInstance,
+    name: &str,
+) -> Vec<Candidates> {
+    let mut patterns: Vec<(ArcStr, _)> = Vec::from_iter(
+        evaluation
+            .argument_pattern(provider, name)
+            .map(|it| (name.into(), it)),
+    );
+    for (file, nested) in provider.block.blocks(name) {
+        for attribute in &nested.body.attributes {
+            let (module, repetition) = (provider.module_instance, &provider.repetition);
+            let pattern = evaluation.pattern_in(module, repetition, file, &attribute.value);
+            patterns.push((attribute.name.text.as_str().into(), pattern));
+        }
+    }
+    let mut candidates = Vec::new();
+    for (key, pattern) in patterns {
+        let text = pattern.to_glob();
+        // A single word, such as `profile`, is also the end of unrelated types.
+        if !pattern.has_text() && key.contains('_') {
+            candidates.push(Candidates::ByKey(key));
+        } else if pattern.as_whole_text().is_none() && id_prefixes().any(|it| text.starts_with(it))
+        {
+            candidates.push(Candidates::ById(pattern));
+        }
+    }
+    candidates
+}
+
+fn find_pattern(evaluation: &Evaluation, instance: &BlockInstance, name: &str) -> TextPattern {
+    // A document can have the id anywhere.
+    let pattern = evaluation.argument_pattern(instance, name);
+    pattern
+        .filter(|text| !text.contains('{'))
+        .unwrap_or_else(TextPattern::unknown)
+}
+
+/// Whether an argument needs an unset variable, a parameter, a secret or the like.
+fn is_from_outside(
+    evaluations: &Evaluations,
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+    name: &str,
+) -> bool {
+    let value = evaluation.argument_or_blocks(instance, name);
+    if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
+        return false;
+    }
+    if value.all_marks().has_unknown_input() {
+        return true;
+    }
+    let sources = evaluation.find_sources(instance, name).attributes;
+    sources
+        .iter()
+        .any(|source| may_give_any_id(evaluations, source))
+}
+
+/// The object that a data source names, and an output, have their own comparisons.
 fn may_give_any_id(evaluations: &Evaluations, source: &SourceAttribute) -> bool {
     let Some(block) = evaluations.find_resource(&source.address) else {
         return false;

@@ -4,9 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use arcstr::ArcStr;
 
-use crate::engine::analysis::{
-    Snapshot, SnapshotDiff, find_configured_losses, find_configured_users, find_conflicts,
-};
+use crate::engine::analysis::{Snapshot, SnapshotDiff, find_configured_losses, find_conflicts};
 use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
 use crate::engine::plan::{Action, ResolvedRow};
 use crate::identity::{Address, IdOrigin, Identity};
@@ -55,10 +53,7 @@ pub(super) fn check(
 }
 
 fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conflict)> {
-    let users = find_configured_users(snapshot, keys);
-    let conflicts = keys
-        .iter()
-        .flat_map(|key| find_conflicts(snapshot, key, &users));
+    let conflicts = keys.iter().flat_map(|key| find_conflicts(snapshot, key));
     conflicts.filter_map(|it| Some((it.harm?, it))).collect()
 }
 

@@ -15,8 +15,8 @@
 //! older revision of [`check --since`](../reference/since.md). So a state of another repository is
 //! never reported. The finding ends when `refresh` replaces or deletes that copy.
 //!
-//! `check --since` also reports a data source that reads an object of a deleted stack, unless another
-//! stack manages that object.
+//! `check --since` also reports a block that needs an object of a deleted stack, unless another stack
+//! manages that object. The block can read it, search for it, have its id, or lie inside it.
 //!
 //! The finding also counts for `check PATH` of the stack that has moved.
 //!
@@ -229,27 +229,30 @@ fn state_findings(
     findings.collect()
 }
 
-/// The data sources that read an object of a stack which the change under review deletes.
+/// The blocks that need an object of a stack which the change under review deletes.
 fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
     let Some(revision) = &snapshot.revision else {
         return Vec::new();
     };
-    let findings = revision.orphaned_reads.iter().filter_map(|read| {
-        let (reader, owner) = (read.reader, read.owner);
-        let object = with_article(object_noun(&read.address.resource_type));
-        let location = snapshot.resource_location(&snapshot.stacks[reader], read.block)?;
+    let findings = revision.orphaned_uses.iter().map(|used| {
+        let (user, owner) = (used.user, used.owner);
+        let object = with_article(object_noun(&used.object_type));
+        let (verb, action, result) = if used.is_read {
+            ("reads", "reading", "each plan fails")
+        } else {
+            ("uses", "using", "it loses that object")
+        };
+        let doubt = used.doubt.as_ref();
         let mut finding = CHECK
-            .finding(
-                location,
-                format!("{reader} reads {object} of the deleted stack {owner}"),
-            )
-            .with_label(format!("each plan fails once {owner} is destroyed"))
+            .finding(used.location.clone(), format!("{user} {verb} {object} of the deleted stack {owner}"))
+            .with_label(format!("{result} once {owner} is destroyed"))
             .with_note(format!("this holds if {} was applied", revision.name))
-            .with_notes(read.is_scope_assumed.then_some(ASSUMED_SCOPE))
-            .with_help(format!("stop reading the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
-        finding.parties.push(reader.into());
-        finding.address = Some(read.address.to_string());
-        Some(finding)
+            .with_notes(used.is_scope_assumed.then_some(ASSUMED_SCOPE))
+            .with_notes(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
+            .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
+        finding.parties.push(user.into());
+        finding.address = Some(used.address.clone());
+        finding
     });
     findings.collect()
 }

@@ -1,6 +1,6 @@
 //! The result of the next applies for one moved object, with its severity and its words.
 
-use crate::engine::analysis::{Snapshot, StackMove, is_needed_by_others};
+use crate::engine::analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
 use crate::engine::checks::Severity;
 use crate::engine::claims::{Harm, RowRef};
 use crate::engine::plan::moves::{
@@ -64,7 +64,7 @@ impl<'a> MoveProblem<'a> {
             found,
             object,
             outcome,
-            holder: snapshot.claims.find_holder(row),
+            holder: find_holder(snapshot, row),
             is_needed: is_needed_by_others(snapshot, row),
             is_removal_open: snapshot.row(row).has_open_removal(),
         })

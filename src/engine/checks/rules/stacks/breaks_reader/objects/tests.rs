@@ -151,7 +151,7 @@ fn an_argument_with_the_id_uses_the_object() {
         ),
         ("notify {\ntopic = 'ARN'\n}", DANGLES),
         ("target = 'ARN-2'", ""),
-        ("target = var.topic", ""),
+        ("target = var.topic", DANGLES),
         ("target = 'ARN'\ncount = 0", ""),
         ("description = 'ARN'", ""),
         ("tags = { Topic = 'ARN' }", ""),

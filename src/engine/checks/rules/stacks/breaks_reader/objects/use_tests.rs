@@ -3,7 +3,7 @@
 mod edited_users;
 
 use crate::base::text::Source;
-use crate::engine::analysis::{Analyzer, find_configured_users, find_conflicts};
+use crate::engine::analysis::{Analyzer, find_conflicts};
 use crate::engine::checks::{self, Finding, Findings};
 use crate::engine::claims::{ConflictSubject, RowRef};
 use crate::fixture::Fixture;
@@ -41,8 +41,7 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = snapshot.claims.shared_keys();
-    let mut conflicts = conflicts
-        .flat_map(|key| find_conflicts(&snapshot, &key, &find_configured_users(&snapshot, [&key])));
+    let mut conflicts = conflicts.flat_map(|key| find_conflicts(&snapshot, &key));
     let waits = conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
     titles(&checks::run(&snapshot, &Default::default())) + if waits { WAITS } else { "" }
 }
@@ -444,7 +443,7 @@ fn uses_are_found_from_both_sides() {
         Vec::from_iter(uses.iter().map(|it| (it.owner, it.user))),
         [(owner, user)]
     );
-    assert_eq!(snapshot.claims.users_of(owner), uses);
+    assert_eq!(snapshot.claims.id_uses_of(owner), uses);
     assert_eq!(snapshot.claims.used_objects(user.stack), uses);
     assert_eq!(snapshot.claims.used_objects(owner.stack), []);
 }

@@ -1,0 +1,122 @@
+//! Lists the instances of a block in all instances of its module, also the unknown ones.
+
+use crate::engine::plan::model::Doubt;
+use crate::identity::{Address, InstanceKey, Mode, ModulePath};
+use crate::inputs::config::MergedBlock;
+use crate::inputs::project::{NodeId, ResourceId};
+
+use super::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstancePaths, Repetition};
+
+/// An element of the list of a block's instances.
+#[derive(PartialEq, Debug)]
+pub(in crate::engine::plan) enum Instance {
+    Known(Address),
+    /// Stands for any number of instances, also for none. Its address lacks the unknown keys.
+    Any(Address, Doubt),
+}
+
+impl Evaluations<'_> {
+    /// The instances of a resource block if all variables keep their defaults.
+    pub(crate) fn instances(&self, id: ResourceId) -> Vec<Instance> {
+        let (evaluation, node) = (self.with_defaults, id.module_node);
+        evaluation.list_instances(node, &evaluation.module_instances(node), self.resource(id))
+    }
+
+    /// The instances of any block. A default decides them only if it counts, so a pipeline can turn
+    /// on no further instance.
+    pub(crate) fn possible_instances(&self, node: NodeId, block: &MergedBlock) -> Vec<Instance> {
+        self.prove(
+            |all: &Vec<Instance>| all.iter().all(|it| matches!(it, Instance::Known(_))),
+            |evaluation| evaluation.list_instances(node, &evaluation.module_instances(node), block),
+        )
+    }
+}
+
+impl Evaluation<'_> {
+    /// `modules` are the [instances](Self::module_instances) of `node`.
+    pub(in crate::engine::plan) fn list_instances(
+        &self,
+        node: NodeId,
+        modules: &Option<InstancePaths>,
+        block: &MergedBlock,
+    ) -> Vec<Instance> {
+        let unknown = |address: Address| {
+            let doubt = Doubt::UnknownInstances(address.to_string().into());
+            Instance::Any(address, doubt)
+        };
+        let possible_modules = match modules {
+            Some(known) => known,
+            None => &self.list_possible_modules(node),
+        };
+        let mut instances = Vec::new();
+        for (module, path) in possible_modules {
+            let BlockInstances::Known(known) = self.block_instances(*module, block) else {
+                instances.push(unknown(to_address(block, path, None)));
+                // Beyond the limit, all further instances are unknown too.
+                if self.lacks_room_for_instances() {
+                    break;
+                }
+                continue;
+            };
+            for repetition in &known.all {
+                let address = to_address(block, path, repetition.key());
+                instances.push(match modules {
+                    Some(_) => Instance::Known(address),
+                    None => unknown(address),
+                });
+            }
+        }
+        instances
+    }
+
+    /// The instances that a module may have. A call with unknown instances has one without a key.
+    fn list_possible_modules(&self, node: NodeId) -> InstancePaths {
+        let called = &self.tree.nodes()[node];
+        let Some((caller, call)) = &called.caller else {
+            return self.module_instances(node).unwrap_or_default();
+        };
+        let mut all = Vec::new();
+        for (parent, path) in self.list_possible_modules(*caller) {
+            let repetitions = match self.block_instances(parent, call) {
+                // Beyond the limits, one instance must stand for all.
+                BlockInstances::Known(known)
+                    if self.budget().spend_stack_steps(known.all.len()) =>
+                {
+                    known.all.clone()
+                }
+                _ => vec![Repetition::Unknown],
+            };
+            for repetition in repetitions {
+                let step = (called.name.clone(), repetition.key().cloned());
+                let path = path.steps().iter().cloned().chain([step]).collect();
+                all.push((self.intern_instance(parent, node, |_| repetition), path));
+            }
+        }
+        all
+    }
+
+    /// The instance of a block at an address. Without a key, it stands for all instances.
+    pub(in crate::engine::plan) fn instance_at<'b>(
+        &self,
+        address: &Address,
+        block: &'b MergedBlock,
+    ) -> Option<BlockInstance<'b>> {
+        let module = self.find_instance(&address.module)?;
+        Some(self.block_instance(module, block, &address.key))
+    }
+}
+
+/// A `provider` or a `module` block gets its keyword as the type, so it prints as `provider.NAME`.
+fn to_address(block: &MergedBlock, module: &ModulePath, key: Option<&InstanceKey>) -> Address {
+    let (header, labels) = (block.base().block(), block.base().resource_or_ephemeral());
+    let keyword = header.keyword.to_string();
+    let (mode, resource_type, name) =
+        labels.unwrap_or((Mode::Managed, &keyword, header.label().unwrap_or_default()));
+    Address {
+        module: module.clone(),
+        mode,
+        resource_type: resource_type.into(),
+        name: name.into(),
+        key: key.cloned(),
+    }
+}
