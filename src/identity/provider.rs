@@ -4,8 +4,7 @@ use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
 use super::{
-    EndpointSource, IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, UserFile, aws,
-    azurerm, google,
+    EndpointSource, IdentityRule, Mode, ProviderBehavior, TagScheme, UserFile, aws, azurerm, google,
 };
 use crate::base::text::split_at_byte;
 
@@ -187,11 +186,24 @@ impl ProviderRules {
         names.chain(objects.flat_map(|object| object.addresses()))
     }
 
-    /// Everything that the rules read for any type. A state can name the type of a resource after
-    /// its attributes, so the reader collects these first.
-    pub(crate) fn possible_inputs() -> impl Iterator<Item = (IdSource, &'static TagScheme)> {
+    /// The attributes in the id of any type. A state can name the type of a resource after its
+    /// attributes, so the reader collects these first.
+    pub(crate) fn id_attributes() -> impl Iterator<Item = &'static str> {
         let rows = TABLES.rows();
-        rows.map(|(_, row)| (row.id_source(Mode::Managed), row.tag_scheme()))
+        rows.flat_map(|(_, row)| row.id_source(Mode::Managed).attributes())
+            .copied()
+    }
+
+    /// The tag schemes of all types. Nearly all types share that of their provider.
+    pub(crate) fn tag_schemes() -> Vec<&'static TagScheme> {
+        let mut schemes: Vec<&TagScheme> = Vec::new();
+        for (_, row) in TABLES.rows() {
+            let scheme = row.tag_scheme();
+            if !schemes.iter().any(|known| std::ptr::eq(*known, scheme)) {
+                schemes.push(scheme);
+            }
+        }
+        schemes
     }
 }
 

@@ -11,6 +11,7 @@
 mod normal_form;
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
@@ -47,10 +48,11 @@ pub(crate) enum KeyInput {
     Host,
 }
 
-/// One part of an id, of a key or of an entry: its alternatives, each with its terms.
+/// One part of an id, of a key or of an entry: its alternatives, each with its terms. Thousands of
+/// rules share the templates of their scope or family.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(try_from = "&'static str", bound(deserialize = "'de: 'static"))]
-pub(crate) struct ValueTemplate(Vec<Vec<TemplateTerm>>);
+pub(crate) struct ValueTemplate(Arc<[Vec<TemplateTerm>]>);
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum TemplateTerm {
@@ -83,7 +85,7 @@ impl ValueTemplate {
 
     /// Ends the forms of each input with `hash`. A constant is hashed too, so that it can equal an input.
     pub(super) fn hash_attributes(&mut self) {
-        for term in self.0.iter_mut().flatten() {
+        for term in Arc::make_mut(&mut self.0).iter_mut().flatten() {
             match term {
                 TemplateTerm::Input(_, forms) => {
                     forms.retain(|form| *form != NormalForm::Hash);
@@ -104,7 +106,7 @@ impl ValueTemplate {
         apply_forms: impl Fn(Cow<'a, str>, &[NormalForm]) -> KeyValues<'a>,
     ) -> KeyValues<'a> {
         let mut values = KeyValues::new();
-        for terms in &self.0 {
+        for terms in self.0.iter() {
             for term in terms {
                 match term {
                     TemplateTerm::Input(input, forms) => {
@@ -139,6 +141,10 @@ impl TryFrom<&'static str> for ValueTemplate {
     type Error = FormError;
 
     fn try_from(text: &'static str) -> Result<Self, FormError> {
+        // Most templates have one term, and the search for separators is slow to set up.
+        if !text.contains(' ') {
+            return Ok(Self(Arc::new([vec![parse_term(text)?]])));
+        }
         let alternatives = text.split(", ");
         let terms = alternatives.map(|terms| terms.split(" + ").map(parse_term).collect());
         terms.collect::<Result<_, _>>().map(Self)

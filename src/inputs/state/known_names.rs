@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use parking_lot::Mutex;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{FILTER_BLOCK, SearchType};
@@ -54,14 +54,15 @@ impl KnownNames {
 
     fn new(user_files: usize) -> Self {
         let mut nested_paths: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        for mut path in list_paths() {
+        let paths = list_paths();
+        for mut path in paths.iter().copied() {
             while let Some((_, end)) = path.split_once('.') {
                 let ends = nested_paths.entry(split_path(end).0).or_default();
                 ends.extend((!ends.contains(&end)).then_some(end));
                 path = end;
             }
         }
-        let kinds = list_kinds().into_iter();
+        let kinds = list_kinds(&paths).into_iter();
         Self {
             user_files,
             kinds: kinds
@@ -82,30 +83,28 @@ impl KnownNames {
     }
 }
 
-/// The attributes of keys, imports and unique names. They can be in nested blocks.
-fn list_paths() -> impl Iterator<Item = &'static str> {
+/// The attributes of keys, imports and unique names, each once. They can be in nested blocks.
+fn list_paths() -> Vec<&'static str> {
+    let mut seen = FxHashSet::default();
     OverlapType::all_stored_attributes()
         .chain(ImportRule::all_attributes())
         .chain(ProviderRules::name_paths())
+        .filter(|path| seen.insert(*path))
+        .collect()
 }
 
-fn list_kinds() -> FxHashMap<&'static str, NameKind> {
+fn list_kinds(paths: &[&'static str]) -> FxHashMap<&'static str, NameKind> {
     let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
-    for (source, scheme) in ProviderRules::possible_inputs() {
+    names.extend(ProviderRules::id_attributes().map(|name| (name, NameKind::Text)));
+    for scheme in ProviderRules::tag_schemes() {
         let maps = scheme.all.into_iter().chain([scheme.own]);
-        names.extend(
-            source
-                .attributes()
-                .iter()
-                .map(|name| (*name, NameKind::Text)),
-        );
         names.extend(maps.map(|name| (name, NameKind::TagMap)));
         names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
     }
     names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
     let keeping = CLOUDS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
-    for path in list_paths() {
+    for &path in paths {
         // An inventory has the whole path as a name.
         for name in path.split('.').take(1).chain([path]) {
             names.entry(name).or_insert(NameKind::Key);
