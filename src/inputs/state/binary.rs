@@ -41,6 +41,7 @@ struct BinaryHeader {
     malformed_rows: usize,
     has_sensitive_names: bool,
     missing_facts: Box<[InventoryFact]>,
+    lacks_digests: bool,
     outputs: Option<Box<[ArcStr]>>,
     output_shapes: OutputShapes,
 }
@@ -128,6 +129,7 @@ pub(super) fn encode_with_rows<'a>(
         malformed_rows: state.malformed_rows,
         has_sensitive_names: state.has_sensitive_names,
         missing_facts: state.missing_facts.clone(),
+        lacks_digests: state.lacks_digests,
         outputs: state.outputs.clone(),
         output_shapes: state.output_shapes.clone(),
     };
@@ -282,6 +284,7 @@ impl BinaryHeader {
             malformed_rows: self.malformed_rows,
             has_sensitive_names: self.has_sensitive_names,
             missing_facts: self.missing_facts,
+            lacks_digests: self.lacks_digests,
             outputs: self.outputs,
             output_shapes: self.output_shapes,
             digest: None,

@@ -191,6 +191,7 @@ impl Inventory {
             .into_iter()
             .filter(|fact| !self.has_fact(*fact) || is_incomplete(*fact))
             .collect();
+        let lacks_digests = !self.has_fact(InventoryFact::Arguments);
         let mut interner = Interner::default();
         let mut rows = ReadRows::default();
         for resource in self.resources.get().ok_or(Problem::NotAState)? {
@@ -229,6 +230,7 @@ impl Inventory {
                 rows.rows.iter().map(|it| &it.row),
             ),
             missing_facts,
+            lacks_digests,
             ..State::from_read_rows(StateFormat::Inventory, rows)
         })
     }

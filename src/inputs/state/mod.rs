@@ -95,6 +95,9 @@ pub struct State {
     pub(crate) has_sensitive_names: bool,
     /// The facts that the writer of an inventory did not know.
     pub missing_facts: Box<[InventoryFact]>,
+    /// Whether the source keeps no digests of arguments: the organization index, or an inventory
+    /// without that fact. The rows cannot show this, because many types have no compared argument.
+    pub(crate) lacks_digests: bool,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
     pub outputs: Option<Box<[ArcStr]>>,
     /// The shapes of those outputs that are not sensitive.
@@ -123,6 +126,7 @@ impl State {
             rows: rows.into(),
             malformed_rows: 0,
             missing_facts: Box::default(),
+            lacks_digests: false,
             outputs: None,
             output_shapes: OutputShapes::default(),
             digest: None,

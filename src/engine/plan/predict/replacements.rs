@@ -48,8 +48,8 @@ struct CertainChange {
 impl Planner<'_> {
     /// `rows` have the changes that names prove, and `doubts` are sorted by row.
     pub(super) fn find_replacements(&self, rows: &Rows, doubts: &[(RowId, Doubt)]) -> Replacements {
-        // An inventory of an older release has no digests.
-        if (self.stack.records()).all(|record| record.row.attributes.arguments.is_none()) {
+        // Without digests, each trigger would be in doubt.
+        if (self.stack.state.as_ref()).is_none_or(|state| state.file.lacks_digests) {
             return Replacements::default();
         }
         let finder = SignFinder::new(self, rows);

@@ -104,6 +104,7 @@ impl PublishedState {
             cached_at: Some(stack.published_at),
             malformed_rows,
             missing_facts: missing_fact.into_iter().collect(),
+            lacks_digests: true,
             outputs: output_names(rows),
             ..State::new(StateFormat::Inventory, records)
         };
