@@ -24,6 +24,7 @@
 mod case_files;
 mod elsewhere;
 mod noise;
+mod unrelated_resources;
 mod wording;
 
 use std::path::Path;
@@ -120,9 +121,12 @@ impl Fixture {
         Self::write(text, LineEndings::Windows, None)
     }
 
-    /// Like [`Self::windows`], with comments and unused locals that must change no finding.
+    /// Like [`Self::windows`], with comments, unused locals and unrelated recorded resources that
+    /// must change no finding.
     pub(crate) fn noisy(text: &str) -> Self {
-        Self::write(text, LineEndings::Windows, Some(Noise::new(text)))
+        let fixture = Self::write(text, LineEndings::Windows, Some(Noise::new(text)));
+        unrelated_resources::add_to(&fixture);
+        fixture
     }
 
     fn write(text: &str, lines: LineEndings, mut noise: Option<Noise>) -> Self {
