@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::Relaxed;
 
 use rustc_hash::FxHashSet;
 
@@ -86,7 +84,7 @@ impl AnalysisCache {
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
         let recompute_count = stacks.stacks.len();
-        let (are_all, needs_users) = (stacks.are_all, AtomicBool::new(false));
+        let are_all = stacks.are_all;
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
@@ -110,13 +108,10 @@ impl AnalysisCache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
-            let may_lose_object =
-                !facts.ids.lost.is_empty() || !stack.outline.coverage.doubtful_rows.is_empty();
-            needs_users.fetch_or(may_lose_object, Relaxed);
             // The facts read some bodies, so this must follow them.
             if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
-                // The search for users would parse the bodies again.
-                if are_all && needs_users.load(Relaxed) {
+                // Otherwise the first removal would plan and parse all stacks again.
+                if are_all {
                     argument_ids(snapshot, &stack);
                 }
                 stack.drop_root_bodies();

@@ -1,7 +1,7 @@
-//! Lists the ids in the arguments of all stacks, if an apply may take an object away.
+//! Lists the ids in the arguments of all stacks.
 //!
-//! That needs all arguments of a stack, which takes as long as its plan. So the stacks are evaluated
-//! side by side, and the cache keeps their ids.
+//! That needs all arguments of a stack. So the first analysis finds them while the blocks are parsed,
+//! and the cache keeps them. After an edit, they are found only if an apply may take an object away.
 
 use std::collections::BTreeSet;
 

@@ -43,7 +43,7 @@ pub(crate) struct IdArgument {
     pub location: Option<Location>,
 }
 
-/// Evaluates all arguments of a stack, which is about as slow as its plan.
+/// Evaluates all arguments of a stack. Its plan needs only few of them.
 pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
     let stack = &stack.temporary();
     let found = with_evaluations(stack, |evaluations| {
