@@ -125,7 +125,10 @@ impl Fixture {
     /// must change no finding.
     pub(crate) fn noisy(text: &str) -> Self {
         let fixture = Self::write(text, LineEndings::Windows, Some(Noise::new(text)));
-        unrelated_resources::add_to(&fixture);
+        // The search for the stacks takes an analysis, and most fixtures have no state.
+        if text.contains(".tfstate") {
+            unrelated_resources::add_to(&fixture);
+        }
         fixture
     }
 

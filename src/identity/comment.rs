@@ -71,11 +71,13 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     let group = |name| found.name(name).map_or("", |group| group.as_str());
     let (key, name) = (found.name("key")?, found.name("name")?);
     let has_key = key.as_str() == IDENTITY_TAG;
-    let distance = || {
+    let is_near = || {
         let (key, known) = (normalize_key(key.as_str()), normalize_key(IDENTITY_TAG));
-        strsim::damerau_levenshtein(&key, &known)
+        // The distance is slow, and at least the difference of the lengths.
+        key.chars().count().abs_diff(known.chars().count()) <= 2
+            && strsim::damerau_levenshtein(&key, &known) <= 2
     };
-    if !has_key && distance() > 2 {
+    if !has_key && !is_near() {
         return None;
     }
     let has_colon = !group("colon").is_empty();

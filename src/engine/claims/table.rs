@@ -3,7 +3,7 @@
 //! It consists of sorted shards, and an update copies only the shards that change.
 
 use std::hash::BuildHasher;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use imbl::Vector;
 use rayon::prelude::*;
@@ -68,7 +68,10 @@ pub(super) struct ClaimTable(Vector<Arc<[ClaimEntry]>>);
 
 impl Default for ClaimTable {
     fn default() -> Self {
-        Self(vec![Arc::default(); 1 << SHARD_BITS].into())
+        // Thousands of empty shards take longer than the analysis of a small workspace.
+        static EMPTY: LazyLock<ClaimTable> =
+            LazyLock::new(|| ClaimTable(vec![Arc::default(); 1 << SHARD_BITS].into()));
+        EMPTY.clone()
     }
 }
 
