@@ -347,7 +347,7 @@ fn a_cached_state_is_read_completely() {
         (Some(9), Some("xyz"))
     );
     assert_eq!(read.name.as_deref(), Some("live/net@blue"));
-    let [bucket, queue, vpc] = &read.rows.unpack_all()[..] else {
+    let [bucket, queue, vpc] = read.rows.unpack_all() else {
         panic!("{:?}", read.rows)
     };
 

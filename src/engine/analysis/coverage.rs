@@ -73,6 +73,14 @@ pub(crate) fn count_reviewed_coverage(
         sum.add_unknown_reads(review, stack.id);
     }
     sum.add_unread_parts(snapshot);
+    for deleted in review
+        .revision
+        .iter()
+        .flat_map(|it| &it.deleted_without_ids)
+    {
+        sum.gap(GapReason::DeletedStack, None)
+            .add_cause(deleted.name());
+    }
     sum.finish()
 }
 
@@ -180,9 +188,9 @@ impl CoverageSum {
             self.gap(GapReason::UnknownRead, Some(reader))
                 .add_cause(&output);
         }
-        for unknown in find_unknown_uses(snapshot, reader) {
+        for argument in find_unknown_uses(snapshot, reader) {
             self.gap(GapReason::UnknownId, Some(reader))
-                .add_cause(&unknown.argument);
+                .add_cause(argument);
         }
     }
 

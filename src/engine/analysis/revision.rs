@@ -30,7 +30,7 @@ use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
-use orphans::{OrphanedUse, find_orphaned_uses};
+use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
@@ -51,6 +51,8 @@ pub(crate) struct Revision {
     added: AddedSigns,
     pub(super) pasted: PastedBlocks,
     pub(crate) orphaned_uses: Vec<OrphanedUse>,
+    /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
+    pub(super) deleted_without_ids: Vec<StackId>,
 }
 
 /// The workspace with the files of an older revision.
@@ -145,10 +147,12 @@ impl Revision {
             abandoned_states,
             inherited_states: Vec::new(),
             orphaned_uses: Vec::new(),
+            deleted_without_ids: Vec::new(),
         };
         revision.inherited_states =
             find_inherited_states(&revision, [older, current], &diff.stacks);
         revision.orphaned_uses = find_orphaned_uses(&revision, [older, current]);
+        revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision
     }
 

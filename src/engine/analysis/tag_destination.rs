@@ -74,7 +74,7 @@ impl<'a> EditedStack<'a> {
 }
 
 /// Finds the destination of the map entry whose key is at `key` in `file`. `file` is an edited
-/// version of a file in this snapshot.
+/// version of a file in the snapshot.
 pub(crate) fn find_tag_destination(
     snapshot: &Snapshot,
     file: &Arc<ConfigFile>,
@@ -104,7 +104,7 @@ pub(crate) fn find_tag_destination(
 }
 
 /// Whether the provider of a block has identity rules. `file` is an edited version of a file in
-/// this snapshot.
+/// the snapshot.
 pub(crate) fn supports_block(
     snapshot: &Snapshot,
     file: &Arc<ConfigFile>,

@@ -203,9 +203,13 @@ impl ClaimIndex {
 
     /// The keys of the rows that lose an id.
     pub(crate) fn loss_keys_of_id(&self, id: IdHash) -> impl Iterator<Item = SharedKey> {
+        self.rows_losing(id).map(|owner| self.loss_key(owner))
+    }
+
+    pub(crate) fn rows_losing(&self, id: IdHash) -> impl Iterator<Item = RowRef> {
         let entries = self.id_entries.with_hash(id.into()).iter();
         let owners = entries.take_while(|entry| !entry.is_reader);
-        owners.map(|entry| self.loss_key(self.facts(entry.stack).row(entry.row)))
+        owners.map(|entry| self.facts(entry.stack).row(entry.row))
     }
 
     /// The ids that a row loses. `None` if an equal new object gets them, and serves all users.

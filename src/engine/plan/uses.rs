@@ -22,4 +22,3 @@ pub(crate) use search_criteria::{Criterion, find_search};
 pub(crate) use searchable_objects::{
     SearchScope, SearchableObject, recorded_scope, searchable_objects,
 };
-pub(crate) use unknown_ids::UnknownId;

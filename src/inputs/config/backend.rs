@@ -85,6 +85,26 @@ impl BackendConfig {
         self.arguments.insert(name.into(), value.map(Json::from));
     }
 
+    /// The URL of the bucket that an argument names. A plain name would be no id.
+    pub(crate) fn storage_url(&self, argument: &str) -> Option<String> {
+        let scheme = match (&*self.kind, argument) {
+            ("s3", "bucket") => "s3",
+            ("gcs", "bucket") => "gs",
+            _ => return None,
+        };
+        // Other servers speak the protocol of S3, and have buckets of their own.
+        if ["endpoint", "endpoints"]
+            .iter()
+            .any(|it| self.arguments.contains_key(*it))
+        {
+            return None;
+        }
+        Some(format!(
+            "{scheme}://{}",
+            self.arguments.get(argument)?.as_ref()?.as_str()?
+        ))
+    }
+
     pub(crate) fn has_unknown_arguments(&self) -> bool {
         self.arguments.values().any(Option::is_none)
     }

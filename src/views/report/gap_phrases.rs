@@ -20,6 +20,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         | GapReason::EncryptedFile
         | GapReason::UnreadUnits
         | GapReason::UnreadFormat
+        | GapReason::DeletedStack
         | GapReason::EmptySubmodule
         | GapReason::SparseCheckout => "a file cannot be read",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {

@@ -210,6 +210,12 @@ fn describe_size(gap: &Gap) -> String {
                 causes("output")
             );
         }
+        GapReason::DeletedStack => {
+            return format!(
+                "Other stacks may need objects of {} without a state",
+                causes("deleted stack")
+            );
+        }
         GapReason::HiddenParent => {
             return format!(
                 "An object that an apply removes may contain {}, whose state hides the name",

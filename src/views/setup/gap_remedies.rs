@@ -18,6 +18,7 @@ impl Advisor<'_> {
             GapReason::MayReplace | GapReason::UnconfirmedImport => Remedy::Plan,
             GapReason::UnknownRead => Remedy::CompareUses,
             GapReason::UnknownId => Remedy::SetArgument,
+            GapReason::DeletedStack => Remedy::FetchOlderState,
             GapReason::HiddenParent => Remedy::RevealName,
             GapReason::NoConfiguration => {
                 self.stacks_in(gap).find_map(|it| it.orphaned_copy())?;

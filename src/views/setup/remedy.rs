@@ -59,6 +59,8 @@ pub(crate) enum Remedy {
     SetArgument,
     #[error("if the name is no secret, wrap it in `nonsensitive()` and apply that stack")]
     RevealName,
+    #[error("check out the older revision, and fetch that state with `gantrycd-ls refresh`")]
+    FetchOlderState,
     /// Holds the name of the tool. It can read the path before it has installed the module there.
     #[error("run `{0} get` in the directory of each stack, and again if it misses that path")]
     InstallWithTool(&'static str),
@@ -156,6 +158,7 @@ impl Remedy {
             Self::SetEnvironment(_)
             | Self::CorrectUnit
             | Self::RevealName
+            | Self::FetchOlderState
             | Self::SetScope(_)
             | Self::SetEndpoint(_)
             | Self::SetScopeInProvider

@@ -160,6 +160,33 @@ fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
 }
 
 #[test]
+fn a_deleted_stack_with_unknown_ids_is_a_gap() {
+    let network = "resource \"aws_vpc\" \"main\" {}\n";
+    for (content, has_state, is_gap) in [
+        (network, false, true),
+        (network, true, false),
+        (TOPIC, false, false),
+    ] {
+        let repository = with_reader(content);
+        if has_state {
+            repository.import_state(
+                "events",
+                &[("aws_vpc.main", json!({ "id": "vpc-0a1b2c3d" }))],
+            );
+        }
+        repository.delete_directory("events");
+        let report = json(&repository.run("check --since=HEAD --format json"));
+        let gaps = report["coverage"]["gaps"].as_array().unwrap();
+        let gap = gaps.iter().find(|gap| gap["reason"] == "deleted-stack");
+        assert_eq!(gap.is_some(), is_gap, "{report}");
+        assert!(
+            gap.is_none_or(|it| it["message"].as_str().unwrap().contains("events")),
+            "{report}"
+        );
+    }
+}
+
+#[test]
 fn the_older_version_of_each_input_counts() {
     let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";

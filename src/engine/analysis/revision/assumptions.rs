@@ -200,8 +200,10 @@ impl<'a> ConcernSearch<'a> {
         for user in object.find_users([&older.snapshot, &older.current]) {
             has_users |= match user {
                 User::Manager(row) | User::Content(row, _) => self.add_rows(owner, [row]),
-                // The search below finds the readers without a row.
-                User::Reader(reader) => self.add_rows(owner, reader.party.row()),
+                User::Reader(reader) => {
+                    self.add_rows(owner, reader.party.row());
+                    reader.party.stack != owner
+                }
                 // These count as they are, so only the owner needs an assumed row.
                 User::Search(row) | User::Mention(row, _) => row.stack != owner,
                 User::Argument(party, _) => party.stack != owner,

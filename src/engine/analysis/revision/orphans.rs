@@ -7,8 +7,8 @@ use arcstr::ArcStr;
 use crate::engine::analysis::Snapshot;
 use crate::engine::analysis::uses::IdUsers;
 use crate::engine::claims::{HarmDoubt, RowRef, User, Victim};
-use crate::engine::plan::Doubt;
 use crate::engine::plan::uses::find_search;
+use crate::engine::plan::{Doubt, GapReason, NewRead};
 use crate::identity::ResourceType;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -59,6 +59,20 @@ pub(super) fn find_orphaned_uses(
     found.into_values().collect()
 }
 
+/// The deleted stacks that lack a state, and whose configuration does not show all their objects.
+pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> Vec<StackId> {
+    let mut deleted = Vec::from_iter(revision.deleted_stacks());
+    deleted.retain(|id| {
+        let stack = older.stacks.lazy(*id);
+        let mut gaps = stack.outline.coverage.gaps.iter();
+        stack.state.is_none()
+            && stack.completeness.is_deployed()
+            && revision.heirs(*id).is_empty()
+            && gaps.any(|(reason, _)| *reason != GapReason::UnsupportedProvider)
+    });
+    deleted
+}
+
 impl Revision {
     /// Whether another stack has got the block of a deleted stack's object.
     fn has_new_block(&self, object: &OlderObject) -> bool {
@@ -86,12 +100,18 @@ fn find_uses(
         match user {
             User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
             User::Manager(_) => {}
-            // The search below finds the readers without a row.
-            User::Reader(reader) => {
-                if let (Some(row), Some(name)) = (reader.party.row(), reader.name) {
-                    found.extend(to_use(row, true, name.doubt));
+            User::Reader(reader) => match (reader.party.row(), reader.new_read, reader.name) {
+                (Some(row), _, Some(name)) => found.extend(to_use(row, true, name.doubt)),
+                (_, Some(read), _) => {
+                    found.extend(OrphanedUse::for_read(
+                        current,
+                        object,
+                        reader.party.stack,
+                        read,
+                    ));
                 }
-            }
+                _ => {}
+            },
             // Another object may match too, so it is unknown whether the plan fails.
             User::Search(row) => {
                 if let Some(search) = find_search(current.stack(row), row.row) {
@@ -107,16 +127,11 @@ fn find_uses(
         }
     }
     for it in search.find(object, None) {
-        found.extend(
-            current
-                .read_location(it.stack, it.read)
-                .map(|location| OrphanedUse {
-                    is_read: true,
-                    doubt: it.read.doubt.clone(),
-                    is_scope_assumed: it.is_scope_assumed,
-                    ..OrphanedUse::at(object, it.stack, it.read.to_string(), location)
-                }),
-        );
+        let used = OrphanedUse::for_read(current, object, it.stack, it.read);
+        found.extend(used.map(|used| OrphanedUse {
+            is_scope_assumed: it.is_scope_assumed,
+            ..used
+        }));
     }
     if !ResourceType::find(&object.key.resource_type).users_survive {
         let [staying, _] = ids.finish();
@@ -155,6 +170,24 @@ impl OrphanedUse {
             is_read,
             doubt,
             ..Self::at(object, row.stack, address, current.target_location(row)?)
+        })
+    }
+
+    fn for_read(
+        current: &Snapshot,
+        object: &OlderObject,
+        user: StackId,
+        read: &NewRead,
+    ) -> Option<Self> {
+        Some(Self {
+            is_read: true,
+            doubt: read.doubt.clone(),
+            ..Self::at(
+                object,
+                user,
+                read.to_string(),
+                current.read_location(user, read)?,
+            )
         })
     }
 

@@ -40,7 +40,7 @@ impl AnalysisCache {
         stacks: StackUpdates<DiscoveredStack>,
     ) -> Vec<Arc<StackFacts>> {
         let stacks = self.resolve_inputs(workspace, stacks);
-        let mut stacks = stacks.map(|input| with_address_outputs(input));
+        let mut stacks = stacks.map(with_address_outputs);
         self.snapshot.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);

@@ -11,7 +11,7 @@ use crate::engine::analysis::stack_moves::has_state_file;
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
 use crate::engine::claims::{ConfiguredUses, SharedKey};
 use crate::engine::plan::LazyStack;
-use crate::engine::plan::uses::{ArgumentIds, UnknownId, find_argument_ids};
+use crate::engine::plan::uses::{ArgumentIds, find_argument_ids};
 use crate::inputs::project::StackId;
 
 /// Up to this number of losses, each is checked again after any edit.
@@ -92,7 +92,7 @@ pub(in crate::engine::analysis) fn argument_ids<'a>(
 pub(in crate::engine::analysis) fn find_unknown_uses(
     snapshot: &Snapshot,
     user: StackId,
-) -> Vec<&UnknownId> {
+) -> Vec<&str> {
     let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
     // Without its remote state, each block looks new. That stack has a gap already.
     if claims.losses().next().is_none()
@@ -101,21 +101,31 @@ pub(in crate::engine::analysis) fn find_unknown_uses(
     {
         return Vec::new();
     }
-    let all = &argument_ids(snapshot, stack).unknown;
-    if all.is_empty() {
-        return Vec::new();
+    let (ids, mut found) = (argument_ids(snapshot, stack), Vec::new());
+    let is_loss =
+        |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
+    for argument in &ids.known {
+        let id = argument.mention.id;
+        if let Some(name) = &argument.gap
+            && claims.rows_losing(id).any(|owner| is_loss(owner, id))
+        {
+            found.push(name.as_str());
+        }
     }
-    let losses = Vec::from_iter(claims.losses().filter(|(owner, lost)| {
-        lost.ids
-            .iter()
-            .any(|id| claims.can_use(user.into(), *owner, *id))
-            && claims.lost_ids(*owner).is_some()
-    }));
-    Vec::from_iter(all.iter().filter(|unknown| {
-        losses
+    if ids.unknown.is_empty() {
+        return found;
+    }
+    let mut losses = Vec::from_iter(claims.losses());
+    losses.retain(|(owner, lost)| lost.ids.iter().any(|id| is_loss(*owner, *id)));
+    for unknown in &ids.unknown {
+        if losses
             .iter()
             .any(|(owner, lost)| unknown.may_be(&snapshot.address(*owner).resource_type, lost))
-    }))
+        {
+            found.push(&unknown.argument);
+        }
+    }
+    found
 }
 
 #[cfg(test)]

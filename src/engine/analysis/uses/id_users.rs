@@ -64,6 +64,10 @@ impl<'a> IdUsers<'a> {
     }
 
     pub fn add_argument(&mut self, party: RowOrStack, argument: &IdArgument) {
+        // `find_unknown_uses` names it in the coverage.
+        if argument.gap.is_some() {
+            return;
+        }
         let location = argument.location.clone();
         self.add_staying(Victim {
             part: Some(argument.part.clone()),

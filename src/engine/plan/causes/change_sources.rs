@@ -97,7 +97,7 @@ fn find_own_sources(
     let mut sources = match evaluation.resource_at(address) {
         Some(resource) => {
             let search = ChangeSearch {
-                stack: stack,
+                stack,
                 evaluation: &evaluation,
                 files,
                 resource: &resource,
@@ -151,7 +151,7 @@ struct ChangeSearch<'a> {
     files: FileLookup<'a>,
     resource: &'a BlockInstance<'a>,
     address: &'a Address,
-    /// See [`Stack::list_headers`].
+    /// See [`list_headers`].
     headers: &'a [Location],
 }
 

@@ -22,6 +22,14 @@ impl Evaluations<'_> {
         evaluation.list_instances(node, &evaluation.module_instances(node), self.resource(id))
     }
 
+    /// Whether a block has no instance if all variables keep their defaults.
+    pub(crate) fn is_off_by_default(&self, node: NodeId, block: &MergedBlock) -> bool {
+        let evaluation = self.with_defaults;
+        evaluation
+            .list_instances(node, &evaluation.module_instances(node), block)
+            .is_empty()
+    }
+
     /// The instances of any block. A default decides them only if it counts, so a pipeline can turn
     /// on no further instance.
     pub(crate) fn possible_instances(&self, node: NodeId, block: &MergedBlock) -> Vec<Instance> {

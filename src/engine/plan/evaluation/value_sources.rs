@@ -1,6 +1,7 @@
 //! Finds the resources and data sources that supply the unknown parts of an argument.
 //!
-//! The result is complete: an expression that is not followed counts as another source.
+//! The result is complete: an expression that is not followed counts as another source. The search
+//! goes on beside it, so that it lists all known parts.
 
 use crate::identity::mention::is_ignored_start;
 use crate::identity::naming::is_name_argument;
@@ -163,12 +164,25 @@ impl SourceSearch<'_> {
     }
 
     fn add_body(&mut self, context: SourceContext, body: &Body) -> Option<()> {
-        for attribute in &body.attributes {
-            self.add(context, &attribute.value, &[])?;
+        let values = body.attributes.iter().map(|attribute| &*attribute.value);
+        let mut result = self.add_all(context, values, &[]);
+        for block in &body.blocks {
+            result = self.add_body(context, &block.body).and(result);
         }
-        body.blocks
-            .iter()
-            .try_for_each(|block| self.add_body(context, &block.body))
+        result
+    }
+
+    fn add_all<'e>(
+        &mut self,
+        context: SourceContext,
+        expressions: impl IntoIterator<Item = &'e Expression>,
+        path: &[InstanceKey],
+    ) -> Option<()> {
+        let mut result = Some(());
+        for expression in expressions {
+            result = self.add(context, expression, path).and(result);
+        }
+        result
     }
 
     fn add_definition(
@@ -221,7 +235,8 @@ impl SourceSearch<'_> {
                 let key = match self.evaluate(context, key).data {
                     ValueData::Text(name) => InstanceKey::Name((*name).into()),
                     ValueData::Number(index) => InstanceKey::Index(index.as_integer()?),
-                    _ => return None,
+                    // An unknown key may select any element.
+                    _ => return self.add(context, source, &[]).and(None),
                 };
                 return self.follow(context, source, &below(key));
             }
@@ -235,7 +250,9 @@ impl SourceSearch<'_> {
             }
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
-                let is_true = self.evaluate(context, condition).as_bool()?;
+                let Some(is_true) = self.evaluate(context, condition).as_bool() else {
+                    return self.add_all(context, [then, otherwise], path).and(None);
+                };
                 return self.add(context, if is_true { then } else { otherwise }, path);
             }
             ExpressionKind::Object(entries) => {
@@ -261,9 +278,7 @@ impl SourceSearch<'_> {
         // The keys now select from a result, and no longer from a source.
         self.found.is_transformed |= matches!(path, [InstanceKey::Name(_), ..]);
         let count = self.found.attributes.len();
-        for child in expression.children() {
-            self.add(context, child, &[])?;
-        }
+        self.add_all(context, expression.children(), &[])?;
         // If all its parts are known, the expression itself is the source, as in `timestamp()`.
         (self.found.attributes.len() > count).then_some(())
     }
@@ -282,8 +297,12 @@ impl SourceSearch<'_> {
             "var" => self.add_argument(&evaluation.calling_block(instance)?, name, rest),
             "each" => {
                 let block = context.block?;
-                let path = [std::slice::from_ref(block.repetition.key()?), rest].concat();
-                self.add_definition(instance, block.block.attribute("for_each")?, &path)
+                let elements = block.block.attribute("for_each")?;
+                let Some(key) = block.repetition.key() else {
+                    return self.add_definition(instance, elements, &[]).and(None);
+                };
+                let path = [std::slice::from_ref(key), rest].concat();
+                self.add_definition(instance, elements, &path)
             }
             "module" => self.follow_output(instance, module.calls.get(name)?, rest),
             "data" => {

@@ -58,10 +58,12 @@ pub(crate) enum GapReason {
     UnconfirmedImport,
     /// An apply removes or reshapes an output, and it is unknown whether a reader then fails.
     UnknownRead,
-    /// An apply removes an object, and a new block of another stack may get its id from outside.
+    /// An apply removes an object, and an unknown argument of another stack may have its id.
     UnknownId,
     /// An apply removes a parent, and a state hides the name of a parent of that type as sensitive.
     HiddenParent,
+    /// The change under review deletes a stack without a state, so some of its ids are unknown.
+    DeletedStack,
     /// A gantrycd tag has an error, so that the resource has no identity.
     InvalidTag,
     UnsupportedProvider,
@@ -106,6 +108,7 @@ impl GapReason {
             Self::UnknownRead => "unknown-read",
             // Both say that a block may need a removed object. Only their remedies differ.
             Self::UnknownId | Self::HiddenParent => "unknown-id",
+            Self::DeletedStack => "deleted-stack",
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider => "unsupported-provider",
             Self::NoRule => "no-rule",

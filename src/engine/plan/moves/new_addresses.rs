@@ -60,7 +60,7 @@ impl Move {
 }
 
 /// The addresses at which the next apply recreates destroyed objects.
-pub(crate) fn new_addresses<'a>(stack: &'a Stack) -> &'a NewAddresses {
+pub(crate) fn new_addresses(stack: &Stack) -> &NewAddresses {
     stack.answers.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| find_new_addresses(it, stack)).unwrap_or_default()

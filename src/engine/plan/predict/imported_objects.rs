@@ -149,7 +149,7 @@ impl Planner<'_> {
         (self.evaluations).prove(Option::is_some, |it| object.expand(it, address, None))
     }
 
-    /// Like [`Self::explain_replacement`], if only the `import` block describes the object.
+    /// Like [`explain_replacement`], if only the `import` block describes the object.
     pub(super) fn explain_replaced_import(
         &self,
         address: &Address,

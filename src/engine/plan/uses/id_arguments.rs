@@ -4,6 +4,7 @@
 //! argument is left to another pass.
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
@@ -12,11 +13,13 @@ use serde::{Deserialize, Serialize};
 use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations};
 use crate::engine::plan::model::{Doubt, Stack};
 use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{IdHash, Mention, ResourceType, can_mention};
+use crate::identity::{Address, IdHash, Mention, ResourceType, can_mention};
 use crate::inputs::project::RowId;
 use crate::language::eval::{Location, Value};
 
-use super::found_ids::{find_ids_in, find_ids_in_json, to_mentions};
+use super::found_ids::{
+    evaluate_document, find_ids_in, find_ids_in_json, find_possible_ids, to_mentions,
+};
 use super::new_reads::find_name_argument;
 use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
 use super::using_blocks::{BlockKind, UsingBlock, UsingInstance, find_argument, list_using_blocks};
@@ -41,6 +44,19 @@ pub(crate) struct IdArgument {
     /// The reason why the block may not exist, or may get another value.
     pub doubt: Option<Doubt>,
     pub location: Option<Location>,
+    /// Set if it is only one of the values that the argument may get. That gives no finding, but a gap
+    /// with this name of the argument.
+    pub gap: Option<String>,
+}
+
+/// The evidence that an argument has an id.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Grade {
+    Used,
+    /// A pipeline may override a default in it.
+    Doubtful,
+    /// See [`IdArgument::gap`].
+    Possible,
 }
 
 /// Evaluates all arguments of a stack. Its plan needs only few of them.
@@ -126,10 +142,10 @@ impl IdSearch<'_> {
     }
 
     fn add_argument(&mut self, block: &UsingBlock, instance: &UsingInstance, name: &str) {
-        let (evaluations, stack, address) = (self.evaluations, self.stack, &instance.address);
+        let (evaluations, address) = (self.evaluations, &instance.address);
         let evaluate = |evaluation: &Evaluation| match evaluation.instance_at(address, block.block)
         {
-            Some(found) => evaluation.argument_or_blocks(&found, name),
+            Some(found) => evaluate_document(evaluation, &found, name),
             None => Value::unknown(),
         };
         let find = |value: &Value| to_mentions(&find_ids_in(value), &address.resource_type, name);
@@ -137,54 +153,62 @@ impl IdSearch<'_> {
         let parts = evaluations.evaluate_parts(evaluate, find, doubt);
 
         let is_recorded = self.is_recorded(instance);
-        let recorded = LazyCell::new(|| list_recorded_mentions(stack, block, instance, name));
-        let without_outputs = self.without_outputs.as_ref();
-        let own_parts = LazyCell::new(|| without_outputs.map(|it| find(&evaluate(it))));
+        let recorded = LazyCell::new(|| list_recorded_mentions(self.stack, block, instance, name));
+        let (mut ids, mut is_unknown) = (BTreeMap::new(), false);
         for part in &parts {
-            let (mention, is_by_default) = match part {
-                Evaluated::Certain(mention) => (mention, false),
-                Evaluated::ByDefault(mention) => (mention, true),
-                // The state has the ids of the last apply, and `future_use` gives them the doubt.
-                Evaluated::Unknown(_) if is_recorded => continue,
-                Evaluated::Unknown(_) => {
-                    self.found
-                        .unknown
-                        .extend(find_unknown_ids(evaluations, block, address, name));
-                    continue;
+            match part {
+                Evaluated::Certain(mention) => _ = ids.insert(mention.clone(), Grade::Used),
+                Evaluated::ByDefault(mention) => {
+                    let grade = grade_default(block, is_recorded.then(|| &recorded[..]), &parts);
+                    ids.insert(mention.clone(), grade);
                 }
-            };
-            // The apply that removes an object also changes the output with its id.
-            let is_from_output = || {
-                own_parts
-                    .as_ref()
-                    .is_some_and(|it| it.binary_search(mention).is_err())
-            };
+                Evaluated::Unknown(_) => is_unknown = true,
+            }
+        }
+        if is_unknown {
+            // For a recorded block, the state has the ids from outside, and `future_use` judges them.
+            if !is_recorded {
+                let unknown = find_unknown_ids(evaluations, block, address, name);
+                self.found.unknown.extend(unknown);
+            }
+            for mention in list_possible_mentions(evaluations.with_defaults, block, address, name) {
+                // A source lacks the key above it, so it does not show the kind of a mention.
+                if !ids
+                    .keys()
+                    .chain(recorded.iter().copied())
+                    .any(|it| it.id == mention.id)
+                {
+                    ids.insert(mention, Grade::Possible);
+                }
+            }
+        }
+        ids.retain(|mention, _| {
             let is_same = |other: &&Mention| match block.kind {
                 BlockKind::Resource => *other == mention,
                 _ => other.id == mention.id,
             };
-            if self.own_ids.contains(&mention.id)
-                || recorded.iter().any(is_same)
-                || is_from_output()
-            {
-                continue;
-            }
+            !self.own_ids.contains(&mention.id) && !recorded.iter().any(is_same)
+        });
+        // The apply that removes an object also changes the output with its id.
+        if let Some(evaluation) = &self.without_outputs
+            && !ids.is_empty()
+        {
+            let own = list_possible_mentions(evaluation, block, address, name);
+            let own = FxHashSet::from_iter(own.iter().map(|mention| mention.id));
+            ids.retain(|mention, _| own.contains(&mention.id));
+        }
+        for (mention, grade) in ids {
             let mut argument = IdArgument::new(evaluations, block, instance, mention, !is_recorded);
-            if is_by_default && is_recorded {
-                if block.kind == BlockKind::Resource && !has_all_ids(&parts, &recorded) {
-                    // Either the user has edited the argument, or the pipeline overrides the default.
-                    self.found
-                        .unknown
-                        .push(UnknownId::by_default(block, address, mention));
-                    continue;
-                }
+            if grade == Grade::Possible || instance.is_off_by_default {
+                argument.gap = Some(block.describe_cause(address, name));
+            } else if grade == Grade::Doubtful {
                 argument.doubt.get_or_insert_with(doubt);
             }
             self.found.known.push(argument);
         }
     }
 
-    /// A backend can log in with a role, and encrypt the state with a key.
+    /// A backend keeps the state in a bucket. It can log in with a role, and encrypt with a key.
     fn add_backend(&mut self) {
         let stack = self.stack;
         let Some(backend) = stack
@@ -199,7 +223,11 @@ impl IdSearch<'_> {
             .iter()
             .filter(|(name, _)| can_mention("", name))
         {
-            let found = value.clone().map(find_ids_in_json).unwrap_or_default();
+            let value = backend
+                .storage_url(name)
+                .map(Into::into)
+                .or_else(|| value.clone());
+            let found = value.map(find_ids_in_json).unwrap_or_default();
             let mut mentions = to_mentions(&found, "", name);
             mentions.retain(|mention| !self.own_ids.contains(&mention.id));
             self.found
@@ -211,6 +239,7 @@ impl IdSearch<'_> {
                     is_new: false,
                     doubt: None,
                     location: stack.backend_location(),
+                    gap: None,
                 }));
         }
     }
@@ -221,14 +250,13 @@ impl IdArgument {
         evaluations: &Evaluations,
         block: &UsingBlock,
         instance: &UsingInstance,
-        mention: &Mention,
+        mention: Mention,
         lacks_record: bool,
     ) -> Self {
         let (name, is_resource) = (&mention.attribute, block.kind == BlockKind::Resource);
         let row = instance.row.filter(|_| is_resource);
         let location = find_argument(block.block, name);
         Self {
-            mention: mention.clone(),
             row,
             part: match row {
                 Some(_) => name.clone(),
@@ -238,6 +266,8 @@ impl IdArgument {
             is_new: lacks_record && block.kind != BlockKind::Provider,
             doubt: instance.doubt.clone(),
             location: location.and_then(|it| evaluations.tree.editable_location(block.node, it)),
+            gap: None,
+            mention,
         }
     }
 }
@@ -271,8 +301,26 @@ fn list_recorded_mentions<'a>(
     mentions
 }
 
-/// Whether an argument still has all its recorded ids, so that the state agrees with its defaults.
-fn has_all_ids(parts: &[Evaluated<Mention>], recorded: &[&Mention]) -> bool {
+fn list_possible_mentions(
+    evaluation: &Evaluation,
+    block: &UsingBlock,
+    address: &Address,
+    name: &str,
+) -> Vec<Mention> {
+    let instance = evaluation.instance_at(address, block.block);
+    let found = instance.map(|it| find_possible_ids(evaluation, &it, name));
+    to_mentions(&found.unwrap_or_default(), &address.resource_type, name)
+}
+
+/// The evidence for an id that needs a default. `recorded` is `None` for a new block.
+fn grade_default(
+    block: &UsingBlock,
+    recorded: Option<&[&Mention]>,
+    parts: &[Evaluated<Mention>],
+) -> Grade {
+    let Some(recorded) = recorded else {
+        return Grade::Used;
+    };
     let has_id = |id| {
         parts.iter().any(|part| match part {
             Evaluated::Certain(mention) | Evaluated::ByDefault(mention) => mention.id == id,
@@ -280,5 +328,9 @@ fn has_all_ids(parts: &[Evaluated<Mention>], recorded: &[&Mention]) -> bool {
             Evaluated::Unknown(_) => true,
         })
     };
-    recorded.iter().all(|mention| has_id(mention.id))
+    if block.kind == BlockKind::Resource && !recorded.iter().all(|mention| has_id(mention.id)) {
+        // The state has other ids there, so the pipeline has probably overridden the default.
+        return Grade::Possible;
+    }
+    Grade::Doubtful
 }

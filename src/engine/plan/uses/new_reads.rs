@@ -72,9 +72,12 @@ pub(in crate::engine::plan) fn find_new_reads(
         .filter(|(_, row)| row.change.identity_after != IdentityAfter::Gone);
     let with_rows = FxHashSet::from_iter(staying.filter_map(|(_, row)| row.resource_id));
     for block in list_reading_blocks(evaluations) {
-        let data_source = block.data_source();
-        for instance in evaluations.possible_instances(block.node(), block.find(evaluations.stack))
-        {
+        let (data_source, declared) = (block.data_source(), block.find(evaluations.stack));
+        // Nothing shows that a pipeline turns it on. If one may, `ArgumentIds` gives a gap.
+        if evaluations.is_off_by_default(block.node(), declared) {
+            continue;
+        }
+        for instance in evaluations.possible_instances(block.node(), declared) {
             let (address, doubt) = match instance {
                 Instance::Known(address)
                     if data_source.is_some() && rows.contains_key(&address) =>

@@ -11,7 +11,7 @@ use crate::engine::plan::evaluation::{
 };
 use crate::engine::plan::model::{NewRead, may_be_named};
 use crate::identity::naming::{id_prefixes, is_name_argument};
-use crate::identity::{Address, IdHash, Mention, Mode, ModulePath, ProviderRules, ResourceType};
+use crate::identity::{Address, Mode, ProviderRules, ResourceType};
 use crate::language::eval::{TextPattern, Type};
 
 use super::mentioned_ids::LostIds;
@@ -34,39 +34,19 @@ enum Candidates {
         name: TextPattern,
     },
     /// Those of the provider of a resource.
-    OfProvider {
-        own_type: ArcStr,
-        id: TextPattern,
-    },
+    OfProvider { own_type: ArcStr, id: TextPattern },
     /// Those whose id starts like an argument of a provider block.
     ById(TextPattern),
     /// Those of the types that an argument such as `role_arn` names.
     ByKey(ArcStr),
-    One(IdHash),
 }
 
 impl UnknownId {
     fn new(block: &UsingBlock, address: &Address, name: &str, candidates: Candidates) -> Self {
-        // All instances have one cause.
-        let address = Address {
-            module: ModulePath::default(),
-            key: None,
-            ..address.clone()
-        };
         Self {
-            argument: block.describe_argument(&address, name),
+            argument: block.describe_cause(address, name),
             candidates,
         }
-    }
-
-    /// An argument that has an id only if a default counts, although the state has other ids there.
-    pub(super) fn by_default(block: &UsingBlock, address: &Address, mention: &Mention) -> Self {
-        Self::new(
-            block,
-            address,
-            &mention.attribute,
-            Candidates::One(mention.id),
-        )
     }
 
     /// Whether it may be an id of a removed object.
@@ -86,7 +66,6 @@ impl UnknownId {
             }
             Candidates::ById(id) => lost_id.is_some_and(|it| id.may_match(it)),
             Candidates::ByKey(key) => is_name_argument(resource_type, key),
-            Candidates::One(id) => lost.ids.contains(id),
         }
     }
 }
@@ -131,13 +110,14 @@ pub(super) fn find_unknown_name(
     let address = &instance.address;
     let find = |evaluation: &Evaluation| {
         let data = evaluation.instance_at(address, block.block)?;
-        // The keys of unknown instances can be any names.
-        let needs_key = || {
-            instance.doubt.is_some()
-                && evaluation.find_sources(&data, argument).has_other_source
-                && !evaluation.argument(&data, argument).is_known()
+        // Unknown instances can have any keys, and a default may be all that turns the block off.
+        let is_open = || {
+            instance.is_off_by_default
+                || instance.doubt.is_some()
+                    && !evaluation.argument(&data, argument).is_known()
+                    && evaluation.find_sources(&data, argument).has_other_source
         };
-        if is_from_outside(evaluations, evaluation, &data, argument) || needs_key() {
+        if is_from_outside(evaluations, evaluation, &data, argument) || is_open() {
             return Some(find_pattern(evaluation, &data, argument));
         }
         None

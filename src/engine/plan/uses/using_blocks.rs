@@ -1,5 +1,6 @@
 //! Lists the blocks of a stack whose arguments can have the id of another stack's object.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use crate::engine::plan::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
@@ -7,7 +8,7 @@ use crate::engine::plan::model::{Action, Doubt, IdentityAfter, Stack};
 use crate::identity::mention::IdFinder;
 use crate::identity::naming::is_name_argument;
 use crate::identity::search::SearchType;
-use crate::identity::{Address, Mode, ResourceType, can_mention};
+use crate::identity::{Address, Mode, ModulePath, ResourceType, can_mention};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId};
 use crate::language::eval::Location;
@@ -40,6 +41,8 @@ pub(super) struct UsingInstance {
     pub row: Option<RowId>,
     /// The reason why it may not exist, or may not need its arguments.
     pub doubt: Option<Doubt>,
+    /// Whether it exists only if a pipeline overrides a default.
+    pub is_off_by_default: bool,
 }
 
 pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingBlock<'a>> {
@@ -110,6 +113,10 @@ impl UsingBlock<'_> {
         };
         let counts = |name: &str| match self.kind {
             BlockKind::Resource => can_mention(label, name),
+            // The `config` of a remote state is that of a backend.
+            BlockKind::Reader if OutputSource::from_block(self.block).is_some() => {
+                can_mention("", name)
+            }
             BlockKind::Reader => {
                 let reads = ResourceType::find(label).reads;
                 can_mention(label, name)
@@ -144,6 +151,8 @@ impl UsingBlock<'_> {
                 rows.insert(row.planned_address(), id);
             }
         }
+        let is_off_by_default =
+            LazyCell::new(|| evaluations.is_off_by_default(self.node, self.block));
         let (mut instances, mut unknown) = (Vec::new(), Vec::new());
         for instance in evaluations.possible_instances(self.node, self.block) {
             match instance {
@@ -151,11 +160,13 @@ impl UsingBlock<'_> {
                     row: rows.remove(&address),
                     address,
                     doubt: None,
+                    is_off_by_default: false,
                 }),
                 Instance::Any(address, doubt) => unknown.push(UsingInstance {
                     address,
                     row: None,
                     doubt: Some(doubt),
+                    is_off_by_default: *is_off_by_default,
                 }),
             }
         }
@@ -166,6 +177,7 @@ impl UsingBlock<'_> {
                     address: address.clone(),
                     row: Some(row),
                     doubt: any.doubt.clone(),
+                    is_off_by_default: false,
                 }));
             }
             _ => instances.append(&mut unknown),
@@ -207,10 +219,27 @@ impl UsingBlock<'_> {
         true
     }
 
+    /// An argument as the cause of a gap. All instances have one cause.
+    pub(super) fn describe_cause(&self, address: &Address, name: &str) -> String {
+        let address = Address {
+            module: ModulePath::default(),
+            key: None,
+            ..address.clone()
+        };
+        self.describe_argument(&address, name)
+    }
+
     /// An argument as Terraform would name it, such as `data.aws_subnets.all.filter`.
     pub(super) fn describe_argument(&self, address: &Address, name: &str) -> String {
         let text = format!("{address}.{name}");
         match (self.kind, self.resource) {
+            (BlockKind::Provider, _) => {
+                let alias = self.block.attribute("alias");
+                match alias.as_ref().and_then(|it| it.value.literal()) {
+                    Some((alias, _)) => format!("{address}.{alias}.{name}"),
+                    None => text,
+                }
+            }
             (BlockKind::Reader, None) => {
                 let data = format!("data.{}.", address.resource_type);
                 text.replacen(&data, &format!("ephemeral.{}.", address.resource_type), 1)
