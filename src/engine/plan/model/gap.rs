@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::ScopeKey;
+use crate::engine::plan::model::ScopeKey;
 use crate::identity::Address;
 use crate::identity::overlap::RuleId;
 use crate::inputs::project::{ResourceId, RowId};
