@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations};
 use crate::engine::plan::model::{Doubt, Stack};
 use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{Address, IdHash, Mention, ResourceType, can_mention};
+use crate::identity::{Address, IdHash, Mention, can_mention};
 use crate::inputs::project::RowId;
 use crate::language::eval::{Location, Value};
 
@@ -22,7 +22,9 @@ use super::found_ids::{
 };
 use super::new_reads::find_name_argument;
 use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
-use super::using_blocks::{BlockKind, UsingBlock, UsingInstance, find_argument, list_using_blocks};
+use super::using_blocks::{
+    BlockKind, UsingBlock, UsingInstance, asks_by_name_or_id, find_argument, list_using_blocks,
+};
 
 /// The ids of other stacks' objects that only the configuration of a stack shows.
 #[derive(Default, Serialize, Deserialize)]
@@ -115,7 +117,7 @@ impl IdSearch<'_> {
         let (address, reads) = (&instance.address, &self.stack.new_reads);
         let read = reads.get(reads.partition_point(|it| it.address < *address));
         let read = read.filter(|read| read.address == *address);
-        if !ResourceType::find(&address.resource_type).is_read_by_name()
+        if !asks_by_name_or_id(&address.resource_type)
             || read.is_some_and(|read| read.id.is_some() || read.follows_output)
         {
             return;

@@ -94,9 +94,14 @@ fn is_reader(block: &MergedBlock) -> bool {
     let Some((_, data_type, _)) = block.base().resource_or_ephemeral() else {
         return false;
     };
-    ResourceType::find(data_type).is_read_by_name()
+    asks_by_name_or_id(data_type)
         || SearchType::find(data_type).is_some()
         || OutputSource::from_block(block).is_some()
+}
+
+pub(super) fn asks_by_name_or_id(data_type: &str) -> bool {
+    let known = ResourceType::find(data_type);
+    known.is_read_by_name() || known.has_short_id()
 }
 
 impl UsingBlock<'_> {
