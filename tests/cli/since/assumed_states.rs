@@ -176,7 +176,7 @@ fn a_deleted_stack_with_unknown_ids_is_a_gap() {
         }
         repository.delete_directory("events");
         let report = json(&repository.run("check --since=HEAD --format json"));
-        let gaps = report["coverage"]["gaps"].as_array().unwrap();
+        let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
         let gap = gaps.iter().find(|gap| gap["reason"] == "deleted-stack");
         assert_eq!(gap.is_some(), is_gap, "{report}");
         assert!(

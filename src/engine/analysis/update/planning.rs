@@ -83,8 +83,7 @@ impl AnalysisCache {
         stacks: StackUpdates<StackInput>,
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
-        let recompute_count = stacks.stacks.len();
-        let are_all = stacks.are_all;
+        let (are_all, are_many) = (stacks.are_all, stacks.stacks.len() > MAX_ACTIVE_STACKS);
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
@@ -108,16 +107,17 @@ impl AnalysisCache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
-            // The facts read some bodies, so this must follow them.
-            if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
-                // Otherwise the first removal would plan and parse all stacks again.
-                if are_all {
-                    argument_ids(snapshot, &stack);
-                }
+            let is_planned = stack.if_planned().is_some();
+            // Otherwise the first removal would plan and parse all stacks again.
+            if is_planned && are_all && (are_many || cache.is_some()) {
+                argument_ids(snapshot, &stack);
+            }
+            // The facts and the ids read bodies, so this must follow them.
+            if is_planned && are_many {
                 stack.drop_root_bodies();
             }
             // After an edit, the next key press plans the stack again, and needs all its rows.
-            if previous.is_none() || recompute_count > MAX_ACTIVE_STACKS {
+            if previous.is_none() || are_many {
                 stack = stack.into_packed(&snapshot.registry);
             }
             (Arc::new(stack), Some(Arc::new(facts)))
