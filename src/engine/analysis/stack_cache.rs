@@ -112,10 +112,9 @@ impl Snapshot {
         stack: &LazyStack,
         compute: impl FnOnce() -> T,
     ) -> T {
-        let Some((cache, digest)) = self.outputs.cache.as_deref().zip(stack.digest) else {
+        let Some((cache, key)) = self.locate_answer(kind, stack) else {
             return compute();
         };
-        let key = Digest::new((kind, digest));
         cache.get(key).unwrap_or_else(|| {
             let result = compute();
             if !stack.has_read_further_files() {
@@ -123,6 +122,21 @@ impl Snapshot {
             }
             result
         })
+    }
+
+    /// Like [`Self::query`], but only the cache is asked.
+    pub(super) fn cached_answer<T: DeserializeOwned>(
+        &self,
+        kind: impl Hash,
+        stack: &LazyStack,
+    ) -> Option<T> {
+        let (cache, key) = self.locate_answer(kind, stack)?;
+        cache.get(key)
+    }
+
+    fn locate_answer(&self, kind: impl Hash, stack: &LazyStack) -> Option<(&Cache, Digest)> {
+        let cache = self.outputs.cache.as_deref()?;
+        Some((cache, Digest::new((kind, stack.digest?))))
     }
 
     /// Saves the cache after the first checks.

@@ -6,7 +6,9 @@ mod id_users;
 mod needed_rows;
 mod searches;
 
-pub(super) use configured_ids::{argument_ids, configured_uses, find_unknown_uses};
+pub(super) use configured_ids::{
+    argument_ids, configured_uses, find_unknown_uses, restore_argument_ids,
+};
 pub(crate) use configured_ids::{find_configured_losses, known_configured_losses, prepare_users};
 pub(super) use harm::find_harmed_users;
 pub(super) use id_users::IdUsers;

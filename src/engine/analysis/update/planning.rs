@@ -8,7 +8,7 @@ use rustc_hash::FxHashSet;
 use crate::engine::analysis::Snapshot;
 use crate::engine::analysis::labels::{find_label_ids, has_imported_labels};
 use crate::engine::analysis::stack_cache::{AnalysedStack, StackCache};
-use crate::engine::analysis::uses::argument_ids;
+use crate::engine::analysis::uses::{argument_ids, restore_argument_ids};
 use crate::engine::claims::StackFacts;
 use crate::engine::plan::{Stacks, plan_stack, with_address_outputs};
 use crate::inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
@@ -109,7 +109,9 @@ impl AnalysisCache {
             };
             let is_planned = stack.if_planned().is_some();
             // Otherwise the first removal would plan and parse all stacks again.
-            if is_planned && are_all && (are_many || cache.is_some()) {
+            if !is_planned {
+                restore_argument_ids(snapshot, &stack);
+            } else if are_all && (are_many || cache.is_some()) {
                 argument_ids(snapshot, &stack);
             }
             // The facts and the ids read bodies, so this must follow them.

@@ -17,6 +17,9 @@ use crate::inputs::project::StackId;
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
+/// The name of the answers in the cache.
+const QUERY: &str = "argument ids";
+
 /// The first call waits for other threads, so the caller must hold no lock.
 pub(in crate::engine::analysis) fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     let known = &snapshot.overview.configured_uses;
@@ -85,7 +88,14 @@ pub(in crate::engine::analysis) fn argument_ids<'a>(
     };
     stack
         .answers
-        .get_or_init(|| snapshot.query("argument ids", stack, find))
+        .get_or_init(|| snapshot.query(QUERY, stack, find))
+}
+
+/// Takes the ids of a stack from the cache. It would drop them if runs without a removal never did.
+pub(in crate::engine::analysis) fn restore_argument_ids(snapshot: &Snapshot, stack: &LazyStack) {
+    if let Some(ids) = snapshot.cached_answer::<ArgumentIds>(QUERY, stack) {
+        stack.answers.get_or_init(|| ids);
+    }
 }
 
 /// The unknown arguments by which a stack may use an object that another stack removes.
