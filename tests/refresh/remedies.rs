@@ -206,6 +206,16 @@ fn get_states(user: &mut User) {
         user.import("a", &logs_state())
     });
 
+    user.open_stack(&format!("{REGION}{network}#- b/main.tf\n{REGION}{QUEUE}"));
+    user.shell(&format!("{COMMIT}; git rm -qr a; {COMMIT}"));
+    user.options = "--since HEAD~1";
+    user.follow("check out the older revision", |user, message| {
+        let refresh = find_code(message, "gantrycd-ls refresh");
+        user.shell(&format!(
+            "git checkout -q HEAD~1; {refresh}; git checkout -q -"
+        ));
+    });
+
     // Each group of stacks gets the step that helps it.
     user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
     user.follow(
