@@ -23,6 +23,7 @@
 
 mod case_files;
 mod elsewhere;
+mod link_laws;
 mod noise;
 mod unrelated_resources;
 mod wording;

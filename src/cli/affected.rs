@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::base::files::resolve_directories;
 use crate::base::text::escape_control_characters;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, configured_uses};
 use crate::inputs::project::{StackId, StackInput, list_all_files};
 use crate::inputs::state::merge_objects;
 use crate::views::report::ApplyOrder;
@@ -37,6 +37,9 @@ pub(super) struct AffectedArgs {
     /// wait for each other, or a move loses data. The order prevents no other harm: run `check` too
     #[arg(long)]
     order: bool,
+    /// Also list the stacks that read from an affected stack, or have an id or a name of its objects
+    #[arg(long)]
+    dependents: bool,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     format: OutputFormat,
@@ -56,12 +59,14 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .map(|file| resolve_directories(&current.join(file)));
     let mut files: BTreeSet<_> = files.collect();
     let (mut deleted, mut snapshot) = (Vec::new(), loaded.snapshot.clone());
+    let mut before = None;
     if let Some(since) = since {
         let change = since.finish()?;
         let older = change.analyse_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
         snapshot = older.compared_workspace();
+        before = Some(older.snapshot);
     }
     if files.iter().any(|path| path.is_dir()) {
         let mut all = list_all_files(&snapshot.root, snapshot.settings());
@@ -86,10 +91,20 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let unused: Vec<_> = unused
         .map(|(path, kind)| (snapshot.relative(path), kind))
         .collect();
-    let stacks = uses.iter().map(|(stack, _)| stack);
-    let order = LazyCell::new(|| {
-        ApplyOrder::new(&snapshot, &stacks.clone().map(|stack| stack.id).collect())
-    });
+    let edited = BTreeSet::from_iter(uses.iter().map(|(stack, _)| stack.id));
+    let mut listed = edited.clone();
+    if arguments.dependents {
+        // Without a state, only the older revision has the links to a deleted block.
+        let gone = deleted.iter().map(|name| StackId::new(name));
+        for owner in edited.iter().copied().chain(gone) {
+            for revision in before.iter().chain([&snapshot]) {
+                listed.extend(find_dependents(revision, owner));
+            }
+        }
+        listed.retain(|stack| snapshot.stacks.get_lazy(*stack).is_some());
+    }
+    let stacks = listed.iter().map(|stack| snapshot.stacks.lazy(*stack));
+    let order = LazyCell::new(|| ApplyOrder::new(&snapshot, &listed));
     match arguments.format {
         OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {
@@ -102,7 +117,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         OutputFormat::Json => {
             let waves = order.wave_numbers();
             let stacks = stacks.clone().map(|stack| {
-                let wave = json!({ "wave": waves[&stack.id] });
+                let wave = json!({ "wave": waves[&stack.id], "is_dependent": !edited.contains(&stack.id) });
                 merge_objects([invocation_json(&snapshot, stack), wave])
             });
             let names = |cycle: &Vec<StackId>| Vec::from_iter(cycle.iter().map(|it| it.name()));
@@ -138,6 +153,20 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     } else {
         ExitCode::SUCCESS
     })
+}
+
+/// Planning one stack too many costs little, so a possible link counts too.
+fn find_dependents(snapshot: &Snapshot, owner: StackId) -> Vec<StackId> {
+    if !snapshot.claims.has_stack(owner) {
+        return Vec::new();
+    }
+    let links = snapshot
+        .claims
+        .links_to_stack(owner, configured_uses(snapshot));
+    let readers = snapshot
+        .dependencies_on_stack(owner)
+        .map(|it| it.reader.stack);
+    Vec::from_iter(readers.chain(links.iter().map(|link| link.user.stack())))
 }
 
 fn render_waves(order: &ApplyOrder) -> String {

@@ -33,6 +33,9 @@ pub(crate) enum PlacementPart {
     Other(&'static str),
 }
 
+/// The arguments by which a resource chooses its region.
+pub(crate) const LOCATION_ARGUMENTS: [&str; 3] = ["region", "zone", "location"];
+
 impl From<&'static str> for PlacementPart {
     fn from(name: &'static str) -> Self {
         match name {
@@ -161,6 +164,17 @@ pub(crate) trait ProviderBehavior: Sync {
 
     /// The argument by which a resource overrides a part of the placement of its provider.
     fn placement_argument(&self, _part: PlacementPart) -> Option<&'static str> {
+        None
+    }
+
+    /// Whether a plain name means an object in the region of the resource that has it.
+    fn has_regional_names(&self) -> bool {
+        false
+    }
+
+    /// For a cloud whose resources choose their region one by one: the region in an id, or in the
+    /// value of one of [`LOCATION_ARGUMENTS`].
+    fn find_own_region<'a>(&self, _text: &'a str) -> Option<&'a str> {
         None
     }
 

@@ -93,6 +93,16 @@ impl IdForm {
         parts.any(|part| part == Some(PlacementPart::Account))
     }
 
+    pub(super) fn has_region(&self) -> bool {
+        let mut terms = self.templates().flat_map(ValueTemplate::terms);
+        terms.any(|term| {
+            matches!(
+                term,
+                TemplateTerm::Input(KeyInput::Placement(PlacementPart::Region), ..)
+            )
+        })
+    }
+
     pub(super) fn is_predictable(&self) -> bool {
         let mut terms = self.templates().flat_map(ValueTemplate::terms);
         !terms.any(|term| matches!(term, TemplateTerm::Generated(_)))

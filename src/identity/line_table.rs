@@ -37,7 +37,7 @@ impl<Line> CloudTables<Line> {
 }
 
 impl<Line> LineTable<Line> {
-    fn split(text: &'static str) -> Self {
+    pub fn split(text: &'static str) -> Self {
         let mut table = Self {
             version: "",
             types: FxHashMap::default(),

@@ -1,12 +1,21 @@
-//! Finds the ids that a resource mentions, and those that it owns. A stack uses an object if one of
-//! its resources mentions an id of this object.
+//! Finds the ids and names that a resource mentions, and those that it owns. Two stacks are linked if
+//! one of them mentions an id or a name of the other's object.
 //!
-//! Only a text with the form of an id or of a unique name is hashed, so a password never is.
+//! Only hashes are kept. A plain name can be guessed from its hash, so no text below the name of a
+//! secret counts as one.
 
 mod attributes;
 mod document;
+mod keys;
 mod names;
 mod own_ids;
+mod own_names;
+mod parent;
+mod parts;
+mod plain_name;
+mod pointer;
+mod references;
+
 #[cfg(test)]
 mod tests;
 
@@ -22,15 +31,23 @@ use super::tables::TABLES;
 use crate::base::text::find_substring;
 
 pub use attributes::{can_mention, is_echo};
-pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
-pub(crate) use document::{FoundId, IdFinder, is_unrepresentable, may_contain_id};
-pub(crate) use names::is_ignored_start;
+pub(crate) use attributes::{has_objects, is_hint, is_kept_if_unset};
+pub(crate) use document::{FoundId, IdFinder, is_unrepresentable};
+pub(crate) use keys::KeyMeaning;
+pub(crate) use names::{find_names_in_ids, is_ignored_start, replace_accounts};
 pub(super) use own_ids::FurtherId;
 pub(crate) use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
 };
+pub(crate) use own_names::{Guess, NameForm, OwnName, RecordedTexts};
+pub(crate) use parent::read_parent;
+pub(crate) use parts::ObjectPart;
+pub(crate) use plain_name::{NameShape, PlainName};
+pub use pointer::Pointer;
+pub(crate) use pointer::{Fit, TypeWords, WordHash};
+pub(crate) use references::{ReferringType, is_found_object};
 
-/// Stands for an id in its normal form. Inventories and the organization index store it, so it must
+/// Stands for an id or a name in its normal form. Inventories and the organization index store it, so it must
 /// never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct IdHash(u64);
@@ -39,6 +56,11 @@ impl IdHash {
     /// SipHash-1-3 with a zero key. The lowest bit is replaced.
     fn new(id: &str, is_regional: bool) -> Self {
         Self(SipHasher13::new().hash(id.as_bytes()) & !1 | u64::from(is_regional))
+    }
+
+    /// The key of the hash differs, so a name never equals an id.
+    fn for_name(name: &[u8]) -> Self {
+        Self(SipHasher13::new_with_keys(0, 1).hash(name) & !1)
     }
 
     /// Whether the id is so short that it is unique only within one account and region.
@@ -111,13 +133,26 @@ impl BindingAttributes {
     }
 }
 
-/// An id in an attribute of a resource.
+/// An id or a plain name in an attribute of a resource.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Mention {
     pub id: IdHash,
     /// The name of the top-level attribute.
     pub attribute: ArcStr,
     pub kind: MentionKind,
+    /// `None` for an id, which needs no attribute to show its type.
+    pub pointer: Option<Pointer>,
+}
+
+impl Mention {
+    pub(crate) fn is_id(&self) -> bool {
+        self.pointer.is_none()
+    }
+
+    /// Whether it is a plain name, and its attribute points to no type.
+    pub(crate) fn is_bare_text(&self) -> bool {
+        self.pointer.is_some_and(Pointer::is_empty)
+    }
 }
 
 /// The ids of one provider.
@@ -209,4 +244,10 @@ fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
         Some((_, start)) => [id.hash_until(start), None],
         None => [id.hash(), None],
     }
+}
+
+/// No suffix is cut: an object in a bucket does not own the id of the bucket.
+pub(super) fn hash_whole_id(text: &str) -> Option<IdHash> {
+    let mut rules = CLOUDS.iter().filter_map(|provider| provider.ids.as_ref());
+    rules.find_map(|rules| (rules.normalize)(text))?.hash()
 }

@@ -55,7 +55,9 @@ pub use address::{Address, InstanceKey, Mode};
 pub(crate) use address::{ModulePath, ModuleStep};
 pub(crate) use aws::{Arn, EMULATOR_ACCOUNT, ParentObject};
 pub(crate) use azurerm::normalize_azure_id;
-pub(crate) use behavior::{ArgumentLookup, OnConflict, Placement, PlacementPart, ProviderBehavior};
+pub(crate) use behavior::{
+    ArgumentLookup, LOCATION_ARGUMENTS, OnConflict, Placement, PlacementPart, ProviderBehavior,
+};
 pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub(crate) use declaration::{Declaration, LookalikeKey, Section, opts_out};
 pub use declaration::{IDENTITY_TAG, REALM_TAG};

@@ -85,6 +85,11 @@ pub(crate) fn is_name_argument(resource_type: &str, argument: &str) -> bool {
         })
 }
 
+/// Whether an argument takes the whole id of an existing object.
+pub(crate) fn is_id_argument(argument: &str) -> bool {
+    matches!(argument, "id" | "arn" | "self_link")
+}
+
 /// Whether an id is this name, or ends with it after a separator. Case and the last dot of a domain
 /// do not count.
 pub(crate) fn id_has_name(id: &str, name: &str) -> bool {

@@ -183,7 +183,13 @@ impl ProviderRules {
     pub(crate) fn name_paths() -> impl Iterator<Item = &'static str> {
         let objects = TABLES.endpoint_objects.values();
         let names = TABLES.rows().flat_map(|(_, row)| &row.names).copied();
-        names.chain(objects.flat_map(|object| object.addresses()))
+        let parts = TABLES
+            .rows()
+            .flat_map(|(_, row)| &row.parts)
+            .map(|part| part.attribute());
+        names
+            .chain(parts)
+            .chain(objects.flat_map(|object| object.addresses()))
     }
 
     /// The attributes in the id of any type. A state can name the type of a resource after its

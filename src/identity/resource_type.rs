@@ -10,7 +10,7 @@ use super::behavior::{PlacementLookup, PlacementSource};
 use super::deletion::Deletion;
 use super::id_form::{FormMiss, IdForm};
 use super::import::ImportRule;
-use super::mention::{BindingAttributes, FurtherId, IdHash, find_ids};
+use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids, hash_whole_id};
 use super::naming::is_name_argument;
 use super::overlap::{OverlapRule, OverlapType};
 use super::replacement::{ArgumentList, StableResults};
@@ -82,12 +82,25 @@ pub(crate) struct ResourceType {
     /// The paths of the attributes with its unique names, such as a generated host name. A name counts
     /// only if it has a form of `mention/names.json`.
     pub(crate) names: Vec<&'static str>,
+    /// The forms of those unique names that follow from its arguments and its placement.
+    name_forms: Vec<IdForm>,
+    pub parts: Vec<ObjectPart>,
+    /// The arguments of its resource whose value its data source returns, under each of these names.
+    pub passed_values: Vec<&'static str>,
+    /// The arguments of its data source that locate another state, and have no login.
+    pub state_address: Vec<&'static str>,
+    /// Whether its data source only builds a policy, and asks no cloud.
+    pub is_document: bool,
+    /// Whether no two of its objects in the whole cloud have one name.
+    pub has_global_name: bool,
     pub(super) binds: Option<BindingAttributes>,
     /// Whether it is a setting of another object, and has the id of that object. Unlike
     /// [`Self::foreign_id`], this does not change its identity.
     pub(super) carries_id: bool,
     /// Whether its users need the object only while they are created or started, such as an image.
     pub users_survive: bool,
+    /// Whether several objects have one name, such as the revisions of an API.
+    pub shares_name: bool,
     /// Whether its objects hold data, so that a new object with the same id does not replace one.
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.
@@ -111,7 +124,7 @@ pub(crate) struct ResourceType {
 
     pub placement: Option<Box<PlacementSource>>,
     pub data_source: Option<Box<DataSourceType>>,
-    pub(super) search: Option<Box<SearchType>>,
+    pub(crate) search: Option<Box<SearchType>>,
     /// The computed attributes through which blocks refer to an object. The value is the argument
     /// that the attribute repeats, or null if only a state has it.
     pub(super) references: BTreeMap<&'static str, Option<&'static str>>,
@@ -235,15 +248,59 @@ impl ResourceType {
         ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
     }
 
+    /// Whether its resource only takes over an object, which the cloud deletes with another one.
+    pub(crate) fn is_only_adopted(&self) -> bool {
+        matches!(self.deletion, Deletion::Forgets)
+    }
+
+    /// Whether other resources can mention a new object by an id that follows from its arguments.
+    pub(crate) fn owns_predictable_id(&self) -> bool {
+        !self.carries_id
+            && self.foreign_id.is_none()
+            && (self.has_predictable_id()
+                || self.has_random_suffix()
+                || !self.name_forms.is_empty())
+    }
+
+    /// The hash of the id of a new object. A random suffix is left out, as users may do too.
+    pub(crate) fn fill_own_id(
+        &self,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> Option<IdHash> {
+        let id = match self.fill_lookup_id(arguments, placement) {
+            Some(id) => id.rsplit_once('-')?.0.to_owned(),
+            None => self.fill_id(arguments, placement)?,
+        };
+        hash_whole_id(&id)
+    }
+
+    /// The unique names of a new object, as far as they are certain.
+    pub(crate) fn fill_names(
+        &self,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> Vec<IdHash> {
+        let mut names = Vec::new();
+        for form in &self.name_forms {
+            if let Ok(name) = form.fill(&|input| read_input(input, arguments, placement)) {
+                find_ids(&name, &mut |id, _| names.push(id));
+            }
+        }
+        names
+    }
+
     /// Whether the arguments of its data source and the placement select exactly one id.
     pub(crate) fn is_read_by_name(&self) -> bool {
         let has_lookup = self
             .data_source
             .as_ref()
             .is_some_and(|data| !data.lookup.is_empty());
-        self.has_predictable_id()
-            || self.reads.is_some()
-            || has_lookup && self.id.iter().any(IdForm::has_random_suffix)
+        self.has_predictable_id() || self.reads.is_some() || has_lookup && self.has_random_suffix()
+    }
+
+    pub(super) fn has_random_suffix(&self) -> bool {
+        self.id.iter().any(IdForm::has_random_suffix)
     }
 
     /// The argument of its data source for an argument of the object.
@@ -304,6 +361,11 @@ impl ResourceType {
     /// Whether all regions have the same objects of this type.
     pub(crate) fn is_global(&self) -> bool {
         self.id_lacks.contains(&PlacementPart::Region)
+    }
+
+    /// Whether its id shows that each region has its own objects of this type, or may have.
+    pub(crate) fn may_be_regional(&self) -> bool {
+        !self.is_global() && (self.id.is_empty() || self.id.iter().any(IdForm::has_region))
     }
 
     pub(crate) fn has_short_id(&self) -> bool {
@@ -367,11 +429,17 @@ impl ResourceType {
                     .filter(|_| !text.is_empty() && text != SENSITIVE)
             }));
         } else if let Some(id) = self.recorded_id(row) {
-            self.id
-                .iter()
-                .for_each(|form| form.add_names(id, &mut names));
+            names = self.list_names_in(id);
         }
         names.retain(|name| !self.uncompared.contains(&name.argument));
+        names
+    }
+
+    pub(super) fn list_names_in<'a>(&'static self, id: &'a str) -> RecordedNames<'a> {
+        let mut names = RecordedNames::new();
+        for form in &self.id {
+            form.add_names(id, &mut names);
+        }
         names
     }
 

@@ -7,6 +7,7 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
+use super::mention::OwnName;
 use super::replacement::{ComparedArgument, RecordedArguments, ValueDigest};
 use super::search::Property;
 use super::{Address, IdHash, IdSource, Mention};
@@ -104,9 +105,11 @@ pub struct RowAttributes {
     pub(crate) survives_destroy: bool,
     /// Whether the state marks an attribute as sensitive that the id may contain.
     pub(crate) has_sensitive_name: bool,
-    /// The ids of other objects in its attributes. For a data source, those of the objects that it
-    /// found. Sorted, each once.
+    /// The ids and names of other objects in its attributes. The ids of a data source are those of the
+    /// objects that it found. Sorted, each once.
     pub mentions: Box<[Mention]>,
+    /// See [`StateRow::own_names`]. Sorted.
+    pub(crate) names: Box<[OwnName]>,
     /// The [own ids](StateRow::own_ids) that the attributes above do not show. Sorted.
     pub(crate) further_ids: Box<[IdHash]>,
     /// The hashes that searches compare, sorted. `None` for a type without searches, and if they are
@@ -154,6 +157,11 @@ impl RowAttributes {
         });
         attributes.terraform_identity = identity.map(NamedTexts::from_iter);
         attributes
+    }
+
+    /// The mentions that are no plain names.
+    pub(crate) fn mentioned_ids(&self) -> impl Iterator<Item = &Mention> + Clone {
+        self.mentions.iter().filter(|mention| mention.is_id())
     }
 
     /// The id that a row can have beside that of its identity, such as an ARN beside a declared id.

@@ -13,6 +13,9 @@ use super::tables::TABLES;
 /// The start of the name of a filter that asks for a tag.
 pub(crate) const TAG_FILTER: &str = "tag:";
 
+/// The tag by which most searches ask for one object.
+pub(crate) const NAME_TAG: &str = "Name";
+
 /// The keyword of a block with the `name` and the `values` of a filter.
 pub(crate) const FILTER_BLOCK: &str = "filter";
 
@@ -28,6 +31,13 @@ pub(crate) struct SearchType {
     /// Whether the data source returns all matches. Otherwise it fails without exactly one.
     #[serde(default)]
     pub is_list: bool,
+    /// Whether the data source also asks by arguments that no filter compares, such as a domain. The
+    /// loss of its object is then judged like that of any other data source.
+    #[serde(default)]
+    pub has_further_arguments: bool,
+    /// The arguments that select the objects with or without a nested block, each with that block.
+    #[serde(default)]
+    pub switches: BTreeMap<&'static str, &'static str>,
     /// The argument with the wanted tags, if it is not that of the resource.
     pub tags_argument: Option<&'static str>,
     /// The filters that compare an argument of the resource. A data source can have the same
@@ -89,6 +99,12 @@ impl TextHash {
     fn append(self, text: &str) -> Self {
         let mix = |hash: u32, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
         Self(text.bytes().fold(self.0, mix))
+    }
+}
+
+impl From<TextHash> for u32 {
+    fn from(hash: TextHash) -> Self {
+        hash.0
     }
 }
 
@@ -174,6 +190,11 @@ impl fmt::Display for Property {
         let kind = self.kind.as_str();
         write!(f, "{kind}:{:08x}={:08x}", self.name.0, self.value.0)
     }
+}
+
+/// A search finds a domain with or without its final dot.
+pub(crate) fn to_attribute_form(value: &str) -> &str {
+    value.strip_suffix('.').unwrap_or(value)
 }
 
 #[cfg(test)]

@@ -20,9 +20,14 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
         tables.add_provider(cloud, file);
     }
     ProviderFile::built_in().for_each(|file| tables.add_file(file));
-    let rows: BTreeMap<Box<str>, Box<ResourceType>> =
+    let mut rows: BTreeMap<Box<str>, Box<ResourceType>> =
         serde_json::from_str(include_str!("types_without_objects.json"))
             .expect("the table ships with the build");
+    for row in rows.values_mut() {
+        for path in &row.state_address {
+            row.keys.keep(Mode::Data, path, &[]);
+        }
+    }
     tables.types.extend(rows);
     tables
 });

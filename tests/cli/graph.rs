@@ -65,7 +65,7 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         .collect();
     assert_eq!(
         lines,
-        ["live/orders live/web 1 1", "live/web live/account 3 2"]
+        ["live/orders live/web 1 1", "live/web live/account 3 4"]
     );
     assert_eq!(
         document["duplicate_lines"][1]["stacks"],

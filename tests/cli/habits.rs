@@ -150,6 +150,7 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
     let stack = json!({
         "name": "a@prod", "directory": "a", "workspace": "default",
         "backend_files": ["a/prod.tfbackend"], "backend_config": {}, "var_files": [], "wave": 1,
+        "is_dependent": false,
     });
     assert_eq!(
         affected("a/main.tf"),

@@ -133,3 +133,121 @@ fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
     );
     assert!(is_refreshed());
 }
+
+/// A state with a password in each place where it is marked, or stands below the name of a secret.
+fn state_with_password(password: &str) -> String {
+    let mark = |name: &str| json!([[{"type": "get_attr", "value": name}]]);
+    let dynamic = |value: Value| json!({"value": value, "type": "dynamic"});
+    let environment = json!([{"environment": [{"name": "DB_PASSWORD", "value": password}]}]);
+    let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123abcd";
+    let instances = [
+        (
+            "aws_db_instance",
+            json!({"identifier": "shop", "password": password}),
+            json!([]),
+        ),
+        (
+            "aws_db_instance",
+            json!({"identifier": "shop", "db_name": password}),
+            mark("db_name"),
+        ),
+        (
+            "aws_lambda_function",
+            json!({"environment": [{"variables": {"API_TOKEN": password}}]}),
+            json!([]),
+        ),
+        (
+            "aws_lambda_function",
+            json!({"environment": [{"variables": {"TABLE": password}}]}),
+            mark("environment"),
+        ),
+        (
+            "aws_ecs_task_definition",
+            json!({"container_definitions": environment.to_string()}),
+            json!([]),
+        ),
+        (
+            "aws_ssm_parameter",
+            json!({"name": "/shop/db", "value": password}),
+            json!([]),
+        ),
+        (
+            "aws_vpc",
+            json!({"arn": vpc, "tags": {"Password": password}, "tags_all": {"Password": password}}),
+            json!([]),
+        ),
+        (
+            "kubernetes_secret",
+            json!({"data": {"login": password}}),
+            json!([]),
+        ),
+        (
+            "helm_release",
+            json!({"set": [{"name": "auth.password", "value": password}]}),
+            json!([]),
+        ),
+        (
+            "acme_account",
+            json!({"id": password, "secret": password}),
+            json!([]),
+        ),
+        (
+            "null_resource",
+            json!({"triggers": {"password": password}}),
+            json!([]),
+        ),
+        (
+            "terraform_data",
+            json!({"triggers_replace": dynamic(json!({"password": password}))}),
+            json!([]),
+        ),
+        (
+            "terraform_data",
+            json!({"input": dynamic(json!(password)), "output": dynamic(json!(password))}),
+            mark("input"),
+        ),
+        (
+            "terraform_data",
+            json!({"triggers_replace": dynamic(json!([password]))}),
+            json!([]),
+        ),
+    ];
+    let resources =
+        instances
+            .into_iter()
+            .enumerate()
+            .map(|(number, (resource_type, attributes, marks))| {
+                let provider = match resource_type.split_once('_').unwrap().0 {
+                    "terraform" => "terraform.io/builtin/terraform".to_owned(),
+                    name => format!("registry.terraform.io/hashicorp/{name}"),
+                };
+                json!({
+                    "mode": "managed", "type": resource_type, "name": format!("r{number}"),
+                    "provider": format!("provider[\"{provider}\"]"),
+                    "instances": [{"attributes": attributes, "sensitive_attributes": marks}],
+                })
+            });
+    json!({"version": 4, "serial": 1, "lineage": "l", "resources": Vec::from_iter(resources)})
+        .to_string()
+}
+
+/// If all passwords give one inventory, then no guess can be confirmed.
+#[test]
+fn an_inventory_does_not_depend_on_a_password() {
+    let store = |password| {
+        let workspace = Example::empty();
+        workspace.write("web/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+        workspace.write("saved", state_with_password(password));
+        let done = run(workspace.root(), &["import-state", "web", "saved"]);
+        assert_eq!(done.code, Some(0), "{done:?}");
+        let inventory: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
+        inventory["resources"].as_array().unwrap().clone()
+    };
+    let first = store("hunter-2");
+    assert_eq!(first.len(), 14);
+    for password in ["Summer2026", "letmein", "48213907", "pass_word.1"] {
+        for (expected, found) in first.iter().zip(store(password)) {
+            assert_eq!(*expected, found, "{password}");
+        }
+    }
+}

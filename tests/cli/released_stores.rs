@@ -150,7 +150,7 @@ fn a_baseline_accepts_each_kind_of_harm() {
 
 #[test]
 fn older_inventories_ask_for_a_refresh() {
-    for (release, missing) in [("e04a8bb", 11), ("344ec98", 9)] {
+    for (release, missing) in [("e04a8bb", 12), ("344ec98", 10)] {
         let workspace = stored_by(release);
         run(workspace.root(), &["import-state", "a", "a.state"]);
         // The inventories are newer than the configuration.

@@ -30,7 +30,7 @@ fn graph_and_explain_show_the_state_that_is_read() {
     for (arguments, expected) in [
         (
             &["graph", "--format", "svg"][..],
-            "live/web reads the state and 3 objects and uses 2 objects of live/account",
+            "live/web reads the state and 3 objects and uses 4 objects of live/account",
         ),
         (&["graph", "--format", "json"], r#""kind": "remote-state""#),
         (

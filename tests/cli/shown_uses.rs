@@ -72,7 +72,9 @@ fn explain_shows_both_sides_of_a_use() {
         assert!(text.contains(expected), "{text}");
     }
     let owner = &document(&workspace, "explain aws_subnet.x")["resources"][0];
-    let user = json!({ "stack": "web", "address": "aws_instance.x", "attributes": ["subnet_id"] });
+    let user = json!({
+        "stack": "web", "address": "aws_instance.x", "attributes": ["subnet_id"], "grade": "proven",
+    });
     assert_eq!(
         [&owner["used_by"], &owner["uses"]],
         [&json!([user]), &json!([])]

@@ -245,7 +245,36 @@ fn an_inventory_without_mentions_is_published_with_a_warning() {
     );
     let outcome = web.run(&index.url("publisher"), &["publish", "live/web"]);
     assert!(
-        outcome.code == 0 && outcome.stderr.contains("uses are not published"),
+        outcome.code == 0 && outcome.stderr.contains("not all its uses are published"),
         "{outcome:?}"
     );
+}
+
+#[test]
+fn a_name_is_protected_within_its_account_also_in_a_fresh_clone() {
+    let Some(index) = Index::new() else { return };
+    let alias =
+        json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/data", "name": "alias/data" });
+    let block = "resource \"aws_kms_alias\" \"a\" { name = \"alias/data\" }\n";
+    let keys = Repository::with_stack("keys", block, &[("aws_kms_alias.a", alias)]);
+    index.publish(&keys, &[]);
+    for (name, account) in [("web", "111122223333"), ("other", "444455556666")] {
+        let arn = format!("arn:aws:sqs:eu-west-1:{account}:jobs");
+        let rows = [(
+            "aws_sqs_queue.q",
+            json!({ "arn": arn, "kms_master_key_id": "alias/data" }),
+        )];
+        let block = "resource \"aws_sqs_queue\" \"q\" { kms_master_key_id = \"alias/data\" }\n";
+        index.publish(&Repository::with_stack(name, block, &rows), &[]);
+    }
+    for checkout in [&keys, &keys.fresh_clone()] {
+        assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
+        checkout.write_blocks("live/keys", EMPTY);
+        let found = titles(&index.check(checkout, &[]));
+        assert!(
+            found.len() == 1 && found[0].starts_with("warning breaks-reader"),
+            "{found:?}"
+        );
+        assert!(found[0].ends_with(&format!("that {WEB} uses")), "{found:?}");
+    }
 }

@@ -195,8 +195,10 @@ impl ReplayWorkspace {
         command.arg("--only=same-slot,exclusive-list,destroys-parent,breaks-reader");
         let report: Json = serde_json::from_str(&tools::run(command.args(arguments))).unwrap();
         assert_eq!(report["summary"]["stacks"], 2 * RECORDED.len());
+        // Unrelated scenarios have equal texts, which give information.
         elements(&report["findings"])
             .iter()
+            .filter(|finding| finding["severity"] != "information")
             .flat_map(reported_harm)
             .collect()
     }

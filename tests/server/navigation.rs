@@ -276,6 +276,7 @@ fn lenses_show_readers_duplicates_and_owners() {
         lenses(&mut client, &example, OWNER),
         [
             "0:0-0:36: read by live/web -> live/web/data.tf 7:0-7:32",
+            "0:0-0:36: used by live/web -> live/web/loadbalancer.tf 36:0-36:35",
             "6:0-6:41: read by live/web -> live/web/data.tf 1:0-1:37",
             "6:0-6:41: used by live/web -> live/web/loadbalancer.tf 23:0-23:34",
         ]
@@ -355,7 +356,7 @@ fn lenses_can_be_turned_off() {
     client.configure(json!({ "gantrycd": {} }));
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 3);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 4);
     client.finish();
 }
 
@@ -383,7 +384,7 @@ fn the_client_reloads_lenses_after_a_change_between_stacks() {
     );
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 3);
     client.finish();
 }
 

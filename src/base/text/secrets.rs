@@ -38,12 +38,16 @@ pub(crate) fn holds_secret(name: &str) -> bool {
         "description",
         "type",
         "policy",
+        "policies",
         "ttl",
         "length",
     ];
     matches!(&*last_word, "pass" | "pw")
         || name.ends_with("Pass")
-        || is_secret_name(name) && !descriptions.contains(&last_word.trim_end_matches('s'))
+        || is_secret_name(name)
+            && ![&*last_word, last_word.trim_end_matches('s')]
+                .iter()
+                .any(|it| descriptions.contains(it))
 }
 
 /// Whether a value only turns something on or off, so that it is no secret under any name.

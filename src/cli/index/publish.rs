@@ -97,10 +97,10 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
             Ok(prepared) => {
                 if stack
                     .local_state()
-                    .is_some_and(|it| it.file.lacks(InventoryFact::Mentions))
+                    .is_some_and(|it| it.file.lacks(InventoryFact::PlainNames))
                 {
                     print_message(format!(
-                        "warning: an older gantrycd-ls stored the state of {}, so its uses are not \
+                        "warning: an older gantrycd-ls stored the state of {}, so not all its uses are \
                          published. Run `gantrycd-ls refresh --changed`",
                         escape_control_characters(&stack.name)
                     ));

@@ -46,6 +46,9 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
             ConflictSubject::Duplicate(_)
             | ConflictSubject::State
             | ConflictSubject::UnfitOutputs
+            | ConflictSubject::SecondMatch
+            | ConflictSubject::PassedValue
+            | ConflictSubject::OutputValue(_)
             | ConflictSubject::ReplacedImport
             | ConflictSubject::MissingImport
             | ConflictSubject::Move { .. }

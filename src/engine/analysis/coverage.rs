@@ -136,7 +136,7 @@ impl CoverageSum {
         // The resources still count as compared, because only one kind of harm is hidden.
         let state = stack.state.as_ref().filter(|_| state_gap.is_none());
         let lacks = |fact| state.is_some_and(|it| it.file.lacks(fact));
-        if lacks(InventoryFact::Mentions) || lacks(InventoryFact::Names) {
+        if lacks(InventoryFact::Mentions) || lacks(InventoryFact::PlainNames) {
             self.gap(GapReason::UnknownUses, Some(stack.id));
         }
         if lacks(InventoryFact::Arguments)

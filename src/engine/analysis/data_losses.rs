@@ -38,6 +38,6 @@ pub(crate) fn find_data_losses(
     losses
 }
 
-fn has_content(known: &ResourceType) -> bool {
+pub(super) fn has_content(known: &ResourceType) -> bool {
     known.is_irreplaceable() || known.loses.is_some()
 }

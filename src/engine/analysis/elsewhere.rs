@@ -140,7 +140,8 @@ impl Snapshot {
         // A hidden mention is a resource of its own, so it is the first of these rows.
         let mut rows = stack.into_iter().flat_map(|it| &it.uses[row.row.index()..]);
         let is_ignored = rows.find_map(|OtherUse { row, .. }| match row.details.usage {
-            IndexUsage::MentionsId { id, is_ignored, .. } => {
+            IndexUsage::MentionsId { id, is_ignored, .. }
+            | IndexUsage::MentionsName { id, is_ignored, .. } => {
                 let has_attribute = row.attribute().is_none_or(|it| it == mention.attribute);
                 (id == mention.id && row.resource_address() == address && has_attribute)
                     .then_some(is_ignored)

@@ -13,8 +13,10 @@ mod indexes;
 mod labels;
 mod module_nodes;
 mod order;
+mod output_values;
 mod outputs;
 mod overview;
+mod passed_values;
 mod preview;
 mod revision;
 mod skipped_files;
@@ -43,7 +45,9 @@ pub(crate) use data_losses::find_data_losses;
 pub use diff::SnapshotDiff;
 pub(crate) use labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
 pub(crate) use order::find_order_conflicts;
+pub(crate) use output_values::{OutputLoss, find_output_losses};
 pub(crate) use outputs::{output_owners_digest, unstable_output_owners};
+pub(crate) use passed_values::{ValueEffect, ValueHarm, find_value_harms};
 pub(crate) use preview::{Preview, build_preview, is_widely_shared};
 pub(crate) use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
 pub(crate) use skipped_files::is_skipped;
@@ -55,6 +59,6 @@ pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_
 pub use update::{Analyzer, analyze};
 pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};
 pub(crate) use uses::{
-    find_configured_losses, find_holder, is_needed_by_others, known_configured_losses,
-    prepare_users, row_coverage,
+    configured_uses, find_configured_losses, find_holder, find_second_matches, is_needed_by_others,
+    known_configured_losses, prepare_users, row_coverage,
 };

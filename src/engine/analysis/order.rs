@@ -75,8 +75,10 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
 fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
     // Only a recorded use can end, so the other losses need no search.
     let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
-        let mut users = (lost.ids.iter()).flat_map(|id| snapshot.claims.mentions_of(*owner, *id));
-        users.next().is_some()
+        let mut users = lost
+            .ids_and_names()
+            .flat_map(|id| snapshot.claims.rows_mentioning(id));
+        users.any(|(user, _)| user.stack != owner.stack)
     });
     let mut conflicts =
         Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));

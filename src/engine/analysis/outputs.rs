@@ -243,7 +243,7 @@ fn find_output_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackI
 }
 
 /// The owner of a state, if its recorded outputs are known.
-fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
+pub(super) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
     find_output_owner(snapshot, state).filter(|&owner| {
         let outputs = &snapshot.claims.facts(owner).outputs;
         outputs.are_recorded || snapshot.stacks.lazy(owner).plan.is_some()
@@ -287,7 +287,7 @@ fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRow
     })
 }
 
-fn find_output_changes(snapshot: &Snapshot, owner: StackId) -> &OutputChanges {
+pub(super) fn find_output_changes(snapshot: &Snapshot, owner: StackId) -> &OutputChanges {
     let stack = snapshot.stacks.lazy(owner);
     let compute = || predict_output_changes(stack.force());
     stack

@@ -147,3 +147,14 @@ impl Snapshot {
         cache.save();
     }
 }
+
+impl LazyStack {
+    /// `None` if a result that depends on this stack must not be cached.
+    pub(super) fn cacheable_digest(&self) -> Option<Digest> {
+        if self.has_read_further_files() {
+            None
+        } else {
+            self.digest
+        }
+    }
+}

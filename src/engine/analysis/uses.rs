@@ -5,12 +5,14 @@ mod harm;
 mod id_users;
 mod needed_rows;
 mod searches;
+mod second_matches;
 
-pub(super) use configured_ids::{
-    argument_ids, configured_uses, find_unknown_uses, restore_argument_ids,
+pub(super) use configured_ids::{argument_ids, find_unknown_uses, restore_argument_ids};
+pub(crate) use configured_ids::{
+    configured_uses, find_configured_losses, known_configured_losses, prepare_users,
 };
-pub(crate) use configured_ids::{find_configured_losses, known_configured_losses, prepare_users};
 pub(super) use harm::find_harmed_users;
 pub(super) use id_users::IdUsers;
 pub(crate) use needed_rows::{find_holder, is_needed_by_others, row_coverage};
 pub(super) use searches::update_searched_stacks;
+pub(crate) use second_matches::find_second_matches;

@@ -7,8 +7,8 @@ use std::time::{Duration, SystemTime};
 use crate::base::text::join_briefly;
 use crate::engine::analysis::{Snapshot, unstable_output_owners};
 use crate::engine::claims::{
-    ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
-    Victims, WeakUse,
+    ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Uncertainty,
+    Victim, Victims, WeakUse,
 };
 use crate::identity::overlap::{OverlapRelation, OverlapRole};
 use crate::inputs::project::StackId;
@@ -306,6 +306,22 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
             format!(
                 "this change gives the argument in {stack} another source, which may end the use: check its plan"
             )
+        }
+        WeakUse::InList => format!("{stack} reads it as one entry of a list, and may not need it"),
+        WeakUse::Possible(Uncertainty::UnknownScope) => format!(
+            "the name may mean another object, because the account or server of {stack} or of the owner is unknown: set `scopes` in gantrycd.hcl to be sure"
+        ),
+        WeakUse::Possible(Uncertainty::OtherParent) => {
+            format!("the name may mean another object, because {stack} does not name its parent")
+        }
+        WeakUse::Possible(Uncertainty::SeveralObjects) => {
+            format!("several objects fit, so {stack} may mean another one")
+        }
+        WeakUse::Possible(Uncertainty::UnknownValues) => {
+            format!("{stack} builds the name in the same way, but from values that are unknown")
+        }
+        WeakUse::Possible(Uncertainty::OnlyText) => {
+            format!("nothing but the equal text shows that {stack} means this object")
         }
         WeakUse::NoDirectory => return None,
     })

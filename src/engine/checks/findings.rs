@@ -26,6 +26,7 @@ use super::finding_cache::{FindingCache, PackedFindings, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};
+use super::rules::stacks::breaks_reader;
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
@@ -93,7 +94,7 @@ impl Findings {
         findings.check_shared(snapshot, Vec::from_iter(keys), None);
         findings
             .checks
-            .retain(|check| check.code == UNFINISHED_MOVE);
+            .retain(|check| [UNFINISHED_MOVE, breaks_reader::CHECK.code].contains(&check.code));
         findings.check_workspace(snapshot);
         findings.store.commit(snapshot);
         findings

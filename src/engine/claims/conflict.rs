@@ -10,7 +10,10 @@ use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, Victims, WaitReason};
+use super::{
+    Grade, Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, Uncertainty, Victims,
+    WaitReason,
+};
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -40,6 +43,12 @@ pub(crate) enum ConflictSubject {
     /// The objects of the causes, which the victims have found by a search. [`Victim::part`] is the
     /// criterion that the first object no longer meets, or else `filter`.
     SearchedObjects,
+    /// An object of the cause that starts to meet the searches of the victims, beside their result.
+    SecondMatch,
+    /// An output with whose next value the victims destroy or replace their objects.
+    OutputValue(ArcStr),
+    /// The next value of the cause, with which the victims fail or destroy their objects.
+    PassedValue,
     /// An output that the victims read.
     Output(MissingOutput),
     /// The outputs of the cause, with which an expression of each victim fails before and after its apply.
@@ -70,6 +79,10 @@ pub(crate) struct Victim {
     pub(crate) part: Option<ArcStr>,
     /// Whether it starts to use the subject only with its own next apply.
     pub(crate) is_new: bool,
+    /// The evidence that it means the subject.
+    pub(crate) grade: Grade,
+    /// Whether it is a data source or a backend without a row, which fails without the subject.
+    pub(crate) is_read: bool,
     /// The reason why its harm is not proven.
     pub(crate) doubt: Option<HarmDoubt>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
@@ -102,6 +115,10 @@ pub(crate) enum WeakUse {
     NoDirectory,
     /// The argument is unknown, and the change under review gives it another source.
     Edited,
+    /// The object is one entry of a list, and nothing shows that the reader selects it.
+    InList,
+    /// The name may mean another object.
+    Possible(Uncertainty),
 }
 
 impl Victim {
@@ -115,6 +132,8 @@ impl Victim {
             party: party.into(),
             part: None,
             is_new,
+            grade: Grade::Proven,
+            is_read: false,
             doubt: None,
             location: None,
         }
@@ -156,6 +175,15 @@ impl Conflict {
             causes: owners.iter().map(|owner| (*owner).into()).collect(),
             ..Self::with_readers(subject, (*owners.first()?).into(), harm, searches)?
         })
+    }
+
+    /// A conflict between a stack or a row and the parties that its apply breaks.
+    pub(crate) fn breaking(
+        subject: ConflictSubject,
+        cause: impl Into<RowOrStack>,
+        victims: Vec<Victim>,
+    ) -> Option<Self> {
+        Self::with_readers(subject, cause.into(), Some(Harm::Breaks), victims)
     }
 
     /// Adds the users of an object to its readers.

@@ -35,6 +35,8 @@ pub(crate) struct ClaimIndex {
     pub(super) key_entries: ClaimTable,
     /// Like `entries`, for the ids that rows mention or lose.
     pub(super) id_entries: ClaimTable,
+    /// Like `entries`, for the names that rows own.
+    pub(super) name_entries: ClaimTable,
     /// Like `entries`, for the objects that blocks ask for without a row.
     pub(super) read_entries: ClaimTable,
     /// The stacks with a row that loses ids.
@@ -203,6 +205,7 @@ impl ClaimIndex {
         readers.extend(self.update_searches(changes));
         self.update_short_ids(changes);
         diff.dependencies_changed = self.update_dependencies(&readers);
+        self.update_names(changes);
         diff.dependencies_changed |= self.update_mentions(changes);
         // If all stacks change, listing all losses is faster than a search for each stack.
         if changes.len() == self.stacks.len() {

@@ -8,7 +8,7 @@ use crate::identity::{Address, Identity, Realm};
 use crate::inputs::project::{RowId, StackId, StateAddress};
 
 /// A row of a snapshot.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RowRef {
     pub stack: StackId,
 

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use arcstr::ArcStr;
-use rustc_hash::FxHashMap;
-
 use crate::engine::plan::uses::{LostIds, RowMention, StackIds};
 use crate::engine::plan::{Action, LookupName};
 use crate::identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
@@ -13,18 +10,7 @@ use crate::inputs::project::{RowId, StackId};
 use super::index::FactsChange;
 use super::readers::Succession;
 use super::table::{ClaimEntry, SortedEntries};
-use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Timing, Victim};
-
-/// A row mentions the id of an object of another stack.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct IdUse {
-    pub(crate) user: RowRef,
-    /// The top-level attribute of the user.
-    pub(crate) attribute: ArcStr,
-    pub(crate) owner: RowRef,
-    pub(crate) kind: MentionKind,
-    pub(crate) timing: Timing,
-}
+use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Victim};
 
 impl ClaimIndex {
     /// Updates the table of mentioned and lost ids. Returns whether any use may have changed.
@@ -47,61 +33,6 @@ impl ClaimIndex {
         !changes.is_empty()
     }
 
-    /// The mentions of a row's object in states and plans, sorted by user.
-    pub(crate) fn id_uses_of(&self, owner: RowRef) -> Vec<IdUse> {
-        let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
-        let mentions = ids.flat_map(|id| self.mentions_of(owner, id));
-        merge_uses(mentions.map(|(user, used)| IdUse::new(owner, user, used)))
-    }
-
-    /// The uses of other stacks' objects by one stack, sorted by user. It visits all owned ids.
-    pub(crate) fn used_objects(&self, stack: StackId) -> Vec<IdUse> {
-        let mut wanted: FxHashMap<IdHash, Vec<&RowMention>> = FxHashMap::default();
-        for used in &self.facts(stack).ids.mentions {
-            wanted.entry(used.mention.id).or_default().push(used);
-        }
-        let mut uses = Vec::new();
-        for facts in self.all_facts().take_while(|_| !wanted.is_empty()) {
-            for &(row, id) in &facts.ids.owned.ids {
-                let owner = facts.row(row);
-                for used in wanted.get(&id).into_iter().flatten() {
-                    let user = self.facts(stack).row(used.row);
-                    if self.can_use(user.into(), owner, id) {
-                        uses.push(IdUse::new(owner, user, used));
-                    }
-                }
-            }
-        }
-        merge_uses(uses.into_iter())
-    }
-
-    /// The part of [`Self::used_objects`] for one row.
-    pub(crate) fn objects_used_by(&self, user: RowRef) -> Vec<IdUse> {
-        if self
-            .facts(user.stack)
-            .ids
-            .mentions_of_row(user.row)
-            .is_empty()
-        {
-            return Vec::new();
-        }
-        let mut uses = self.used_objects(user.stack);
-        uses.retain(|used| used.user == user);
-        uses
-    }
-
-    /// All uses between stacks, sorted by user.
-    pub(crate) fn all_uses(&self) -> Vec<IdUse> {
-        let owned = self.all_facts().flat_map(|facts| {
-            let ids = facts.ids.owned.ids.iter();
-            ids.map(|&(row, id)| (facts.row(row), id))
-        });
-        merge_uses(owned.flat_map(|(owner, id)| {
-            let mentions = self.mentions_of(owner, id);
-            mentions.map(move |(user, used)| IdUse::new(owner, user, used))
-        }))
-    }
-
     /// The rows of other stacks that mention one id of an owner.
     pub(crate) fn mentions_of(
         &self,
@@ -117,15 +48,24 @@ impl ClaimIndex {
         row: RowId,
         id: IdHash,
     ) -> impl Iterator<Item = (RowRef, &'a RowMention)> {
+        let mentions = self.rows_mentioning(id);
+        mentions.filter(move |(user, _)| self.can_use_id((*user).into(), owner, row, id))
+    }
+
+    /// The rows of all stacks that have an id or a name.
+    pub(crate) fn rows_mentioning(
+        &self,
+        id: IdHash,
+    ) -> impl Iterator<Item = (RowRef, &RowMention)> {
         let entries = self.id_entries.with_hash(id.into()).iter();
-        let users = entries.filter(|entry| entry.is_reader);
-        let users = users.map(|entry| self.facts(entry.stack).row(entry.row));
-        let users = users.filter(move |user| self.can_use_id((*user).into(), owner, row, id));
-        users.flat_map(move |user| {
-            let mentions = self.facts(user.stack).ids.mentions_of_row(user.row).iter();
-            let mentions = mentions.filter(move |used| used.mention.id == id);
-            mentions.map(move |used| (user, used))
-        })
+        entries
+            .filter(|entry| entry.is_reader)
+            .flat_map(move |entry| {
+                let facts = self.facts(entry.stack);
+                let mentions = facts.ids.mentions_of_row(entry.row).iter();
+                let mentions = mentions.filter(move |used| used.mention.id == id);
+                mentions.map(|used| (facts.row(used.row), used))
+            })
     }
 
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
@@ -141,7 +81,7 @@ impl ClaimIndex {
         id: IdHash,
     ) -> bool {
         self.may_mean_object(user, owner, row, id)
-            && owner.may_be_in_realm_of(row, self.facts(user.stack))
+            && owner.may_be_in_realm_of(Some(row), self.facts(user.stack))
     }
 
     /// Like [`Self::can_use`], whatever the realms are.
@@ -155,6 +95,18 @@ impl ClaimIndex {
         let own_ids = &self.facts(user.stack).ids.owned;
         self.can_reach(user, owner, row)
             && !(id.is_regional() && own_ids.is_apart_from(&owner.ids.owned))
+    }
+
+    /// Whether the state of another stack has found or mentions one of its objects.
+    pub(crate) fn is_linked_by_state(&self, stack: StackId) -> bool {
+        let owned = &self.facts(stack).ids.owned;
+        let mut ids = (owned.ids.iter().map(|(_, id)| *id))
+            .chain(owned.names.iter().map(|(_, name)| name.id));
+        self.is_searched(stack)
+            || ids.any(|id| {
+                self.rows_mentioning(id)
+                    .any(|(user, _)| user.stack != stack)
+            })
     }
 
     /// All rows that lose ids.
@@ -192,8 +144,12 @@ impl ClaimIndex {
             return BTreeSet::new();
         }
         let facts = self.facts(stack);
-        let mentions = facts.ids.mentions.iter();
-        let mentioned = mentions.flat_map(|used| self.loss_keys_of_id(used.mention.id));
+        let mentions = facts.ids.mentions.iter().map(|used| used.mention.id);
+        // A name can mean its object in place of a removed one.
+        let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
+        let mentioned = mentions
+            .chain(names)
+            .flat_map(|id| self.loss_keys_of_id(id));
         let own = facts.ids.lost.iter();
         let own = own.map(|lost| self.loss_key(facts.row(lost.row)));
         own.chain(mentioned)
@@ -249,7 +205,9 @@ impl ClaimIndex {
             return false;
         };
         let held_by = &ResourceType::find(&key.resource_type).held_by;
-        used.action == Action::Keep && held_by.contains(&used.mention.attribute.as_str())
+        used.action == Action::Keep
+            && !used.is_read
+            && held_by.contains(&used.mention.attribute.as_str())
     }
 
     /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
@@ -333,41 +291,20 @@ impl ClaimIndex {
     }
 }
 
-impl IdUse {
-    fn new(owner: RowRef, user: RowRef, used: &RowMention) -> Self {
-        Self {
-            user,
-            attribute: used.mention.attribute.clone(),
-            owner,
-            kind: used.mention.kind,
-            timing: Timing::new(
-                used.action != Action::Create,
-                used.action != Action::Destroy,
-            ),
-        }
-    }
-}
-
-/// Sorts the uses, and keeps the strongest one for each attribute and object.
-fn merge_uses(uses: impl Iterator<Item = IdUse>) -> Vec<IdUse> {
-    let mut uses = Vec::from_iter(uses);
-    uses.sort_unstable();
-    uses.dedup_by(|a, b| (a.user, &a.attribute, a.owner) == (b.user, &b.attribute, b.owner));
-    uses
-}
-
 /// A lost id sorts before its mentions.
 fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let lost = facts.ids.lost.iter();
-    let lost =
-        lost.flat_map(move |lost| lost.ids.iter().map(move |id| entry(lost.row, *id, false)));
+    let lost = lost.flat_map(move |lost| {
+        lost.ids_and_names()
+            .map(move |id| entry(lost.row, id, false))
+    });
     let mentions = facts.ids.mentions.iter();
     lost.chain(mentions.map(move |used| entry(used.row, used.mention.id, true)))
 }
 
 impl StackFacts {
-    fn row(&self, row: RowId) -> RowRef {
+    pub(super) fn row(&self, row: RowId) -> RowRef {
         RowRef {
             stack: self.id,
             row,
@@ -376,8 +313,8 @@ impl StackFacts {
 
     /// An id in an attribute has no realm of its own, so it can be in each realm of its stack. The
     /// same holds for an object without an identity.
-    fn may_be_in_realm_of(&self, row: RowId, user: &Self) -> bool {
-        match self.objects.keys_of(row).first() {
+    pub(super) fn may_be_in_realm_of(&self, row: Option<RowId>, user: &Self) -> bool {
+        match row.and_then(|row| self.objects.keys_of(row).first()) {
             Some(key) => user.has_realm(self.objects.realm(key)),
             None => self.realms().any(|realm| user.has_realm(realm)),
         }

@@ -5,6 +5,7 @@
 //! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
 
 mod aliases;
+mod configured;
 mod conflict;
 mod dependencies;
 mod digests;
@@ -14,8 +15,10 @@ mod families;
 mod harm;
 mod index;
 mod keys;
+mod links;
 mod managed_ids;
 mod mentions;
+mod names;
 mod new_readers;
 mod object_uses;
 mod order;
@@ -34,6 +37,7 @@ mod unknown_scopes;
 mod users;
 mod victims;
 
+pub(crate) use configured::ConfiguredUses;
 pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
 pub(crate) use dependencies::StackDependency;
 pub(crate) use duplicates::Duplicate;
@@ -42,18 +46,20 @@ pub(crate) use harm::{Harm, Usage, harm};
 pub(crate) use index::ClaimIndex;
 pub use keys::{ObjectKey, RowRef};
 pub(crate) use keys::{RowOrStack, SharedKey};
-pub(crate) use mentions::IdUse;
+pub(crate) use links::{Link, LinkEnd};
+pub(crate) use names::{Grade, NameOwner, Uncertainty};
 pub(crate) use object_uses::IdentityMatches;
 pub(crate) use order::WaitReason;
 pub(crate) use outputs::MissingOutput;
 
 pub(crate) use published::{
-    IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedId, RecordedUse, ScopedId,
+    IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedAs, RecordedId, RecordedUse,
+    ScopedId,
 };
 
 pub(crate) use managed_ids::ManagedId;
 pub(crate) use readers::Reader;
 pub(crate) use timing::Timing;
 pub(crate) use unknown_scopes::{OtherScope, PossibleCollision};
-pub(crate) use users::{ConfiguredUses, OwnedObject, User};
+pub(crate) use users::{OwnedObject, User};
 pub(crate) use victims::Victims;

@@ -91,6 +91,12 @@ impl StackFacts {
         !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 
+    pub(crate) fn may_use_output(&self, state: &StateAddress, name: &str) -> bool {
+        let mut uses = self.output_uses.iter();
+        uses.any(|used| used.name == name && *used.state == *state)
+            || self.escaping_states().any(|it| it == state)
+    }
+
     /// Whether the stack refers to an output that the state does not have yet, or will never have.
     pub(crate) fn uses_unrecorded_output(&self, owner: &Self, state: &StateAddress) -> bool {
         let is_unrecorded = |used: &OutputUse| {

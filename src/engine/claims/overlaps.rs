@@ -431,7 +431,12 @@ impl<'a> KeyUser<'a> {
                 && !self.may_repeat(other)
                 && !other.may_repeat(self)
         };
+        // If both are new or both are recorded, their usual keys meet.
+        let is_repeated = self.used.is_further_key()
+            && other.used.is_further_key()
+            && self.used.is_new() == other.used.is_new();
         has_other_state
+            && !is_repeated
             && !self
                 .stack
                 .is_apart(self.used.row, other.stack, other.used.row)

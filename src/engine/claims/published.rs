@@ -20,7 +20,7 @@ use crate::inputs::published::{
 use super::facts::{ObjectUse, UseRole};
 use super::{ObjectKey, StackFacts};
 
-pub(crate) use ids::{IdRole, RecordedId, ScopedId};
+pub(crate) use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
 pub(crate) use other_stack::{OtherStack, OtherStacks, OtherUse};
 
 /// The thing behind a key of the index.
@@ -167,7 +167,9 @@ impl StackFacts {
 
     /// Another repository can have the same label for another scope.
     fn shared_overlap_uses(&self) -> impl Iterator<Item = &OverlapUse> {
-        self.overlap_uses.iter().filter(|used| !used.has_label())
+        self.overlap_uses
+            .iter()
+            .filter(|used| !used.has_label() && !used.is_further_key())
     }
 
     fn recorded_overlap(&self, used: &OverlapUse) -> RecordedUse {

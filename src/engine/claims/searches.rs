@@ -77,14 +77,14 @@ impl SearchResult {
 impl SearchFacts {
     pub(super) fn new(stack: &Stack) -> Self {
         let results = stack.records_enumerated().filter_map(|(id, record)| {
-            let (row, found) = (&stack.rows[id], &record.row.attributes.mentions);
+            let (row, found) = (&stack.rows[id], record.row.attributes.mentioned_ids());
             let is_search = row.address.mode == Mode::Data
-                && !found.is_empty()
+                && found.clone().next().is_some()
                 && SearchType::find(&row.address.resource_type).is_some();
             (is_search && !stack.is_ignored(row.resource_id)).then(|| SearchResult {
                 row: id,
                 address: row.address.clone(),
-                ids: found.iter().map(|mention| mention.id).collect(),
+                ids: found.map(|mention| mention.id).collect(),
                 is_gone: row.change.identity_after == IdentityAfter::Gone,
             })
         });
@@ -131,6 +131,26 @@ impl ClaimIndex {
     /// Whether a search of another stack may have found one of its objects.
     pub(crate) fn is_searched(&self, stack: StackId) -> bool {
         self.searched_stacks.all.contains(&stack)
+    }
+
+    /// The stacks with a recorded search for one object, each with the type of that object.
+    pub(crate) fn single_searches(&self) -> impl Iterator<Item = (StackId, &'static str)> {
+        self.all_facts().flat_map(|facts| {
+            let results = facts.searches.results.iter().filter(|it| !it.is_gone);
+            let types = results.filter_map(|it| SearchType::find(&it.address.resource_type));
+            types
+                .filter(|it| !it.is_list)
+                .map(|it| (facts.id, it.finds))
+        })
+    }
+
+    /// The rows of other stacks whose object a data source has found.
+    pub(crate) fn owners_found_by(&self, reader: RowRef) -> BTreeSet<RowRef> {
+        let mut results = self.facts(reader.stack).searches.results.iter();
+        let result = results.find(|result| result.row == reader.row);
+        result
+            .map(|it| self.found_owners(reader.stack, it))
+            .unwrap_or_default()
     }
 
     pub(crate) fn unexamined_searched_stacks(&self) -> Vec<StackId> {

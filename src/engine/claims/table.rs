@@ -84,6 +84,12 @@ impl ClaimTable {
         self.in_range(hash, hash)
     }
 
+    /// Whether a stack has an entry.
+    pub(super) fn has(&self, hash: u64, is_reader: bool, stack: StackId) -> bool {
+        let entries = self.with_hash(hash);
+        (entries.binary_search_by_key(&(is_reader, stack), |it| (it.is_reader, it.stack))).is_ok()
+    }
+
     /// The entries that may have this id, in any realm and of any type.
     pub(super) fn with_id(&self, id: &str) -> &[ClaimEntry] {
         let (hash, lower_half) = (object_hash(id, None, ""), u64::from(u32::MAX));

@@ -3,16 +3,17 @@
 //! [`ClaimIndex::users_of`] is the only list of the kinds of users. A caller that treats them
 //! differently must `match` them without a wildcard, so that a new kind is a compile error there.
 
-use rustc_hash::FxHashMap;
-
 use crate::engine::plan::uses::{IdArgument, RowMention};
 use crate::engine::plan::{OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::OverlapRole;
 use crate::identity::{IdHash, find_ids};
 use crate::inputs::project::{RowId, StackId};
 
+use super::names::{NameOwner, NameUse};
 use super::readers::Reader;
-use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, StackFacts};
+use super::{
+    ClaimIndex, ConfiguredUses, Grade, ObjectKey, RowOrStack, RowRef, StackFacts, Uncertainty,
+};
 
 /// A part of another stack that needs an object.
 pub(crate) enum User<'a> {
@@ -22,10 +23,10 @@ pub(crate) enum User<'a> {
     Reader(Reader<'a>),
     /// A data source that has found the object, and whose type can search by tags or filters.
     Search(RowRef),
-    /// A resource whose state or real plan has an id of the object.
-    Mention(RowRef, &'a RowMention),
-    /// A block that has such an id only in its configuration.
-    Argument(RowOrStack, &'a IdArgument),
+    /// A resource or a data source whose state or real plan has an id or a name of the object.
+    Mention(RowRef, &'a RowMention, Grade),
+    /// A block that has one only in its configuration.
+    Argument(RowOrStack, &'a IdArgument, Grade),
     /// A resource that the object contains.
     Content(RowRef, &'a OverlapUse),
 }
@@ -37,35 +38,35 @@ pub(crate) struct OwnedObject<'a> {
     pub(super) row: RowId,
     keys: Vec<ObjectKey>,
     ids: Vec<IdHash>,
+    names: Vec<NameOwner<'a>>,
 }
 
-/// The arguments of all stacks, by the id that they have. The facts lack them, because finding them
-/// is slow.
-#[derive(Default)]
-pub(crate) struct ConfiguredUses(FxHashMap<IdHash, Vec<(StackId, IdArgument)>>);
-
-impl ConfiguredUses {
-    pub(crate) fn add(&mut self, stack: StackId, argument: &IdArgument) {
-        let arguments = self.0.entry(argument.mention.id).or_default();
-        arguments.push((stack, argument.clone()));
-    }
-}
-
-impl OwnedObject<'_> {
+impl<'a> OwnedObject<'a> {
     /// Keeps only one identity. A replaced row has two objects.
     pub(crate) fn with_key(mut self, key: Option<ObjectKey>) -> Self {
         self.keys = Vec::from_iter(key);
         self
     }
 
-    /// Adds the ids in its identity. Without a state, its row has no others.
-    pub(crate) fn with_predicted_ids(mut self) -> Self {
+    /// Adds the ids and names that its block gives it. Without a state, its row has no others.
+    pub(crate) fn with_declared_names(mut self, configured: &'a ConfiguredUses) -> Self {
+        let declared = configured.names_of(self.owner.id).iter();
+        let own = declared.filter(|name| name.row == Some(self.row));
+        self.names
+            .extend(own.map(|name| NameOwner::declared(self.owner, name)));
         for key in &self.keys {
             find_ids(&key.id, &mut |id, _| self.ids.push(id));
         }
         self.ids.sort_unstable();
         self.ids.dedup();
         self
+    }
+}
+
+impl User<'_> {
+    /// Whether only an equal text suggests that it needs the object.
+    pub(crate) fn is_only_possible(&self) -> bool {
+        matches!(self, Self::Mention(.., grade) | Self::Argument(.., grade) if grade.is_possible())
     }
 }
 
@@ -77,6 +78,7 @@ impl ClaimIndex {
             row: owner.row,
             keys: self.object_keys(owner).collect(),
             ids: facts.ids.owned.ids_of_row(owner.row).collect(),
+            names: NameOwner::recorded(facts, owner.row).collect(),
         }
     }
 
@@ -100,16 +102,21 @@ impl ClaimIndex {
                     .map(User::Search),
             );
             let mentions = self.mentions_of_id(object.owner, object.row, id);
-            users.extend(mentions.map(|(row, used)| User::Mention(row, used)));
-            for (stack, argument) in configured.0.get(&id).into_iter().flatten() {
+            users.extend(
+                mentions.map(|(row, used)| User::Mention(row, used, grade_id_mention(used))),
+            );
+            for (stack, argument) in configured.arguments_with(id) {
                 let party = RowOrStack {
-                    stack: *stack,
+                    stack,
                     row: argument.row,
                 };
-                if self.has_stack(*stack) && self.can_use_id(party, object.owner, object.row, id) {
-                    users.push(User::Argument(party, argument));
+                if self.has_stack(stack) && self.can_use_id(party, object.owner, object.row, id) {
+                    users.push(User::Argument(party, argument, grade_id_argument(argument)));
                 }
             }
+        }
+        for name in &object.names {
+            users.extend(self.users_of_name(*name, configured));
         }
         let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
         for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
@@ -124,6 +131,39 @@ impl ClaimIndex {
         users
     }
 
+    /// The part of [`Self::users_of`] for one name.
+    pub(crate) fn users_of_name<'a>(
+        &'a self,
+        owner: NameOwner,
+        configured: &'a ConfiguredUses,
+    ) -> Vec<User<'a>> {
+        let find_grade = |used: NameUse| {
+            let mut meant = self
+                .find_named_objects(&used, configured, Some(owner))
+                .into_iter();
+            Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
+        };
+        let mut users = Vec::new();
+        for (row, used) in self.rows_mentioning(owner.name.id) {
+            let grade = find_grade(NameUse::in_row(row.stack, used));
+            users.extend(grade.map(|grade| User::Mention(row, used, grade)));
+        }
+        let arguments = configured.arguments_with(owner.name.id);
+        for (stack, argument) in arguments.filter(|(stack, _)| self.has_stack(*stack)) {
+            let used = NameUse::in_argument(stack, argument);
+            users.extend(find_grade(used).map(|grade| User::Argument(used.user, argument, grade)));
+        }
+        users
+    }
+
+    /// Whether two stacks have different states and a common realm.
+    pub(crate) fn may_share_objects(&self, owner: StackId, user: StackId) -> bool {
+        let (owner, user) = (self.facts(owner), self.facts(user));
+        owner.id != user.id
+            && !user.state.is_same(&owner.state)
+            && owner.may_be_in_realm_of(None, user)
+    }
+
     /// Whether a party has another state than an owner, and may use the same server.
     pub(super) fn can_reach(&self, user: RowOrStack, owner: &StackFacts, row: RowId) -> bool {
         let facts = self.facts(user.stack);
@@ -131,5 +171,22 @@ impl ClaimIndex {
             && owner.id != user.stack
             && !facts.state.is_same(&owner.state)
             && !user.row.is_some_and(|own| facts.is_apart(own, owner, row))
+    }
+}
+
+/// The evidence of an argument with the id of a recorded object.
+pub(super) fn grade_id_argument(argument: &IdArgument) -> Grade {
+    match argument.guess {
+        Some(_) => Grade::Possible(Uncertainty::UnknownValues),
+        None => Grade::Proven,
+    }
+}
+
+/// The evidence of a row with the id of a recorded object.
+pub(super) fn grade_id_mention(used: &RowMention) -> Grade {
+    if used.is_hint {
+        Grade::Possible(Uncertainty::OnlyText)
+    } else {
+        Grade::Proven
     }
 }

@@ -14,6 +14,7 @@ mod defaults;
 mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
+mod guesses;
 mod ignored_removals;
 mod inspection;
 mod instance_lists;
@@ -25,10 +26,13 @@ mod moved_blocks;
 mod nested_blocks;
 mod object_references;
 mod output_sources;
+mod own_names;
 mod patterns;
 mod placement;
+mod places;
 mod planned_object;
 mod read_files;
+mod recorded_locations;
 mod recorded_references;
 mod references;
 mod remote_outputs;
@@ -56,6 +60,7 @@ use rustc_hash::FxHashMap;
 
 use crate::base::text::Span;
 use crate::identity::ModulePath;
+use crate::identity::mention::Guess;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
@@ -74,6 +79,7 @@ pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
+pub(super) use guesses::{ANY_ACCOUNT, Guesses};
 pub(super) use ignored_removals::find_ignored_removal;
 pub(crate) use inspection::{InspectedExpression, InspectedValue};
 pub(super) use instance_lists::Instance;
@@ -125,8 +131,12 @@ pub(crate) struct Evaluation<'a> {
     recorded_references: Option<Rc<RecordedReferences<'a>>>,
     /// If set, the addresses of clusters and servers are [opaque](Value::opaque), and not unknown.
     followed_addresses: Option<AddressTime>,
+    /// Whether a stand-in takes the place of a result, although the stack has a state.
+    shows_questions: bool,
     /// Whether the outputs of other stacks are unknown.
     hides_outputs: bool,
+    /// If set, some unknown inputs get a stand-in.
+    guess: Option<Guess>,
     /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
     key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
@@ -196,7 +206,9 @@ impl<'a> Evaluation<'a> {
             needs_objects: Cell::new(false),
             recorded_references: None,
             followed_addresses: None,
+            shows_questions: false,
             hides_outputs: false,
+            guess: None,
             key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
@@ -378,7 +390,8 @@ impl<'a> Evaluation<'a> {
         let default = |default: Argument<'_>| self.evaluate(instance, &Repetition::Single, default);
         let value = variable.variable_value(input, default, self.budget());
         Some(if node.caller.is_none() && !value.is_known() {
-            value.with_marks(Marks::UNKNOWN_INPUT)
+            let guessed = self.guess_variable(name, variable);
+            guessed.unwrap_or(value.with_marks(Marks::UNKNOWN_INPUT))
         } else {
             value
         })

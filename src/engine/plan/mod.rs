@@ -28,15 +28,16 @@ pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof, GapReason, IgnoredTags,
     IndexedName, IndexedNameKind, LookupName, NewName, NewRead, OutputRead, OverlapUse,
-    PendingImport, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, ReadTarget,
-    ReplacementDoubt, ResolvedTagValue, ResourceConfig, ResourceEndpoint, RowServers, ScopeKey,
-    SearchIndex, SectionTags, ShownScope, StackOutputs, Successor, Successors, UniqueName,
-    UnknownReference, UnreadUse, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,
-    rule_input,
+    PendingImport, Place, PlaceMatch, PlaceScope, PlannedOutcome, PossibleRead, ProviderConfig,
+    ProviderLogin, ReadTarget, ReplacementDoubt, ResolvedTagValue, ResourceConfig,
+    ResourceEndpoint, RowServers, ScopeKey, SearchIndex, SectionTags, ShownScope, StackOutputs,
+    Successor, Successors, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
+    may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub(crate) use outputs::{
-    NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
-    find_output_reads_in_block, predict_output_changes, read_targets, with_address_outputs,
+    NextOutputs, OutputChanges, PassedValues, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
+    find_output_reads_in_block, find_value_failure, predict_output_changes, read_targets,
+    with_address_outputs,
 };
 pub(crate) use real_plan::is_needed_argument;
 pub(crate) use stacks::{

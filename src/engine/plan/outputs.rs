@@ -6,6 +6,7 @@ mod changes;
 mod expressions;
 mod failures;
 mod likeness;
+mod passed_values;
 mod read_targets;
 mod refusals;
 mod rehearsal;
@@ -16,6 +17,7 @@ mod tracer;
 pub(crate) use addresses::with_address_outputs;
 pub(crate) use blocks::find_output_reads_in_block;
 pub(crate) use changes::{OutputChanges, ShapeChange};
+pub(crate) use passed_values::{PassedValues, find_value_failure};
 pub(crate) use read_targets::read_targets;
 pub(crate) use rehearsal::{
     NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,

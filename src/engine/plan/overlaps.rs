@@ -34,6 +34,6 @@ impl Stack {
     /// Whether a slot lets other stacks find a second resource for the object of a row.
     pub(crate) fn has_slot(&self, row: RowId) -> bool {
         let mut uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
-        uses.any(|used| used.role() == OverlapRole::Slot)
+        uses.any(|used| used.role() == OverlapRole::Slot && !used.is_further_key())
     }
 }

@@ -111,6 +111,10 @@ impl ProviderBehavior for AwsBehavior {
         (part == PlacementPart::Region).then_some(REGION)
     }
 
+    fn has_regional_names(&self) -> bool {
+        true
+    }
+
     fn imports_with_region(&self) -> bool {
         true
     }

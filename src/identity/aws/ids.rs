@@ -35,6 +35,10 @@ fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
     if has_no_owner || arn.resource.is_empty() || !arn.partition.starts_with("aws") {
         return None;
     }
+    // The cloud rewrites the spaces in the id of an origin access identity.
+    if arn.account == "cloudfront" {
+        return Some(NormalId::new(text.replace(' ', "_")));
+    }
     let is_log_group = arn.resource.starts_with("log-group:");
     let text = text
         .strip_suffix(":*")

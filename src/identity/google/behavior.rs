@@ -57,6 +57,10 @@ impl ProviderBehavior for GoogleBehavior {
         project.filter(|it| is_project_id(it))
     }
 
+    fn find_own_region<'a>(&self, text: &'a str) -> Option<&'a str> {
+        text.split('/').find_map(read_region)
+    }
+
     fn scope_noun(&self) -> &'static str {
         "project"
     }
@@ -73,6 +77,17 @@ impl ProviderBehavior for GoogleBehavior {
         let mut settings = self.placement_settings().iter();
         settings.find_map(|&(other, name)| (other == part).then_some(name))
     }
+}
+
+/// `us-east1` for this region and for its zone `us-east1-b`.
+fn read_region(text: &str) -> Option<&str> {
+    const DIRECTIONS: [&str; 5] = ["central", "east", "north", "south", "west"];
+    let mut words = text.split('-');
+    let (area, part) = (words.next()?, words.next()?);
+    let is_region = DIRECTIONS.iter().any(|start| part.starts_with(start))
+        && part.ends_with(|last: char| last.is_ascii_digit())
+        && words.all(|zone| zone.len() == 1);
+    is_region.then(|| &text[..area.len() + 1 + part.len()])
 }
 
 /// Google refuses other names, such as the placeholders of a template.

@@ -6,34 +6,9 @@ use compact_str::format_compact;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
+use super::KeyMeaning;
 use crate::identity::provider::is_type_without_objects;
 use crate::identity::{CLOUDS, ProviderRules, ResourceType};
-
-/// A key that ends with one of these words only describes its resource.
-const DESCRIBING_WORDS: [&str; 8] = [
-    "comment",
-    "creator",
-    "description",
-    "labels",
-    "modifier",
-    "tag",
-    "tags",
-    "triggers",
-];
-
-/// A key with one of these words excludes its objects: `NotResource`, `ArnNotLike`, `anything-but`.
-const EXCLUDING_WORDS: [&str; 10] = [
-    "but",
-    "denied",
-    "deny",
-    "exception",
-    "exclude",
-    "excluded",
-    "excludes",
-    "exclusion",
-    "exclusions",
-    "not",
-];
 
 /// The content of a `computed.json`. A name is `ATTRIBUTE`, or `BLOCK.ATTRIBUTE` for any depth below
 /// a top-level block.
@@ -59,7 +34,7 @@ fn find_table(resource_type: &str) -> Option<&'static ComputedAttributes> {
 }
 
 /// Whether the schema of a type says that no configuration can set an attribute.
-fn is_computed(resource_type: &str, name: &str) -> bool {
+pub(super) fn is_computed(resource_type: &str, name: &str) -> bool {
     let has_type = |types: &Vec<&str>| types.contains(&resource_type);
     find_table(resource_type).is_some_and(|table| {
         table.except.get(name).is_some_and(|types| !has_type(types))
@@ -77,53 +52,28 @@ pub(crate) fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
 pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
     attribute != "id"
         && !is_computed(resource_type, attribute)
-        && !is_ignored_key(attribute)
-        && (ProviderRules::for_type(resource_type).has_identities()
-            || !is_type_without_objects(resource_type))
+        && !KeyMeaning::find(attribute).is_ignored
+        && has_objects(resource_type)
+}
+
+/// Whether an attribute only hints at a use: the trigger of a script or a timer, or the network that
+/// the provider derives from the subnets of a resource.
+pub(crate) fn is_hint(resource_type: &str, path: &str) -> bool {
+    match path {
+        "keepers" | "triggers" | "triggers_replace" => !has_objects(resource_type),
+        _ => path.rsplit('.').next() == Some("vpc_id") && is_computed(resource_type, path),
+    }
+}
+
+/// Whether a type belongs to a provider with real objects, unlike `random_id` or `terraform_data`.
+pub(crate) fn has_objects(resource_type: &str) -> bool {
+    ProviderRules::for_type(resource_type).has_identities()
+        || !is_type_without_objects(resource_type)
 }
 
 /// Whether an attribute at any depth below a top-level block can mention an object.
-pub(crate) fn can_mention_nested(resource_type: &str, block: &str, attribute: &str) -> bool {
+pub(super) fn can_mention_nested(resource_type: &str, block: &str, attribute: &str) -> bool {
     !is_computed(resource_type, &format_compact!("{block}.{attribute}"))
-}
-
-/// Whether the ids at any depth below a key are no mentions. The spelling of the key does not matter.
-pub(crate) fn is_ignored_key(key: &str) -> bool {
-    let is_in = |words: &[&str], word: &[u8]| {
-        // The length and the first letter exclude nearly all words.
-        let is_word = |it: &[u8]| {
-            it.len() == word.len()
-                && it[0] == word[0].to_ascii_lowercase()
-                && it.eq_ignore_ascii_case(word)
-        };
-        words.iter().any(|it| is_word(it.as_bytes()))
-    };
-    let key = key.strip_suffix("_all").unwrap_or(key);
-    let mut words = split_words(key).peekable();
-    while let Some(word) = words.next() {
-        let is_last = words.peek().is_none();
-        if is_in(&EXCLUDING_WORDS, word) || is_last && is_in(&DESCRIBING_WORDS, word) {
-            return true;
-        }
-    }
-    false
-}
-
-/// Splits `snake_case`, `kebab-case` and `CamelCase`.
-fn split_words(key: &str) -> impl Iterator<Item = &[u8]> {
-    let is_separator = |byte: &u8| matches!(byte, b'_' | b'-' | b':' | b'/');
-    let mut rest = key.as_bytes();
-    std::iter::from_fn(move || {
-        rest = &rest[rest.iter().position(|byte| !is_separator(byte))?..];
-        let is_end = |pair: &[u8]| {
-            is_separator(&pair[1]) || pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase()
-        };
-        let length = rest
-            .windows(2)
-            .position(is_end)
-            .map_or(rest.len(), |at| at + 1);
-        rest.split_off(..length)
-    })
 }
 
 /// Whether the provider fills an attribute from other resources. It stays stale after they are

@@ -1,15 +1,15 @@
-//! Finds the ids in a JSON value: an attribute of a state, or a text such as a policy.
+//! Finds the ids and the plain names in a JSON value: an attribute of a state, or a text such as a policy.
 
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::LazyLock;
+use std::ops::Range;
 
-use compact_str::CompactString;
-use memchr::memmem::Finder;
+use compact_str::{CompactString, ToCompactString as _, format_compact};
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
-use super::names::{KindByKey, Name, may_contain_name};
-use super::{IdHash, MentionKind, hash_mentioned_id, is_ignored_key};
+use super::names::{KindByKey, Name};
+use super::{IdHash, KeyMeaning, MentionKind, NameShape, PlainName, hash_mentioned_id};
+use crate::base::text::secrets::NAMED_VALUES;
 use crate::identity::ResourceType;
 
 /// Deeper values are skipped, because `serde_json` refuses to read deep ones.
@@ -18,18 +18,57 @@ const MAX_DEPTH: usize = 48;
 /// No id is shorter than `i-0123abcd`.
 const MIN_LENGTH: usize = 10;
 
-/// The digits of the shortest id.
-const MIN_DIGITS: usize = 8;
+/// A smaller number is no generated id.
+const MIN_NUMBER: u64 = 100_000;
 
-/// An id in a value.
+/// An id or a plain name in a value.
 pub(crate) struct FoundId {
     pub id: IdHash,
     kind: KindByKey,
-    /// The innermost key above it, outside of texts. Empty if it is in no object.
+    /// The innermost key above it. Empty if it is in no object. For an id, the keys inside of a text
+    /// do not count. For a name, a key such as `name` follows its parent: `config_map_ref_name`.
     pub key: CompactString,
+    /// The start of the innermost key in `key`.
+    last_key_start: u16,
+    /// Whether it is below the name of a secret.
+    pub(crate) is_secret: bool,
 }
 
 impl FoundId {
+    pub(crate) fn is_id(&self) -> bool {
+        self.name_shape().is_none()
+    }
+
+    pub(super) fn name_shape(&self) -> Option<NameShape> {
+        match self.kind {
+            KindByKey::Plain(shape) => Some(shape),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn as_name(&self) -> Option<PlainName> {
+        let (id, shape) = (self.id, self.name_shape()?);
+        Some(PlainName { id, shape })
+    }
+
+    pub(super) fn last_key(&self) -> &str {
+        self.key
+            .get(self.last_key_start.into()..)
+            .unwrap_or_default()
+    }
+
+    fn add_key(&mut self, key: &str) {
+        if self.key.is_empty() {
+            self.key = key.into();
+        } else if !self.is_id()
+            && self.last_key_start == 0
+            && KeyMeaning::find(&self.key).words.is_empty()
+        {
+            self.key = format_compact!("{key}_{}", self.key);
+            self.last_key_start = (key.len() + 1).try_into().unwrap_or(u16::MAX);
+        }
+    }
+
     /// The kind of its mention by a top-level attribute of a type. `None` if it is no id there.
     pub(crate) fn kind_in(&self, resource_type: &str, attribute: &str) -> Option<MentionKind> {
         let binds = ResourceType::find(resource_type).binds.as_ref();
@@ -50,28 +89,21 @@ impl FoundId {
     }
 }
 
-/// A fast test for JSON text. If it fails, the text has no id at any depth.
-pub(crate) fn may_contain_id(json: &[u8]) -> bool {
-    static ARN: LazyLock<Finder> = LazyLock::new(|| Finder::new("arn:"));
-    let has_digits = |dash: usize| {
-        let digits = json[dash + 1..].first_chunk::<MIN_DIGITS>();
-        digits.is_some_and(|it| it.iter().all(u8::is_ascii_hexdigit))
-    };
-    json.len() >= MIN_LENGTH
-        && (ARN.find(json).is_some()
-            || memchr::memchr2_iter(b'/', b'-', json).any(|at| json[at] == b'/' || has_digits(at))
-            || may_contain_name(json))
-}
-
-/// Reads any value, and keeps only its ids. The result says whether the value was null.
+/// Reads any value, and keeps only its ids and names. The result says whether the value was null.
 pub(crate) struct IdFinder<'a> {
     found: &'a mut Vec<FoundId>,
     depth: usize,
+    /// Gets the value, if that is a text.
+    text: Option<&'a mut CompactString>,
 }
 
 impl<'a> IdFinder<'a> {
     pub(crate) fn new(found: &'a mut Vec<FoundId>) -> Self {
-        Self { found, depth: 0 }
+        Self {
+            found,
+            depth: 0,
+            text: None,
+        }
     }
 
     pub(crate) fn search_text(text: &str) -> Vec<FoundId> {
@@ -84,68 +116,131 @@ impl<'a> IdFinder<'a> {
         IdFinder {
             found: self.found,
             depth: self.depth + 1,
+            text: None,
         }
     }
 
-    #[inline]
     fn add_text(&mut self, text: &str) {
-        if text.len() >= MIN_LENGTH {
-            self.add_long_text(text);
-        }
-    }
-
-    fn add_long_text(&mut self, text: &str) {
         if matches!(text.as_bytes().trim_ascii_start(), [b'{' | b'[', ..]) {
             return self.add_document(text);
         }
+        if text.len() >= MIN_LENGTH && self.add_ids(text) {
+            return;
+        }
+        if let Some(name) = PlainName::find(text) {
+            self.add(name.id, KindByKey::Plain(name.shape));
+        }
+    }
+
+    /// Returns whether the text is an id below each key.
+    fn add_ids(&mut self, text: &str) -> bool {
         let ids = hash_mentioned_id(text);
         for id in ids.into_iter().flatten() {
             self.add(id, KindByKey::Always(MentionKind::Use));
         }
-        if ids == [None; 2]
-            && let Some(name) = Name::find(text)
-        {
-            self.add(name.id, name.kind);
+        if ids != [None; 2] {
+            return true;
         }
+        let Some(name) = Name::find(text) else {
+            return false;
+        };
+        self.add(name.id, name.kind);
+        !matches!(name.kind, KindByKey::BindingOrNothing(_))
     }
 
     fn add(&mut self, id: IdHash, kind: KindByKey) {
-        let key = CompactString::default();
-        self.found.push(FoundId { id, kind, key });
+        self.found.push(FoundId {
+            id,
+            kind,
+            key: CompactString::default(),
+            last_key_start: 0,
+            is_secret: false,
+        });
     }
 
     fn add_document(&mut self, text: &str) {
-        if !may_contain_id(text.as_bytes()) {
-            return;
-        }
         let (start, mut json) = (self.found.len(), serde_json::Deserializer::from_str(text));
         let result = self.nested().deserialize(&mut json);
         if result.and_then(|_| json.end()).is_err() {
             self.found.truncate(start);
         }
         for found in self.found.split_off(start) {
-            if let Some(kind) = found.kind_below("") {
-                self.add(found.id, KindByKey::Always(kind));
+            match found.kind_below("") {
+                Some(kind) => self.add(found.id, KindByKey::Always(kind)),
+                None if found.is_id() => {}
+                None => self.found.push(found),
             }
         }
     }
 
-    /// Applies the key of a member to the ids of its value, which begin at `start`.
+    /// Applies the key of a member to the ids of its value, which begin at `start`. The caller does
+    /// not know the other members, so a `value` may be that of a secret.
     #[inline]
     pub(crate) fn finish_member(&mut self, key: &str, start: usize) {
+        self.apply_key(key, start);
+        if is_value_key(key) {
+            (self.found[start..].iter_mut()).for_each(|found| found.is_secret = true);
+        }
+    }
+
+    #[inline]
+    fn apply_key(&mut self, key: &str, start: usize) {
         if self.found.len() == start {
             return;
         }
-        if is_ignored_key(key) {
+        let meaning = KeyMeaning::find(key);
+        if meaning.is_ignored {
             self.found.truncate(start);
         }
-        for found in self.found[start..]
-            .iter_mut()
-            .filter(|it| it.key.is_empty())
-        {
-            found.key = key.into();
+        for found in &mut self.found[start..] {
+            found.is_secret |= meaning.is_secret;
+            found.add_key(key);
         }
     }
+
+    /// In `{ name = "TABLE", value = "orders" }`, the first text is the key of the second.
+    fn apply_label(&mut self, label: Label, values: Range<usize>) {
+        let is_secret = KeyMeaning::find(&label.text).is_secret;
+        for found in self.found[values].iter_mut().filter(|it| !it.is_id()) {
+            found.is_secret |= is_secret;
+            if is_value_key(&found.key) {
+                found.key.clone_from(&label.text);
+            }
+        }
+        if let Some(position) = label.position {
+            self.found.remove(position);
+        }
+    }
+
+    /// Reads the member that may be the label of a value.
+    fn read_label<'de, A: MapAccess<'de>>(&mut self, object: &mut A) -> Result<Label, A::Error> {
+        let (start, mut text) = (self.found.len(), CompactString::default());
+        object.next_value_seed(IdFinder {
+            text: Some(&mut text),
+            ..self.nested()
+        })?;
+        let is_name = self.found.last().is_some_and(|found| !found.is_id());
+        let position = (self.found.len() == start + 1 && is_name).then_some(start);
+        Ok(Label { text, position })
+    }
+
+    /// Drops the plain names from a position on.
+    fn drop_names(&mut self, start: usize) {
+        let mut position = 0..;
+        self.found
+            .retain(|found| position.next() < Some(start) || found.is_id());
+    }
+}
+
+/// The `name` of an object that may also have a `value`.
+struct Label {
+    text: CompactString,
+    /// Its own position among the results.
+    position: Option<usize>,
+}
+
+fn is_value_key(key: &str) -> bool {
+    NAMED_VALUES.iter().any(|(_, value_key)| key == *value_key)
 }
 
 impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
@@ -191,7 +286,10 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
         Ok(false)
     }
 
-    fn visit_u64<E>(self, _: u64) -> Result<bool, E> {
+    fn visit_u64<E>(mut self, number: u64) -> Result<bool, E> {
+        if number >= MIN_NUMBER {
+            self.add_text(&number.to_compact_string());
+        }
         Ok(false)
     }
 
@@ -205,6 +303,9 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
 
     fn visit_str<E>(mut self, text: &str) -> Result<bool, E> {
         self.add_text(text);
+        if let Some(copy) = self.text {
+            *copy = text.into();
+        }
         Ok(false)
     }
 
@@ -216,17 +317,27 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> Result<bool, A::Error> {
         let first = self.found.len();
         let (mut effect, mut resources) = (serde_json::Value::Null, first..first);
+        let (mut label, mut values) = (None, None);
         while let Some(MemberKey(key)) = object.next_key()? {
             if key == "Effect" {
                 effect = object.next_value()?;
                 continue;
             }
             let start = self.found.len();
-            object.next_value_seed(self.nested())?;
-            self.finish_member(&key, start);
-            if key == "Resource" {
+            if NAMED_VALUES.iter().any(|(name_key, _)| key == *name_key) {
+                label = Some(self.read_label(&mut object)?);
+            } else {
+                object.next_value_seed(self.nested())?;
+            }
+            self.apply_key(&key, start);
+            if is_value_key(&key) || key == "valueFrom" {
+                values = Some(start..self.found.len());
+            } else if key == "Resource" {
+                self.drop_names(start);
                 resources = start..self.found.len();
             } else if key == "Principal" {
+                // The other texts are the services of the cloud, and accounts.
+                self.drop_names(start);
                 // AWS stores the unique id of a role or a user in place of its ARN.
                 for found in self.found[start..].iter_mut().filter(|it| it.key == "AWS") {
                     found.kind = KindByKey::Always(MentionKind::Binding);
@@ -240,7 +351,11 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
                     found.kind = KindByKey::Always(MentionKind::Permission);
                 }
             }
-            _ => {}
+            _ => {
+                if let Some((label, values)) = label.zip(values) {
+                    self.apply_label(label, values);
+                }
+            }
         }
         Ok(false)
     }

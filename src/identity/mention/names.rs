@@ -3,15 +3,13 @@
 
 use std::sync::LazyLock;
 
+use regex::Regex;
 use serde::Deserialize;
 
-use super::{IdHash, MentionKind};
+use super::{IdHash, MentionKind, NameShape, PlainName};
 
 /// A longer text is a script or a document.
 const MAX_LENGTH: usize = 2048;
-
-/// The longest host in a configuration, with the expressions in it.
-const MAX_TEMPLATE_LENGTH: usize = 400;
 
 const GUID_LENGTH: usize = 36;
 
@@ -23,8 +21,6 @@ static FORMS: LazyLock<NameForms> = LazyLock::new(|| {
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 struct NameForms {
     hosts: Vec<HostForm>,
-    /// The last word of each host.
-    top_level_domains: Vec<&'static str>,
     /// The texts before a host or an address that select no other object.
     ignored_starts: Vec<&'static str>,
     short_forms: Vec<ShortForm>,
@@ -90,6 +86,8 @@ pub(super) enum KindByKey {
     BindingOrUse(&'static KeyEndings),
     /// A binding below these keys, and no mention below all others.
     BindingOrNothing(&'static KeyEndings),
+    /// No id, but a plain name. The type of its resource decides whether it is a mention.
+    Plain(NameShape),
 }
 
 impl KindByKey {
@@ -104,7 +102,7 @@ impl KindByKey {
                 Some(MentionKind::Binding)
             }
             Self::BindingOrUse(_) => Some(MentionKind::Use),
-            Self::BindingOrNothing(_) => None,
+            Self::BindingOrNothing(_) | Self::Plain(_) => None,
         }
     }
 }
@@ -127,28 +125,40 @@ impl Name {
     }
 }
 
-/// A fast test for a whole file or document. If it fails, the text has no name but GUIDs.
-pub(crate) fn may_contain_name(text: &[u8]) -> bool {
-    let ends_host = |dot: usize| {
-        let length = (text[dot + 1..].iter()).take_while(|it| it.is_ascii_lowercase());
-        let end = dot + 1 + length.count();
-        let mut domains = FORMS.top_level_domains.iter();
-        domains.any(|domain| *domain.as_bytes() == text[dot + 1..end])
-            && (FORMS.hosts.iter()).any(|form| form.host.may_end(&text[..end]))
-    };
-    let ends_scheme = |slash: usize| {
-        let mut forms = FORMS.short_forms.iter();
-        forms.any(|form| text[..=slash].ends_with(form.start.as_bytes()))
-    };
-    memchr::memchr2_iter(b'.', b'/', text).any(|at| match text[at] {
-        b'.' => ends_host(at),
-        _ => ends_scheme(at),
-    })
-}
-
 /// Whether a text before a name leaves it the same name.
 pub(crate) fn is_ignored_start(text: &str) -> bool {
     FORMS.ignored_starts.contains(&text)
+}
+
+/// Writes one account in place of each account and each wildcard for it in the ids of a text. `None` if
+/// the text has none.
+pub(crate) fn replace_accounts(text: &str, account: &str) -> Option<String> {
+    static ACCOUNTS: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(
+            r"(arn:[a-z-]+:[a-z0-9-]+:[a-z0-9-]*:)(?:[0-9]{12}|\*)(:)|(?-u:\b)[0-9]{12}(\.dkr\.)",
+        )
+        .expect("the pattern is valid")
+    });
+    if !text.contains("arn:") && !text.contains(".dkr.") {
+        return None;
+    }
+    Some(
+        ACCOUNTS
+            .replace_all(text, format!("${{1}}{account}${{2}}${{3}}"))
+            .into_owned(),
+    )
+}
+
+/// The names of the objects in the ids of a text: `logs` of `arn:aws:s3:::logs/2024` and of `s3://logs`.
+pub(crate) fn find_names_in_ids(text: &str) -> impl Iterator<Item = PlainName> {
+    static NAMES: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?:s3:::|s3://|gs://|arn:[a-z-]+:[a-z0-9-]+:[a-z0-9*-]*:[0-9*]+:(?:[A-Za-z-]+[:/])?)([A-Za-z0-9._-]+)")
+            .expect("the pattern is valid")
+    });
+    let names = NAMES
+        .captures_iter(text)
+        .filter_map(|found| PlainName::find(&found[1]));
+    names.filter(|name| name.shape >= NameShape::Compound)
 }
 
 fn is_guid(text: &str) -> bool {
@@ -218,16 +228,6 @@ impl From<&'static str> for HostPattern {
 }
 
 impl HostPattern {
-    /// Whether a text may end with such a host. Its variable parts can be templates.
-    fn may_end(&self, text: &[u8]) -> bool {
-        let near = &text[text.len().saturating_sub(MAX_TEMPLATE_LENGTH)..];
-        let has = |part: &&str| memchr::memmem::find(near, part.as_bytes()).is_some();
-        self.0
-            .last()
-            .is_some_and(|end| near.ends_with(end.as_bytes()))
-            && self.0.iter().all(has)
-    }
-
     fn matches(&self, host: &str) -> bool {
         let [first, middle @ .., last] = &self.0[..] else {
             return self.0 == [host];
@@ -326,21 +326,8 @@ mod tests {
         ] {
             for spelling in spellings {
                 assert_eq!(hash(spelling), Some(IdHash::new(name, false)), "{spelling}");
-                let line = format!("x = \"{spelling}\"");
-                assert!(may_contain_name(line.as_bytes()), "{spelling}");
             }
         }
-    }
-
-    #[test]
-    fn the_fast_test_accepts_each_host_and_no_reference() {
-        for form in &FORMS.hosts {
-            let host = form.host.0.join("${var.a}");
-            assert!(may_contain_name(host.as_bytes()), "{host}");
-        }
-        assert!(!may_contain_name(
-            b"[module.rds.app, \"rds.amazonaws.com\"]"
-        ));
     }
 
     #[test]

@@ -3,11 +3,13 @@
 use serde::Deserialize;
 use smallvec::SmallVec;
 
-use super::IdHash;
-use super::names::Name;
 use crate::identity::overlap::OverlapType;
 use crate::identity::stand_in::last_name;
 use crate::identity::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
+use crate::language::eval::{Type, Value};
+
+use super::IdHash;
+use super::names::Name;
 
 /// The attributes in which providers write the id of an object.
 pub(crate) const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
@@ -54,6 +56,7 @@ pub(crate) fn find_own_ids(address: &Address, attributes: &RowAttributes) -> Own
     if let Some(owner) = OwnerType::find(address) {
         ids.extend(owner.usual_ids().filter_map(|name| owner.hash(text(name)?)));
         ids.extend(text("arn").and_then(|arn| owner.hash_short_id(arn)));
+        ids.extend(text("arn").and_then(|arn| owner.hash_without_suffix(arn)));
     }
     ids.sort_unstable();
     ids.dedup();
@@ -70,9 +73,36 @@ pub(crate) fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     if address.mode == Mode::Data {
         return Box::default();
     }
-    let paths = ResourceType::find(&address.resource_type).names.iter();
+    let known = ResourceType::find(&address.resource_type);
+    let paths = known.names.iter();
     let names = paths.flat_map(|path| texts(path)).filter_map(Name::find);
     let mut ids = OwnIds::from_iter(names.map(|name| name.id));
+    // Older providers lack some hosts, and an emulator has other ones than the code of their users.
+    if ids.is_empty()
+        && let Some(id) = attributes.full_id().or(attributes.text("id"))
+    {
+        let argument = |name: &str| {
+            let mut arguments = known.used_arguments();
+            let recorded = arguments
+                .find(|it| *it == name)
+                .and_then(|it| texts(it).next());
+            let in_id = || {
+                Some(
+                    known
+                        .list_names_in(id)
+                        .iter()
+                        .find(|it| it.argument == name)?
+                        .text,
+                )
+            };
+            recorded
+                .or_else(in_id)
+                .map_or(Value::null(Type::Text), Value::text)
+        };
+        ids.extend(known.fill_names(&argument, &|part| {
+            Some(known.find_placement(id, part)?.into())
+        }));
+    }
     if let Some(owner) = OwnerType::find(address) {
         let further = owner.known.further_ids.keys().flat_map(|name| texts(name));
         ids.extend(further.filter_map(|id| owner.hash(id)));
@@ -142,6 +172,14 @@ impl OwnerType {
     /// No suffix is cut: an object in a bucket does not own the id of the bucket.
     fn hash(&self, text: &str) -> Option<IdHash> {
         (self.rules.normalize)(text)?.hash()
+    }
+
+    /// The cloud also finds a secret by its id without the random suffix.
+    fn hash_without_suffix(&self, id: &str) -> Option<IdHash> {
+        if !self.known.has_random_suffix() {
+            return None;
+        }
+        self.hash(id.rsplit_once('-')?.0)
     }
 
     /// Hashes the last segment of an id, if it is a short id of this type.

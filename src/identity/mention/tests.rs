@@ -97,7 +97,7 @@ fn spellings_of_one_object_have_one_hash() {
     let table = "
         arn:aws:s3:::logs arn:aws:s3:::logs/* arn:aws:s3:::logs/a/${aws:username}
         arn:aws:logs:r:1:log-group:/a/b arn:aws:logs:r:1:log-group:/a/b:* arn:aws:logs:r:1:log-group:/a/b:log-stream:*
-        arn:aws:dynamodb:r:1:table/t arn:aws:dynamodb:r:1:table/t/index/i arn:aws:dynamodb:r:1:table/t/stream/*
+        arn:aws:dynamodb:r:1:table/t arn:aws:dynamodb:r:1:table/t/index/* arn:aws:dynamodb:r:1:table/t/stream/*
         arn:aws:secretsmanager:r:1:secret:db-AbCdEf arn:aws:secretsmanager:r:1:secret:db-AbCdEf:password::
         arn:aws:lambda:r:1:function:f arn:aws:lambda:r:1:function:f:* arn:aws:apigateway:r:lambda:path/2015-03-31/functions/arn:aws:lambda:r:1:function:f/invocations
         arn:aws:execute-api:r:1:a1b2c3 arn:aws:execute-api:r:1:a1b2c3/*/GET/a
@@ -182,10 +182,13 @@ fn only_arguments_that_need_their_object_count() {
     });
     assert_eq!(
         mentioning("aws_lambda_function", attributes),
-        ["environment", "role", "vpc_config"]
+        ["environment", "role", "vpc_config", "vpc_config.vpc_id"]
     );
     let network = json!({"vpc_id": "vpc-0123abcd", "subnet_id": SUBNET});
-    assert_eq!(mentioning("aws_lb", network.clone()), ["subnet_id"]);
+    assert_eq!(
+        mentioning("aws_lb", network.clone()),
+        ["subnet_id", "vpc_id"]
+    );
     assert_eq!(mentioning("other_thing", network.clone()).len(), 2);
     assert_eq!(mentioning("terraform_data", network), [""; 0]);
     let zone = json!({"vpc": [{"vpc_id": "vpc-0123abcd", "description": ROLE}]});
@@ -211,7 +214,7 @@ fn a_value_that_rust_cannot_hold_hides_no_mention() {
 #[test]
 fn flat_attributes_have_mentions() {
     let flat = json!({
-        "vpc_config.0.subnet_ids.4711": SUBNET, "vpc_config.0.vpc_id": "vpc-0123abcd", "tags.a": ROLE,
+        "vpc_config.0.subnet_ids.4711": SUBNET, "tags.a": ROLE,
     });
     let row = read_instance(
         "managed",
@@ -222,6 +225,7 @@ fn flat_attributes_have_mentions() {
     assert_eq!(
         *row.attributes.mentions,
         [Mention {
+            pointer: None,
             id,
             attribute,
             kind

@@ -81,6 +81,10 @@ impl ValueDigest {
         matches!(self, Self::Document | Self::Plain(_) | Self::Path(_))
     }
 
+    pub(crate) fn has_hash(self) -> bool {
+        matches!(self, Self::Plain(_) | Self::Path(_))
+    }
+
     /// Whether two values are probably the same. A name can stand for the path that ends with it.
     pub(crate) fn matches(self, other: Self) -> bool {
         match (self, other) {

@@ -29,6 +29,8 @@ pub(crate) struct FoundValue {
     pub attribute: PathHash,
     pub path: PathHash,
     pub digest: ValueDigest,
+    /// Whether a key in its attribute, or its own text as a label, is the name of a secret.
+    pub is_secret: bool,
 }
 
 /// Each digest follows the position of its argument in [`ComparedArgument::list`]. They are sorted,
@@ -48,6 +50,12 @@ impl RecordedArguments {
                 if value.path == *path || is_dynamic {
                     digests.push((position, value.digest));
                 }
+            }
+            // A weak password can be guessed from 16 bits of its hash.
+            let is_secret = |value: &FoundValue| value.is_secret && value.digest.has_hash();
+            if is_dynamic && values.iter().any(is_secret) {
+                digests.truncate(count);
+                digests.push((position, ValueDigest::Unknown));
             }
             if digests.len() == count {
                 let is_empty_block =
@@ -89,6 +97,18 @@ impl RecordedArguments {
             let path = arguments[usize::from(*position)].path.split('.');
             if is_sensitive(&SmallVec::<[_; 3]>::from_iter(path)) {
                 *digest = ValueDigest::Unknown;
+            }
+        }
+        digests.dedup();
+        self.0 = digests.into();
+    }
+
+    /// Drops all digests of each argument that has a secret one.
+    pub(crate) fn hide_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
+        let mut digests = std::mem::take(&mut self.0).into_vec();
+        for of_argument in digests.chunk_by_mut(|a, b| a.0 == b.0) {
+            if of_argument.iter().any(|(_, digest)| is_secret(*digest)) {
+                of_argument.fill((of_argument[0].0, ValueDigest::Unknown));
             }
         }
         digests.dedup();

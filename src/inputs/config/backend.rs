@@ -85,24 +85,31 @@ impl BackendConfig {
         self.arguments.insert(name.into(), value.map(Json::from));
     }
 
-    /// The URL of the bucket that an argument names. A plain name would be no id.
-    pub(crate) fn storage_url(&self, argument: &str) -> Option<String> {
-        let scheme = match (&*self.kind, argument) {
-            ("s3", "bucket") => "s3",
-            ("gcs", "bucket") => "gs",
-            _ => return None,
-        };
-        // Other servers speak the protocol of S3, and have buckets of their own.
-        if ["endpoint", "endpoints"]
-            .iter()
-            .any(|it| self.arguments.contains_key(*it))
-        {
-            return None;
+    /// The provider of the cloud that has its bucket. `None` for other kinds of backends.
+    pub(crate) fn storing_cloud(&self) -> Option<&'static str> {
+        match &*self.kind {
+            // Other servers speak the protocol of S3, and have buckets of their own.
+            "s3" if self.has_any(&["endpoint", "endpoints"]) => None,
+            "s3" => Some("aws"),
+            "gcs" => Some("google"),
+            "azurerm" => Some("azurerm"),
+            _ => None,
         }
-        Some(format!(
-            "{scheme}://{}",
-            self.arguments.get(argument)?.as_ref()?.as_str()?
-        ))
+    }
+
+    /// Whether it may use another account than the providers of its stack.
+    pub(crate) fn has_own_login(&self) -> bool {
+        self.has_any(&[
+            "profile",
+            "role_arn",
+            "assume_role",
+            "access_key",
+            "subscription_id",
+        ])
+    }
+
+    fn has_any(&self, names: &[&str]) -> bool {
+        names.iter().any(|name| self.arguments.contains_key(*name))
     }
 
     pub(crate) fn has_unknown_arguments(&self) -> bool {

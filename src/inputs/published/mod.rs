@@ -10,7 +10,7 @@ pub(crate) use links::is_web_link;
 pub use row::PublishedObject;
 pub(crate) use row::{IndexRow, IndexStack, sanitize};
 pub use usage::RowDetails;
-pub(crate) use usage::{IndexUsage, PublishedLifecycle, PublishedOverlap, ReadBy};
+pub(crate) use usage::{IndexUsage, NameHash, PublishedLifecycle, PublishedOverlap, ReadBy};
 
 /// The type under which the state of a stack is published. Its rows are never duplicates.
 pub(crate) const STATE_TYPE: &str = "terraform_remote_state";

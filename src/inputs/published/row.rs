@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::base::text::is_control_character;
+use crate::identity::mention::OwnName;
+use crate::identity::{Mention, MentionKind};
 
 use super::{IndexKey, IndexUsage, RowDetails, links};
 
@@ -37,6 +39,9 @@ pub struct PublishedObject {
     pub realm: Option<Box<str>>,
     pub resource_type: Box<str>,
 }
+
+/// Stands for the attribute of a user in a hidden repository.
+const HIDDEN_ATTRIBUTE: &str = "(hidden)";
 
 impl PublishedObject {
     /// Whether [`IndexKey::to_hidden_id`] has made its id.
@@ -127,8 +132,52 @@ impl IndexRow {
         Some(sanitize(self.split_mention()?.1).into())
     }
 
+    /// The id or the name in an attribute.
+    pub(crate) fn mention(&self) -> Option<Mention> {
+        let (id, kind, pointer) = match self.details.usage {
+            IndexUsage::MentionsId {
+                id,
+                is_permission,
+                is_binding,
+                ..
+            } => (id, MentionKind::new(is_permission, is_binding), None),
+            IndexUsage::MentionsName { id, pointer, .. } => (id, MentionKind::Use, Some(pointer)),
+            _ => return None,
+        };
+        Some(Mention {
+            id,
+            attribute: self.attribute().unwrap_or(HIDDEN_ATTRIBUTE.into()),
+            kind,
+            pointer,
+        })
+    }
+
+    pub(crate) fn own_name(&self) -> Option<OwnName> {
+        let IndexUsage::OwnsName {
+            id, form, parent, ..
+        } = self.details.usage
+        else {
+            return None;
+        };
+        Some(OwnName {
+            id,
+            path: self
+                .attribute()
+                .unwrap_or_default()
+                .replace('/', ".")
+                .into(),
+            form,
+            parent: parent.map(|parent| parent.0),
+        })
+    }
+
     fn split_mention(&self) -> Option<(&str, &str)> {
-        let is_mention = matches!(self.details.usage, IndexUsage::MentionsId { .. });
+        let is_mention = matches!(
+            self.details.usage,
+            IndexUsage::MentionsId { .. }
+                | IndexUsage::MentionsName { .. }
+                | IndexUsage::OwnsName { .. }
+        );
         self.address
             .as_ref()
             .filter(|_| is_mention)?

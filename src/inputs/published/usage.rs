@@ -7,6 +7,7 @@ use std::ops::Not;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::IdHash;
+use crate::identity::mention::{NameForm, Pointer, WordHash};
 use crate::identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
 
 use super::IndexKey;
@@ -60,9 +61,48 @@ pub(crate) enum IndexUsage {
         #[serde(default, skip_serializing_if = "Not::not")]
         is_ignored: bool,
     },
+    /// Other resources can mention the object by this name. Its path ends the address of the row,
+    /// with a slash for each dot.
+    OwnsName {
+        #[serde(with = "hexadecimal")]
+        id: IdHash,
+        form: NameForm,
+        region: WordHash,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        parent: Option<NameHash>,
+    },
+    /// Like [`Self::MentionsId`], for a name.
+    MentionsName {
+        #[serde(with = "hexadecimal")]
+        id: IdHash,
+        #[serde(with = "pointer_text")]
+        pointer: Pointer,
+        region: WordHash,
+        #[serde(default, skip_serializing_if = "Not::not")]
+        is_ignored: bool,
+    },
     /// A backend file in Git defines the stack, so deleting that file removes the stack. The row
     /// has the key of the stack.
     HasBackendFile,
+}
+
+/// The hash of a name as text, because many readers of JSON would round a number.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct NameHash(#[serde(with = "hexadecimal")] pub IdHash);
+
+mod pointer_text {
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    use super::Pointer;
+
+    pub fn serialize<S: Serializer>(pointer: &Pointer, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(pointer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pointer, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        Pointer::parse(&text).ok_or_else(|| de::Error::custom("malformed pointer"))
+    }
 }
 
 impl IndexUsage {

@@ -1,5 +1,5 @@
 //! Reads the few attributes that identities, keys and imports need. States contain secrets, so no other
-//! attribute and no other tag is kept. Only hashes remain: of the ids in them, of the properties that
+//! attribute and no other tag is kept. Only hashes remain: of the ids and names in them, of the properties that
 //! searches compare, and of the arguments that can replace an object.
 
 use std::borrow::Cow;
@@ -13,7 +13,7 @@ use serde_json::{Number, Value as Json};
 use smallvec::SmallVec;
 
 use crate::base::text::split_at_byte;
-use crate::identity::mention::{IdFinder, find_further_ids};
+use crate::identity::mention::{IdFinder, KeyMeaning, PlainName, find_further_ids, has_objects};
 use crate::identity::overlap::OverlapType;
 use crate::identity::replacement::{ComparedArgument, FoundValue, RecordedArguments};
 use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
@@ -27,6 +27,8 @@ use super::key_attributes::KeyAttribute;
 use super::known_names::{KnownNames, NAME, NameKind};
 use super::mentions::CandidateMentions;
 use super::properties::PropertySources;
+use super::secret_copies::SecretCopies;
+use super::sensitive::{MarkedAttributes, hide_names};
 use super::value_tap::TappedMap;
 
 /// Most resources have fewer texts, numbers and switches.
@@ -122,6 +124,29 @@ impl StateAttributes {
                 addresses.filter_map(EndpointObject::hash_address).collect();
         }
         attributes
+    }
+
+    /// Drops the hashes of the names that the state marks as sensitive, also of their copies.
+    pub(super) fn hide_names(
+        &self,
+        address: &Address,
+        marked: &MarkedAttributes,
+        attributes: &mut RowAttributes,
+        copies: &mut SecretCopies,
+    ) {
+        if marked.is_empty() {
+            return;
+        }
+        let is_marked = |attribute: &str| marked.contains(attribute);
+        let texts = self.candidates.texts.iter().filter(|it| is_marked(it.0));
+        let texts = texts.filter_map(|(_, text)| Some(PlainName::find(text.value()?)?.id));
+        let names = Vec::from_iter(self.candidates.mentions.names_in(is_marked).chain(texts));
+        hide_names(attributes, marked, &names);
+        if !has_objects(&address.resource_type) {
+            let values = self.values.iter().flatten();
+            let values = values.filter(|value| marked.has_hash(value.attribute));
+            copies.add(names, values.map(|value| value.digest));
+        }
     }
 }
 
@@ -225,7 +250,23 @@ impl CandidateAttributes {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
         let texts = self.texts.iter();
         let texts = texts.filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
-        attributes.mentions = self.mentions.select(address, texts, attributes, interner);
+        let texts = SmallVec::<[_; 8]>::from_iter(texts);
+        self.mentions.select(address, &texts, attributes, interner);
+        let parts = &ResourceType::find(&address.resource_type).parts;
+        if address.mode == Mode::Managed
+            && !parts.is_empty()
+            && let Some(id) = attributes.full_id()
+        {
+            let mut names = attributes.names.to_vec();
+            for part in parts {
+                names.extend(
+                    self.key_texts(part.attribute())
+                        .filter_map(|text| part.read(id, text)),
+                );
+            }
+            names.sort_unstable();
+            attributes.names = names.into();
+        }
     }
 
     /// Keeps only the values that the rules read for the resource at `address`.
@@ -304,7 +345,9 @@ impl TagMap {
             let property = value.value().map(|it| Property::wanted(name, &it.0));
             self.properties.extend(property);
             self.declarations.push((key, value));
-        } else if let Field::Value(HashedTag(property)) = object.next_value()? {
+        } else if let Field::Value(HashedTag(property)) = object.next_value()?
+            && !KeyMeaning::find(key).is_secret
+        {
             self.properties.push(Property { name, ..property });
         }
         Ok(())

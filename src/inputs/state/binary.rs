@@ -12,15 +12,17 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use super::interner::Interner;
-use super::{
-    InventoryFact, OutputShapes, RecordedRow, RowVerdict, State, StateFormat, StoredAddress,
-};
+use crate::identity::mention::{NameForm, OwnName, Pointer};
 use crate::identity::replacement::RecordedArguments;
 use crate::identity::search::Property;
 use crate::identity::{
     Address, IdHash, InstanceKey, Mention, MentionKind, MissingValues, Mode, ModulePath,
     RowAttributes, RowTags, StateRow,
+};
+
+use super::interner::Interner;
+use super::{
+    InventoryFact, OutputShapes, RecordedRow, RowVerdict, State, StateFormat, StoredAddress,
 };
 
 /// A row can be decoded only together with the others of its chunk.
@@ -85,7 +87,9 @@ struct BinaryRow<'a> {
     survives_destroy: bool,
     has_sensitive_name: bool,
     #[serde(borrow)]
-    mentions: SmallVec<[(IdHash, &'a str, MentionKind); 4]>,
+    mentions: SmallVec<[BinaryMention<'a>; 4]>,
+    #[serde(borrow)]
+    names: SmallVec<[BinaryName<'a>; 2]>,
     further_ids: Box<[IdHash]>,
     properties: Option<Arc<[Property]>>,
     arguments: Option<RecordedArguments>,
@@ -93,6 +97,8 @@ struct BinaryRow<'a> {
     is_ignored_by_comment: bool,
 }
 
+type BinaryMention<'a> = (IdHash, &'a str, MentionKind, Option<Pointer>);
+type BinaryName<'a> = (IdHash, &'a str, NameForm, Option<IdHash>);
 type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
 
 /// Identity and realm.
@@ -183,7 +189,10 @@ fn encode_row<'a>(
         survives_destroy: attributes.survives_destroy,
         has_sensitive_name: attributes.has_sensitive_name,
         mentions: (attributes.mentions.iter())
-            .map(|it| (it.id, &*it.attribute, it.kind))
+            .map(|it| (it.id, &*it.attribute, it.kind, it.pointer))
+            .collect(),
+        names: (attributes.names.iter())
+            .map(|it| (it.id, &*it.path, it.form, it.parent))
             .collect(),
         further_ids: attributes.further_ids.clone(),
         properties: attributes.properties.clone(),
@@ -299,13 +308,25 @@ fn decode_row(
     interner: &mut Interner,
 ) -> Option<RecordedRow> {
     let [tags, tags_all] = [row.tags, row.tags_all].map(|tags| Some(interner.intern_tags(tags?)));
-    let mentions = row.mentions.iter().map(|&(id, attribute, kind)| Mention {
+    let mentions = row
+        .mentions
+        .iter()
+        .map(|&(id, attribute, kind, pointer)| Mention {
+            id,
+            attribute: interner.intern_text(attribute),
+            kind,
+            pointer,
+        });
+    let mentions = mentions.collect();
+    let names = row.names.iter().map(|&(id, path, form, parent)| OwnName {
         id,
-        attribute: interner.intern_text(attribute),
-        kind,
+        path: interner.intern_text(path),
+        form,
+        parent,
     });
     let attributes = RowAttributes {
-        mentions: mentions.collect(),
+        mentions,
+        names: names.collect(),
         arn: row.arn.map(ArcStr::from),
         others: interner.intern_texts(&row.others),
         import_values: interner.intern_texts(&row.import_values),

@@ -7,6 +7,7 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::secret_copies::SecretCopies;
 use crate::identity::{ModulePath, NamedTexts, RowTags};
 
 /// The values of one state so far.
@@ -17,6 +18,7 @@ pub(super) struct Interner {
     /// Nearly all maps have no gantrycd tag.
     no_tags: Arc<RowTags>,
     modules: FxHashMap<CompactString, ModulePath>,
+    pub(super) secrets: SecretCopies,
 }
 
 impl Interner {

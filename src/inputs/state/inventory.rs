@@ -12,6 +12,14 @@ use compact_str::CompactString;
 use serde::Deserialize as _;
 use serde::de::IgnoredAny;
 
+use crate::identity::mention::{NameForm, OwnName, Pointer};
+use crate::identity::replacement::ReplacementTable;
+use crate::identity::search::Property;
+use crate::identity::{
+    Address, IdHash, IdOrigin, Identity, Mention, MentionKind, Mode, NoIdentity, Realm, StateRow,
+    TagScheme,
+};
+
 use super::argument_paths::ArgumentPaths;
 use super::attributes::{CandidateAttributes, ScalarMap, TerraformIdentity};
 use super::interner::Interner;
@@ -22,12 +30,6 @@ use super::outputs::{ListedOutputs, OutputShapes};
 use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
-use crate::identity::replacement::ReplacementTable;
-use crate::identity::search::Property;
-use crate::identity::{
-    Address, IdHash, IdOrigin, Identity, Mention, MentionKind, Mode, NoIdentity, Realm, StateRow,
-    TagScheme,
-};
 
 /// The version of the format. A new [`InventoryFact`] does not change it.
 pub(super) const VERSION: u64 = 1;
@@ -116,6 +118,8 @@ json_object! {
         survives_destroy: Field<bool> = "survives_destroy",
         has_sensitive_name: Field<bool> = "sensitive_name",
         mentions: Field<Vec<Field<InventoryMention>>> = "mentions",
+        mentioned_names: Field<Vec<Field<InventoryMention>>> = "mentioned_names",
+        own_names: Field<Vec<Field<InventoryName>>> = "own_names",
         further_ids: Field<Vec<Field<IdHash>>> = "further_ids",
         properties: Field<Vec<Field<Property>>> = "properties",
         arguments: Field<CompactString> = "arguments",
@@ -128,12 +132,37 @@ json_object! {
         attribute: Field<CompactString> = "attribute",
         is_permission: Field<bool> = "permission",
         is_binding: Field<bool> = "binding",
+        pointer: Field<CompactString> = "points_to",
+    }
+}
+
+json_object! {
+    struct InventoryName {
+        id: Field<IdHash> = "hash",
+        path: Field<CompactString> = "attribute",
+        form: Field<CompactString> = "form",
+        parent: Field<IdHash> = "parent",
+    }
+}
+
+impl InventoryName {
+    fn into_name(self, interner: &mut Interner) -> Option<OwnName> {
+        Some(OwnName {
+            id: self.id.get()?,
+            path: interner.intern_text(&self.path.get()?),
+            form: NameForm::parse(&self.form.get()?)?,
+            parent: self.parent.optional()?,
+        })
     }
 }
 
 impl InventoryMention {
     fn into_mention(self, interner: &mut Interner) -> Option<Mention> {
         Some(Mention {
+            pointer: match self.pointer.optional()? {
+                Some(text) => Some(Pointer::parse(&text)?),
+                None => None,
+            },
             id: self.id.get()?,
             attribute: interner.intern_text(self.attribute.value()?),
             kind: MentionKind::new(
@@ -281,7 +310,10 @@ impl InventoryRow {
         let import_values = self.import_values.or_default()?;
         attributes.import_values = interner.intern_texts(&Vec::from_iter(import_values.iter()));
         let mentions = self.mentions.or_default()?.into_iter();
+        let mentions = mentions.chain(self.mentioned_names.or_default()?);
         attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention(interner)))?;
+        let names = self.own_names.or_default()?.into_iter();
+        attributes.names = sort_entries(names.map(|it| it.get()?.into_name(interner)))?;
         let stored = self.further_ids.or_default()?.into_iter().map(Field::get);
         let shown = attributes.further_ids.iter().copied().map(Some);
         attributes.further_ids = sort_entries(stored.chain(shown))?;

@@ -30,10 +30,12 @@ pub enum InventoryFact {
     Arguments,
     /// The unique names that rows own and mention, and the outputs with the address of a row.
     Names,
+    /// The plain names that rows own and mention, and the states that data sources have read.
+    PlainNames,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
@@ -45,6 +47,7 @@ impl InventoryFact {
         Self::ProviderKeys,
         Self::Arguments,
         Self::Names,
+        Self::PlainNames,
     ];
 
     /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
@@ -75,6 +78,7 @@ impl InventoryFact {
             Self::ProviderKeys => "provider-keys",
             Self::Arguments => "arguments",
             Self::Names => "names",
+            Self::PlainNames => "plain-names",
         }
     }
 }

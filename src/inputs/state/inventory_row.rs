@@ -10,9 +10,11 @@ use std::io::{self, Write as _};
 use serde::Serialize;
 use smallvec::SmallVec;
 
-use super::{RowVerdict, identity_json};
+use crate::identity::mention::OwnName;
 use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use crate::identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
+
+use super::{RowVerdict, identity_json};
 
 pub(super) struct StoredRow<'a> {
     /// The text of the row's address.
@@ -74,12 +76,23 @@ impl StoredRow<'_> {
         if attributes.has_sensitive_name {
             to.write_all(br#","sensitive_name":true"#)?;
         }
-        if !attributes.mentions.is_empty() {
+        // Older releases would take a name in `mentions` for an id.
+        for (start, are_ids) in [
+            (r#","mentions":["#, true),
+            (r#","mentioned_names":["#, false),
+        ] {
+            let mentions = attributes.mentions.iter();
+            let mut mentions = mentions.filter(|it| it.is_id() == are_ids).peekable();
+            if mentions.peek().is_some() {
+                write_items(to, [start, "]"], mentions, write_mention)?;
+            }
+        }
+        if !attributes.names.is_empty() {
             write_items(
                 to,
-                [r#","mentions":["#, "]"],
-                &attributes.mentions,
-                write_mention,
+                [r#","own_names":["#, "]"],
+                &attributes.names,
+                write_name,
             )?;
         }
         if !attributes.further_ids.is_empty() {
@@ -172,11 +185,24 @@ fn write_attribute(to: &mut Vec<u8>, (name, value): &(&str, StoredAttribute)) ->
 fn write_mention(to: &mut Vec<u8>, mention: &Mention) -> io::Result<()> {
     write_text(to, r#"{"attribute":"#, &mention.attribute)?;
     write!(to, r#","hash":"{}""#, mention.id)?;
+    if let Some(pointer) = mention.pointer {
+        write!(to, r#","points_to":"{pointer}""#)?;
+    }
     to.write_all(match mention.kind {
         MentionKind::Binding => br#","binding":true}"#,
         MentionKind::Use => b"}",
         MentionKind::Permission => br#","permission":true}"#,
     })
+}
+
+fn write_name(to: &mut Vec<u8>, name: &OwnName) -> io::Result<()> {
+    write_text(to, r#"{"attribute":"#, &name.path)?;
+    write!(to, r#","hash":"{}""#, name.id)?;
+    write_text(to, r#","form":"#, name.form.as_str())?;
+    if let Some(parent) = name.parent {
+        write!(to, r#","parent":"{parent}""#)?;
+    }
+    to.write_all(b"}")
 }
 
 /// Writes items with commas between them.

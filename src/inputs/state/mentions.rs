@@ -1,23 +1,26 @@
-//! Collects the ids in the attributes of a resource, and keeps those that count as mentions.
+//! Collects the ids and names in the attributes of a resource, and keeps its mentions and its own
+//! names.
 
 use compact_str::CompactString;
 use serde::de::MapAccess;
 use smallvec::SmallVec;
 
-use super::interner::Interner;
-use crate::identity::mention::{FoundId, IdFinder, can_mention, can_mention_nested, find_own_ids};
+use crate::identity::mention::{
+    FoundId, IdFinder, RecordedTexts, ReferringType, can_mention, find_own_ids, has_objects,
+    is_found_object, is_hint,
+};
 use crate::identity::naming::is_name_argument;
-use crate::identity::{Address, Mention, Mode, ResourceType, RowAttributes};
+use crate::identity::search::SearchType;
+use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, ResourceType, RowAttributes};
 
-/// The attributes in which a data source has the objects that it found.
-const FOUND_OBJECTS: [&str; 4] = ["id", "arn", "ids", "arns"];
+use super::interner::Interner;
 
 /// The ids in the attributes of a resource, while its type is not known yet.
 #[derive(Default)]
 pub(super) struct CandidateMentions {
     ids: Vec<FoundId>,
     /// The top-level attributes with ids, each with the position after its last id.
-    attributes: SmallVec<[(CompactString, usize); 2]>,
+    attributes: SmallVec<[(CompactString, usize); 16]>,
 }
 
 impl CandidateMentions {
@@ -64,62 +67,152 @@ impl CandidateMentions {
         }
     }
 
-    /// The mentions of the resource at `address`. `texts` are further attributes, by name. They are
-    /// searched only now, because most of them are the resource's own id.
-    pub(super) fn select<'a>(
+    /// Each id or name after its top-level attribute.
+    fn list(&self) -> impl Iterator<Item = (&str, &FoundId)> {
+        let mut start = 0;
+        self.attributes.iter().flat_map(move |(attribute, end)| {
+            let ids = &self.ids[std::mem::replace(&mut start, *end)..*end];
+            ids.iter().map(move |found| (attribute.as_str(), found))
+        })
+    }
+
+    /// The names in the attributes that `is_wanted` accepts, also those that are not kept.
+    pub(super) fn names_in(
+        &self,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> impl Iterator<Item = IdHash> {
+        let names = self
+            .list()
+            .filter(move |it| !it.1.is_id() && is_wanted(it.0));
+        names.map(|(_, found)| found.id)
+    }
+
+    /// Sets the mentions and the names of the resource at `address`. `texts` are further attributes,
+    /// by name.
+    pub(super) fn select(
         &self,
         address: &Address,
-        texts: impl Iterator<Item = (&'a str, &'a str)>,
-        attributes: &RowAttributes,
+        texts: &[(&str, &str)],
+        attributes: &mut RowAttributes,
         interner: &mut Interner,
-    ) -> Box<[Mention]> {
+    ) {
         let resource_type = &*address.resource_type;
-        let counts = |attribute: &str| match address.mode {
-            Mode::Managed => can_mention(resource_type, attribute),
-            Mode::Data => FOUND_OBJECTS.contains(&attribute),
-        };
-        let mut mention = |attribute: &str, found: &FoundId| {
-            Some(Mention {
-                id: found.id,
-                kind: found.kind_in(resource_type, attribute)?,
-                attribute: interner.intern_text(attribute),
-            })
-        };
-        let mut mentions = SmallVec::<[_; 4]>::new();
-        let mut start = 0;
-        for (attribute, end) in &self.attributes {
-            let ids = &self.ids[std::mem::replace(&mut start, *end)..*end];
-            if counts(attribute) {
-                let ids = ids.iter().filter(|it| {
-                    it.key.is_empty() || can_mention_nested(resource_type, attribute, &it.key)
-                });
-                mentions.extend(ids.filter_map(|found| mention(attribute, found)));
-            }
+        if !has_objects(resource_type)
+            && !self
+                .attributes
+                .iter()
+                .any(|it| is_hint(resource_type, &it.0))
+        {
+            return;
         }
-        for (attribute, text) in texts {
-            if counts(attribute) {
-                let ids = IdFinder::search_text(text);
-                mentions.extend(ids.iter().filter_map(|found| mention(attribute, found)));
-            }
+        let mut further = Self::default();
+        // The `arn` of a resource is its own id, and searching it is slow.
+        let is_searched =
+            |name| name != "arn" || address.mode == Mode::Data || can_mention(resource_type, name);
+        for (attribute, text) in texts.iter().filter(|(name, _)| is_searched(*name)) {
+            further.add(attribute, &mut IdFinder::search_text(text));
         }
-        if !mentions.is_empty() {
-            let own = find_own_ids(address, attributes);
-            // A row that names its id in `subnet_id` carries the id of that subnet.
-            let names = &ResourceType::find(resource_type).names;
-            mentions.retain(|it| {
-                !own.contains(&it.id)
-                    || names_parent(address, &it.attribute) && !names.contains(&&*it.attribute)
-            });
-            mentions.sort_unstable();
-            mentions.dedup();
+        let found = SmallVec::<[_; 32]>::from_iter(self.list().chain(further.list()));
+        let rules = ReferringType::new(address.mode, resource_type);
+        let mut mentions = list_mentions(address, &rules, &found, interner);
+        if address.mode == Mode::Managed {
+            let find_text = |name| Some(texts.iter().find(|it| it.0 == name)?.1);
+            let recorded = RecordedTexts {
+                rules: &rules,
+                found: &found,
+                ids: ["id", "arn"].map(find_text),
+            };
+            attributes.names = recorded.list_names(&mentions, |path| interner.intern_text(path));
+            add_further_ids(address, attributes, recorded.list_further_ids(&mentions));
+            drop_own_ids(address, attributes, &mut mentions);
         }
-        let mut exact = Vec::with_capacity(mentions.len());
-        exact.extend(mentions);
-        exact.into()
+        mentions.sort_unstable();
+        mentions.dedup();
+        attributes.mentions = mentions[..].into();
     }
+}
+
+type Mentions = SmallVec<[Mention; 8]>;
+
+fn list_mentions(
+    address: &Address,
+    rules: &ReferringType,
+    found: &[(&str, &FoundId)],
+    interner: &mut Interner,
+) -> Mentions {
+    let (resource_type, mut mentions) = (&*address.resource_type, Mentions::new());
+    let is_list = SearchType::find(resource_type).is_some_and(|search| search.is_list);
+    for of_attribute in found.chunk_by(|a, b| a.0 == b.0) {
+        let attribute = of_attribute[0].0;
+        let is_result = address.mode == Mode::Data && is_found_object(attribute);
+        if address.mode == Mode::Managed
+            && !can_mention(resource_type, attribute)
+            && !is_hint(resource_type, attribute)
+        {
+            continue;
+        }
+        for (_, found) in of_attribute {
+            if let Some(path) = rules.find_nested_hint(attribute, found) {
+                mentions.push(Mention {
+                    id: found.id,
+                    attribute: interner.intern_text(&path),
+                    kind: MentionKind::Use,
+                    pointer: None,
+                });
+            }
+            // A data source repeats its whole object. Only a top-level name may be an argument of it.
+            let is_copy = match address.mode {
+                Mode::Managed => false,
+                // The id of a list is its region.
+                Mode::Data if is_result => is_list && !found.is_id(),
+                Mode::Data => found.is_id() || !found.key.is_empty() || !can_mention("", attribute),
+            };
+            if !is_copy && let Some((kind, pointer)) = rules.read_mention(attribute, found) {
+                mentions.push(Mention {
+                    id: found.id,
+                    attribute: interner.intern_text(attribute),
+                    kind,
+                    pointer,
+                });
+            }
+        }
+    }
+    mentions
+}
+
+fn add_further_ids(address: &Address, attributes: &mut RowAttributes, mut ids: Vec<IdHash>) {
+    if ids.is_empty() {
+        return;
+    }
+    let shown = find_own_ids(address, attributes);
+    ids.retain(|id| !shown.contains(id));
+    ids.extend(&attributes.further_ids);
+    ids.sort_unstable();
+    ids.dedup();
+    attributes.further_ids = ids.into();
+}
+
+/// Many attributes repeat an id or a name of their own resource.
+fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut Mentions) {
+    if mentions.is_empty() {
+        return;
+    }
+    let own = find_own_ids(address, attributes);
+    let names = &ResourceType::find(&address.resource_type).names;
+    mentions.retain(|it| {
+        if it.is_bare_text() {
+            return attributes.names.iter().all(|name| name.id != it.id);
+        }
+        // A row that names its id in `subnet_id` carries the id of that subnet.
+        !own.contains(&it.id)
+            || names_parent(address, &it.attribute) && !names.contains(&&*it.attribute)
+    });
 }
 
 /// Whether an attribute names another kind of object than that of its resource.
 fn names_parent(address: &Address, attribute: &str) -> bool {
-    attribute.ends_with("_id") && !is_name_argument(&address.resource_type, attribute)
+    let resource_type = &address.resource_type;
+    attribute.ends_with("_id")
+        && (!is_name_argument(resource_type, attribute)
+            || ResourceType::find(resource_type).is_only_adopted())
 }

@@ -28,6 +28,7 @@ mod properties;
 mod recognise;
 mod rows;
 pub(crate) mod saved_plan;
+mod secret_copies;
 mod sensitive;
 mod show_json;
 mod surrogates;

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use serde_json::Value as Json;
 
-use super::json::FromJson;
 use crate::identity::search::{
     FILTER_BLOCK, GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash,
+    to_attribute_form,
 };
 use crate::identity::{Address, Mode, RowAttributes, TagScheme};
+
+use super::json::FromJson;
 
 /// The parts of a resource that a search may compare.
 pub(super) struct PropertySources<'a> {
@@ -26,7 +28,10 @@ impl PropertySources<'_> {
         let with_kind = |kind| move |property: &Property| Property { kind, ..*property };
         let attributes = search.attributes().filter_map(|name| {
             let value = (self.attribute)(name).filter(|value| !value.is_empty())?;
-            Some(Property::wanted(TextHash::new(name), value))
+            Some(Property::wanted(
+                TextHash::new(name),
+                to_attribute_form(value),
+            ))
         });
         let mut properties = Vec::from_iter(attributes);
         if search.is_list {

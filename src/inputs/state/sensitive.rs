@@ -13,8 +13,11 @@ use super::known_names::{KnownNames, NameKind};
 use super::properties::hide_properties;
 use crate::identity::mention::{ID_ATTRIBUTES, find_own_ids};
 use crate::identity::naming::is_name_argument;
-use crate::identity::replacement::ComparedArgument;
-use crate::identity::{Address, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme};
+use crate::identity::replacement::{ComparedArgument, PathHash};
+use crate::identity::template::split_path;
+use crate::identity::{
+    Address, IdHash, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme,
+};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and the tag or the nested attributes below it.
@@ -66,6 +69,54 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
     }
 }
 
+/// The top-level attributes that are sensitive, or have a sensitive part.
+pub(crate) enum MarkedAttributes {
+    All,
+    Some(Vec<ArcStr>),
+}
+
+impl MarkedAttributes {
+    pub(super) fn is_empty(&self) -> bool {
+        matches!(self, Self::Some(names) if names.is_empty())
+    }
+
+    pub(super) fn contains(&self, attribute: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Some(names) => names.iter().any(|name| name == attribute),
+        }
+    }
+
+    pub(super) fn has_hash(&self, attribute: PathHash) -> bool {
+        match self {
+            Self::All => true,
+            Self::Some(names) => names.iter().any(|it| PathHash::ROOT.join(it) == attribute),
+        }
+    }
+}
+
+/// Unlike an id, a plain name can be guessed from its hash. `secrets` are the names in the marked
+/// attributes.
+pub(super) fn hide_names(
+    attributes: &mut RowAttributes,
+    marked: &MarkedAttributes,
+    secrets: &[IdHash],
+) {
+    let mut mentions = std::mem::take(&mut attributes.mentions).into_vec();
+    mentions.retain(|mention| !secrets.contains(&mention.id));
+    attributes.mentions = mentions.into();
+    let mut names = std::mem::take(&mut attributes.names).into_vec();
+    names.retain(|name| {
+        // A parameter can have its own name as its value. That name is no secret.
+        let is_copy = name.path == "id" && secrets.contains(&name.id);
+        !attributes.has_sensitive_name && !is_copy && !marked.contains(split_path(&name.path).0)
+    });
+    for name in &mut names {
+        name.parent.take_if(|parent| secrets.contains(parent));
+    }
+    attributes.names = names.into();
+}
+
 /// Whether the id of an object may contain one of the marked attributes.
 fn has_name<'a>(address: &Address, mut marked: impl Iterator<Item = &'a str>) -> bool {
     let resource_type = &*address.resource_type;
@@ -88,13 +139,18 @@ json_object! {
 }
 
 impl Field<SensitivePaths> {
-    pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+    pub(crate) fn hide_in(
+        self,
+        address: &Address,
+        attributes: &mut RowAttributes,
+    ) -> MarkedAttributes {
         let Some(paths) = self.or_default() else {
             hide_properties(address, attributes, |_| true);
-            return hide(address, attributes, |_| true);
+            hide(address, attributes, |_| true);
+            return MarkedAttributes::All;
         };
         if paths.is_empty() {
-            return;
+            return MarkedAttributes::Some(Vec::new());
         }
         let paths: Vec<Vec<_>> = paths
             .into_iter()
@@ -113,6 +169,8 @@ impl Field<SensitivePaths> {
         let is_sensitive = |value: &[&str]| paths.iter().any(|path| covers(path, value));
         hide_properties(address, attributes, |name| is_sensitive(&[name]));
         hide(address, attributes, is_sensitive);
+        let marked = paths.iter().map(|path| path.first().cloned());
+        (marked.collect::<Option<_>>()).map_or(MarkedAttributes::All, MarkedAttributes::Some)
     }
 }
 
@@ -189,18 +247,25 @@ impl SensitivityMarks {
 }
 
 impl Field<SensitivityMarks> {
-    pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
-        if let Field::Value(SensitivityMarks::Parts(parts)) = &self {
-            let marked = parts.iter().filter(|(_, part)| part.has_mark());
-            attributes.has_sensitive_name = has_name(address, marked.map(|(name, _)| &**name));
-        }
-        hide_properties(address, attributes, |name| match &self {
+    pub(crate) fn hide_in(
+        self,
+        address: &Address,
+        attributes: &mut RowAttributes,
+    ) -> MarkedAttributes {
+        let marked = match &self {
             Field::Value(SensitivityMarks::Parts(parts)) => {
-                parts.get(name).is_some_and(Self::has_mark)
+                let marked = parts.iter().filter(|(_, part)| part.has_mark());
+                let marked = Vec::from_iter(marked.map(|(name, _)| name.clone()));
+                attributes.has_sensitive_name =
+                    has_name(address, marked.iter().map(ArcStr::as_str));
+                MarkedAttributes::Some(marked)
             }
-            _ => self.has_mark(),
-        });
+            _ if self.has_mark() => MarkedAttributes::All,
+            _ => MarkedAttributes::Some(Vec::new()),
+        };
+        hide_properties(address, attributes, |name| marked.contains(name));
         hide(address, attributes, |path| self.covers(path));
+        marked
     }
 
     fn has_mark(&self) -> bool {

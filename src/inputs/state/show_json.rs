@@ -101,6 +101,7 @@ impl ShowValues {
                 );
             }
         }
+        interner.secrets.hide_in(&mut rows.rows);
         Ok(rows)
     }
 }
@@ -127,7 +128,8 @@ impl ShowResource {
         };
         let candidates = self.attributes.get().unwrap_or_default();
         let mut attributes = candidates.select(&address, self.identity, interner);
-        self.sensitive.hide_in(&address, &mut attributes);
+        let marked = self.sensitive.hide_in(&address, &mut attributes);
+        candidates.hide_names(&address, &marked, &mut attributes, &mut interner.secrets);
 
         Some(StateRow {
             address,

@@ -29,6 +29,7 @@ impl FromJson for V4Resources {
             let resource = resource.get().unwrap_or_default();
             resource.add_rows(&mut interner, &mut rows);
         }
+        interner.secrets.hide_in(&mut rows.rows);
         Ok(Some(V4Resources(rows)))
     }
 }
@@ -98,13 +99,14 @@ impl V4Instance {
         interner: &mut Interner,
     ) -> Option<StateRow> {
         let flat_attributes = self.flat_attributes.get().map(|it| (*it).into());
-        let mut attributes = self
+        let read: StateAttributes = self
             .attributes
             .get()
             .or(flat_attributes)
-            .unwrap_or_default()
-            .select(block, self.identity, interner);
-        self.sensitive.hide_in(block, &mut attributes);
+            .unwrap_or_default();
+        let mut attributes = read.select(block, self.identity, interner);
+        let marked = self.sensitive.hide_in(block, &mut attributes);
+        read.hide_names(block, &marked, &mut attributes, &mut interner.secrets);
         let configuration = self.provider.value().map_or(block_provider, |it| it);
         let provider = provider_source(configuration);
         if ProviderRules::for_type(&block.resource_type)

@@ -11,6 +11,8 @@ use serde::de::value::{BorrowedStrDeserializer, StringDeserializer};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use super::json::Key;
+use crate::base::text::secrets::NAMED_VALUES;
+use crate::identity::mention::KeyMeaning;
 use crate::identity::replacement::{FoundValue, PathHash, ValueDigest};
 
 /// The position of a value, and the list that gets its digests.
@@ -19,6 +21,16 @@ struct Tap<'a> {
     /// `None` above the top-level attributes.
     attribute: Option<PathHash>,
     path: PathHash,
+    secrecy: Secrecy,
+}
+
+/// What the keys in a top-level attribute say about a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Secrecy {
+    None,
+    /// It may say that the value beside it is a secret, as in `name = "PASSWORD"`.
+    Label,
+    Secret,
 }
 
 impl Tap<'_> {
@@ -28,6 +40,7 @@ impl Tap<'_> {
             attribute: self.attribute.unwrap_or(self.path),
             path: self.path,
             digest,
+            is_secret: self.secrecy == Secrecy::Secret,
         });
     }
 
@@ -37,6 +50,19 @@ impl Tap<'_> {
             found: self.found,
             attribute: self.attribute.or(Some(path)),
             path,
+            secrecy: self.secrecy,
+        }
+    }
+
+    fn find_secrecy_below(&self, key: &str) -> Secrecy {
+        match self.attribute {
+            // The table of a type knows which of its arguments are secrets.
+            None => Secrecy::None,
+            _ if self.secrecy == Secrecy::Secret || KeyMeaning::find(key).is_secret => {
+                Secrecy::Secret
+            }
+            _ if NAMED_VALUES.iter().any(|(name, _)| key == *name) => Secrecy::Label,
+            _ => Secrecy::None,
         }
     }
 }
@@ -45,8 +71,8 @@ impl Tap<'_> {
 pub(super) struct TappedMap<'a, A> {
     inner: A,
     tap: Tap<'a>,
-    /// The path of the last key. `None` before the first.
-    member: Option<PathHash>,
+    /// The path and the secrecy of the last key. `None` before the first.
+    member: Option<(PathHash, Secrecy)>,
 }
 
 impl<'a, A> TappedMap<'a, A> {
@@ -55,6 +81,7 @@ impl<'a, A> TappedMap<'a, A> {
             found,
             attribute: None,
             path: PathHash::ROOT,
+            secrecy: Secrecy::None,
         };
         Self {
             inner: attributes,
@@ -78,7 +105,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for TappedMap<'_, A> {
             }
             return Ok(None);
         };
-        self.member = Some(self.tap.path.join(&key));
+        self.member = Some((self.tap.path.join(&key), self.tap.find_secrecy_below(&key)));
         match key {
             Cow::Borrowed(key) => seed.deserialize(BorrowedStrDeserializer::new(key)),
             Cow::Owned(key) => seed.deserialize(StringDeserializer::new(key)),
@@ -88,7 +115,11 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for TappedMap<'_, A> {
 
     #[inline]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
-        let tap = self.tap.at(self.member.unwrap_or(PathHash::ROOT));
+        let (path, secrecy) = self.member.unwrap_or((PathHash::ROOT, Secrecy::None));
+        let tap = Tap {
+            secrecy,
+            ..self.tap.at(path)
+        };
         self.inner.next_value_seed(Tapped(seed, tap))
     }
 }
@@ -188,6 +219,9 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Tapped<'_, V> {
     }
 
     fn visit_str<E: Error>(mut self, text: &str) -> Result<V::Value, E> {
+        if self.1.secrecy == Secrecy::Label && KeyMeaning::find(text).is_secret {
+            self.1.secrecy = Secrecy::Secret;
+        }
         self.1.add(ValueDigest::from_text(text));
         self.0.visit_str(text)
     }

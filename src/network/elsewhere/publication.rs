@@ -5,13 +5,13 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use aho_corasick::{AhoCorasick, BuildError};
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IndexSubject, RecordedId, RecordedUse, RowRef};
+use crate::engine::claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
 use crate::engine::plan::Stack;
 use crate::engine::plan::uses::{FutureUse, future_use};
 use crate::identity::{MentionKind, ResourceType, StateRow};
 use crate::inputs::project::{StackDefinition, WORKSPACE_FILE};
 use crate::inputs::published::{
-    IndexKey, IndexUsage, PublishedLifecycle, PublishedObject, RowDetails,
+    IndexKey, IndexUsage, NameHash, PublishedLifecycle, PublishedObject, RowDetails,
 };
 use crate::inputs::state::StateFormat;
 use crate::language::eval::Location;
@@ -111,20 +111,21 @@ fn rows_to_publish(
 ) -> Vec<RowToPublish> {
     let facts = snapshot.claims.facts(stack.id);
     let ids = facts.recorded_ids().into_iter().filter_map(|recorded| {
+        let (usage, suffix) = id_usage(stack, &recorded)?;
         let used = RecordedUse {
             subject: recorded.subject(),
-            usage: id_usage(stack, &recorded)?,
+            usage,
             row: Some(recorded.row),
         };
-        Some((used, recorded.mention))
+        Some((used, suffix))
     });
     let rows = (facts.recorded_uses().map(|used| (used, None)))
         .chain(ids)
         .filter(|(used, _)| is_comparable(stack, &used.subject))
-        .map(|(used, mention)| {
+        .map(|(used, suffix)| {
             let (mut address, location) = find_source(snapshot, stack, &used);
-            if let Some(used) = mention {
-                address = format!("{address}.{}", used.mention.attribute);
+            if let Some(suffix) = suffix {
+                address = format!("{address}.{suffix}");
             }
             let record = used.row.and_then(|row| stack.record(row));
             RowToPublish {
@@ -158,19 +159,44 @@ fn hide_caller(mut object: PublishedObject) -> PublishedObject {
     object
 }
 
-/// `None` for an attribute that only repeats other resources.
-fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<IndexUsage> {
+/// The usage, and the end of the address of its row. `None` for an attribute that only repeats other
+/// resources, and for a tag.
+fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<String>)> {
     let id = recorded.id.hash();
-    let Some(used) = recorded.mention else {
-        return Some(IndexUsage::OwnsId { id });
+    let used = match recorded.role {
+        RecordedAs::OwnId => return Some((IndexUsage::OwnsId { id }, None)),
+        RecordedAs::OwnName(name) => {
+            let names = stack.record(recorded.row)?.row.own_names();
+            let path = &names.iter().find(|own| own.id == id)?.path;
+            let usage = IndexUsage::OwnsName {
+                id,
+                form: name.form,
+                region: name.place.region,
+                parent: name.parent.map(NameHash),
+            };
+            return Some((usage, Some(path.replace('.', "/"))));
+        }
+        RecordedAs::Mention(used) => used,
     };
-    let future = future_use(stack, used).map(|(future, _)| future);
-    (future != Some(&FutureUse::Echo)).then(|| IndexUsage::MentionsId {
-        id,
-        is_permission: used.mention.kind == MentionKind::Permission,
-        is_binding: used.mention.kind == MentionKind::Binding,
-        is_ignored: future == Some(&FutureUse::Ignored),
-    })
+    let is_ignored = match future_use(stack, used) {
+        Some((FutureUse::Echo, _)) => return None,
+        future => matches!(future, Some((FutureUse::Ignored, _))),
+    };
+    let usage = match used.mention.pointer {
+        Some(pointer) => IndexUsage::MentionsName {
+            id,
+            pointer,
+            region: used.place.region,
+            is_ignored,
+        },
+        None => IndexUsage::MentionsId {
+            id,
+            is_permission: used.mention.kind == MentionKind::Permission,
+            is_binding: used.mention.kind == MentionKind::Binding,
+            is_ignored,
+        },
+    };
+    Some((usage, Some(used.mention.attribute.to_string())))
 }
 
 /// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack

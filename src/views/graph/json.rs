@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::engine::checks::Finding;
-use crate::engine::claims::{Duplicate, RowOrStack};
+use crate::engine::claims::{Duplicate, LinkEnd, RowOrStack};
 use crate::inputs::state::merge_objects;
 use crate::views::report::MissingOwner;
 use crate::views::report::json::{
@@ -109,8 +109,8 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
     let uses = dependency.uses.iter().map(|used| {
         let fields = json!({
             "when": timing_name(used.timing),
-            "reader": row_json(graph, used.user),
-            "owner": row_json(graph, used.owner),
+            "reader": end_json(graph, &used.user),
+            "owner": end_json(graph, &used.owner),
         });
         merge_objects([fields, used.object_json(graph.snapshot)])
     });
@@ -120,6 +120,16 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
         "cycle": dependency.cycle,
         "objects": objects.chain(uses).collect::<Vec<_>>(),
     })
+}
+
+fn end_json(graph: &Graph, end: &LinkEnd) -> Value {
+    let Some(block) = &end.block else {
+        return row_json(graph, end.party);
+    };
+    let source = end
+        .location(graph.snapshot)
+        .map(|it| location_json(graph.snapshot, &it));
+    json!({ "address": block.address, "source": source })
 }
 
 /// A row or a whole stack, located at its block or at its state.

@@ -20,9 +20,9 @@ pub(crate) use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, configured_uses, find_second_matches};
 use crate::engine::checks::{self, Finding, Findings};
-use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, IdUse, StackDependency, Timing};
+use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
 use crate::engine::plan::Stack;
 use crate::inputs::project::StackId;
 use crate::views::report;
@@ -111,17 +111,27 @@ pub(crate) struct GraphDependency {
     /// The data sources and the rows that they read, sorted.
     pub reads: Vec<StackDependency>,
     /// Sorted by user. A line with only uses is in no cycle, and orders nothing.
-    pub uses: Vec<IdUse>,
+    pub uses: Vec<Link>,
 }
 
 impl GraphDependency {
-    /// `3`, `2 uses` or `3 reads, 2 uses`.
+    /// `3`, `2 uses` or `3 reads, 2 uses, 1 possible use`.
     fn label(&self) -> String {
-        match (self.reads.len(), self.uses.len()) {
-            (reads, 0) => reads.to_string(),
-            (0, uses) => count_noun(uses, "use"),
-            (reads, uses) => format!("{}, {}", count_noun(reads, "read"), count_noun(uses, "use")),
+        if self.uses.is_empty() {
+            return self.reads.len().to_string();
         }
+        let possible = self.uses.iter().filter(|it| it.grade.is_possible()).count();
+        let counts = [
+            (self.reads.len(), "read"),
+            (self.uses.len() - possible, "use"),
+            (possible, "possible use"),
+        ];
+        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+        Vec::from_iter(counts.map(|(count, noun)| count_noun(count, noun))).join(", ")
+    }
+
+    fn is_only_possible(&self) -> bool {
+        self.reads.is_empty() && self.uses.iter().all(|it| it.grade.is_possible())
     }
 
     fn is_recorded(&self) -> bool {
@@ -132,7 +142,7 @@ impl GraphDependency {
 }
 
 /// The reads and the uses, by reader and owner.
-type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Vec<IdUse>)>;
+type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Vec<Link>)>;
 
 /// Two stacks manage the same objects, or overlap.
 #[derive(Debug)]
@@ -338,12 +348,14 @@ fn select_dependencies(
             pairs.entry(pair).or_default().0.push(*read);
         }
     }
-    for used in claims.all_uses() {
-        let realm = claims
-            .object_keys(used.owner)
-            .next()
-            .and_then(|it| it.realm);
-        if let Some(pair) = nodes((used.user.stack, used.owner.stack))
+    let links = claims.all_links(configured_uses(snapshot));
+    for used in links.into_iter().chain(find_second_matches(snapshot)) {
+        let key = used
+            .owner
+            .row()
+            .and_then(|row| claims.object_keys(row).next());
+        let realm = key.and_then(|it| it.realm);
+        if let Some(pair) = nodes((used.user.stack(), used.owner.stack()))
             && selection.includes_realm(realm.as_ref())
         {
             pairs.entry(pair).or_default().1.push(used);

@@ -145,7 +145,9 @@ fn draw_dependency(
     } else {
         " after-apply"
     };
-    let (uses, marker) = if dependency.reads.is_empty() {
+    let (uses, marker) = if dependency.is_only_possible() {
+        (" uses possible", "ring")
+    } else if dependency.reads.is_empty() {
         (" uses", "ring")
     } else {
         ("", "arrow")
@@ -169,9 +171,10 @@ fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
         objects if objects == reads.len() => count_noun(objects, "object"),
         objects => format!("the state and {}", count_noun(objects, "object")),
     };
-    let used = BTreeSet::from_iter(dependency.uses.iter().map(|used| used.owner)).len();
+    let used = BTreeSet::from_iter(dependency.uses.iter().map(|used| &used.owner)).len();
     let parts = match (reads.len(), used) {
         (_, 0) => format!("reads {read}"),
+        _ if dependency.is_only_possible() => format!("may use {}", count_noun(used, "object")),
         (0, _) => format!("uses {}", count_noun(used, "object")),
         _ => format!("reads {read} and uses {}", count_noun(used, "object")),
     };

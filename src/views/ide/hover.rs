@@ -24,7 +24,9 @@ use crate::inputs::settings::{Settings, StateSettings};
 use crate::language::eval::Location;
 use crate::language::syntax::BlockId;
 use crate::views::report::markdown::{self, code, prose};
-use crate::views::report::{RelatedRow, block_relations_elsewhere};
+use crate::views::report::{
+    RelatedRow, block_relations_elsewhere, related_to_block, used_by_block,
+};
 use crate::views::setup::{Advisor, environment_advice};
 
 use super::{elsewhere, settings};
@@ -223,7 +225,13 @@ impl HoverPrinter<'_> {
             return self.state_reader(file, block, &rows);
         }
         match &rows[..] {
-            [] => self.resource_without_row(file, block),
+            [] => {
+                let mut related = related_to_block(self.snapshot, file, block);
+                related.extend(used_by_block(self.snapshot, file, block));
+                let mut lines = Vec::from_iter(self.resource_without_row(file, block));
+                lines.extend(self.describe_related(related));
+                (!lines.is_empty()).then(|| lines.join("  \n"))
+            }
             [row] => Some(self.row(*row)),
             rows => Some(self.list(rows)),
         }
@@ -287,15 +295,14 @@ impl HoverPrinter<'_> {
     /// `a, b of x, c of y`: only the last row of a stack names it.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
         let links = rows.iter().enumerate().map(|(position, related)| {
-            let row = related.row;
-            let next = rows.iter().take(MAX_NAMES).nth(position + 1);
-            let link = if next.is_some_and(|next| next.row.stack == row.stack) {
-                self.markdown_link(
-                    code(self.snapshot.address(row)),
-                    self.snapshot.location(row),
-                )
-            } else {
-                self.row_link(row)
+            let (end, next) = (&related.end, rows.iter().take(MAX_NAMES).nth(position + 1));
+            let mut name = code(end.name(self.snapshot));
+            if next.is_none_or(|next| next.end.stack() != end.stack()) {
+                name += &format!(" of {}", code(end.stack().name()));
+            }
+            let link = match end.row() {
+                Some(row) => self.markdown_link(name, self.snapshot.location(row)),
+                None => self.markdown_link(name, end.location(self.snapshot)),
             };
             link + &related.attribute_suffix(|it| code(it))
         });

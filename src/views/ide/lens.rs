@@ -9,10 +9,10 @@ use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::StackId;
 use crate::views::report::{
-    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, related_rows, timing_prefix,
+    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, related_to_block, timing_prefix,
 };
 
-use super::target::{NavigationTarget, targets};
+use super::target::{NavigationTarget, related_targets, targets};
 use super::{elsewhere, output_readers};
 
 /// One lens above a block.
@@ -38,7 +38,7 @@ pub(crate) fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRela
     let resources = file.blocks().filter(|block| block.resource().is_some());
     let spans = resources.flat_map(|block| {
         let own = snapshot.rows_of(file, block.id);
-        let related = rows_by_relation(snapshot, &own).into_iter();
+        let related = rows_by_relation(snapshot, file, &block).into_iter();
         let state_owner = ReadStates::new(snapshot, &own).map(|_| RowRelation::Owner);
         let relations = related.map(|(relation, _)| relation).chain(state_owner);
         relations.map(move |relation| (block.header, relation))
@@ -90,10 +90,10 @@ fn count_stacks(
         return output_readers::count_stacks(snapshot, file, name);
     }
     let own = snapshot.rows_of(file, block.id);
-    let related = related_rows(snapshot, &own).into_iter();
+    let related = related_to_block(snapshot, file, block).into_iter();
     let stacks = related
         .filter(|it| it.relation == relation)
-        .map(|it| it.row.stack);
+        .map(|it| it.end.stack());
     let states = ReadStates::new(snapshot, &own)
         .into_iter()
         .flat_map(|it| it.0.into_keys());
@@ -113,10 +113,10 @@ fn lens_within_workspace(
         let title = states.describe(|owner| owner.stack.to_string());
         (title, targets(snapshot, states.0.into_keys()))
     } else {
-        let mut related = rows_by_relation(snapshot, &own).into_iter();
+        let mut related = rows_by_relation(snapshot, file, block).into_iter();
         let (_, rows) = related.find(|lens| lens.0 == relation)?;
         let title = title(snapshot, &own, relation, &rows);
-        (title, targets(snapshot, rows.iter().map(|it| it.row)))
+        (title, related_targets(snapshot, &rows))
     };
     Some(Lens {
         span: block.header,
@@ -128,12 +128,16 @@ fn lens_within_workspace(
 }
 
 /// The related rows of a block, for each relation that it has: readers first.
-fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Vec<RelatedRow>)> {
-    let related = related_rows(snapshot, own);
-    let is_own = |related: &RelatedRow| {
-        own.iter()
-            .any(|own| snapshot.is_same_address(*own, related.row))
-    };
+fn rows_by_relation(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+) -> Vec<(RowRelation, Vec<RelatedRow>)> {
+    let (own, related) = (
+        snapshot.rows_of(file, block.id),
+        related_to_block(snapshot, file, block),
+    );
+    let is_own = |related: &RelatedRow| related.is_among(snapshot, &own);
     let relations = RowRelation::WITH_LENS.into_iter().map(|relation| {
         let rows = related
             .iter()
@@ -142,6 +146,10 @@ fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Ve
         // other instances of this block matter only if nothing else claims the object
         if relation != RowRelation::User && !rows.iter().all(is_own) {
             rows.retain(|it| !is_own(it));
+        }
+        // One title has one grade. The hover also lists the possible users.
+        if !rows.iter().all(|it| it.grade.is_possible()) {
+            rows.retain(|it| !it.grade.is_possible());
         }
         (relation, rows)
     });
@@ -172,16 +180,26 @@ fn title(
         ""
     };
     let phrase = match relation {
-        RowRelation::Claimant if related.iter().any(|it| own.contains(&it.row)) => "managed by",
+        RowRelation::Claimant
+            if related
+                .iter()
+                .any(|it| own.iter().any(|row| it.end.row() == Some(*row))) =>
+        {
+            "managed by"
+        }
+        _ if related.iter().all(|it| it.grade.is_possible()) => related[0].phrase(),
         _ => relation.phrase(),
     };
     let own_stacks: BTreeSet<StackId> = own.iter().map(|it| it.stack).collect();
-    let stacks: BTreeSet<StackId> = related.iter().map(|it| it.row.stack).collect();
+    let stacks: BTreeSet<StackId> = related.iter().map(|it| it.end.stack()).collect();
     let other_stacks = &stacks - &own_stacks;
     let who = match related {
         [owner] if relation == RowRelation::Owner => {
-            let stack = &snapshot.stack(owner.row).name;
-            format!("{stack} → {}", snapshot.address(owner.row))
+            format!(
+                "{} → {}",
+                owner.end.stack().name(),
+                owner.end.name(snapshot)
+            )
         }
         _ if !other_stacks.is_empty() => name_or_count(&other_stacks),
         _ if stacks.len() > 1 => count_noun(stacks.len(), "stack"),

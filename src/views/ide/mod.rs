@@ -12,6 +12,8 @@ mod hints;
 mod hover;
 mod key_cursor;
 mod lens;
+#[cfg(test)]
+mod link_tests;
 mod links;
 mod namespace;
 mod output_readers;

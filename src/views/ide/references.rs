@@ -8,10 +8,10 @@ use crate::engine::checks::Finding;
 use crate::engine::claims::RowRef;
 use crate::identity::Mode;
 use crate::language::eval::Location;
-use crate::views::report::{RowRelation, related_rows};
+use crate::views::report::{RowRelation, related_rows, related_to_block};
 
 use super::definition::owners_of_block;
-use super::target::{NavigationTarget, block_at_header, sorted_targets, targets};
+use super::target::{NavigationTarget, block_at_header, sorted_targets};
 
 /// The references of the block whose header byte `offset` of a file touches, sorted. For a data
 /// source: all readers of the object that it reads. With `declaration` also the block itself, or the
@@ -38,20 +38,26 @@ pub fn references(
     } else {
         snapshot.rows_of(file, block.id)
     };
-    let is_own = |row| {
-        declared
-            .iter()
-            .any(|own| snapshot.is_same_address(*own, row))
+    let mut related = if is_data {
+        related_rows(snapshot, &declared)
+    } else {
+        related_to_block(snapshot, file, &block)
     };
-    let is_reference = |relation| relation == RowRelation::Reader || !is_data;
-    let references = related_rows(snapshot, &declared)
-        .into_iter()
-        .filter(|related| is_reference(related.relation) && !is_own(related.row));
-    let mut rows: Vec<_> = references.map(|it| it.row).collect();
-    if declaration && !rows.is_empty() {
-        rows.extend(declared);
+    related.retain(|it| {
+        (it.relation == RowRelation::Reader || !is_data) && !it.is_among(snapshot, &declared)
+    });
+    let mut locations = Vec::from_iter(related.iter().filter_map(|it| it.end.location(snapshot)));
+    if declaration && !related.is_empty() {
+        locations.extend(
+            declared
+                .iter()
+                .filter_map(|row| snapshot.target_location(*row)),
+        );
+        if declared.is_empty() {
+            locations.push(Location::new(&file.path, block.header));
+        }
     }
-    targets(snapshot, rows)
+    sorted_targets(snapshot, locations.into_iter())
 }
 
 /// The victims of the findings at byte `offset` of their file, sorted. They stand in for the

@@ -5,6 +5,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{RowOrStack, StackDependency};
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::language::eval::Location;
+use crate::views::report::RelatedRow;
 
 /// A location that navigation leads to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -39,6 +40,17 @@ pub(super) fn targets(
 ) -> Vec<NavigationTarget> {
     let rows = rows.into_iter();
     sorted_targets(snapshot, rows.filter_map(|it| snapshot.target_location(it)))
+}
+
+/// The locations of some related rows or blocks, sorted, each once.
+pub(super) fn related_targets(
+    snapshot: &Snapshot,
+    related: &[RelatedRow],
+) -> Vec<NavigationTarget> {
+    sorted_targets(
+        snapshot,
+        related.iter().filter_map(|it| it.end.location(snapshot)),
+    )
 }
 
 /// The locations of the readers of some dependencies, sorted, each once.

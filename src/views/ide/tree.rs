@@ -4,6 +4,7 @@
 //! Long lists come in pages.
 
 mod item;
+mod links;
 mod stacks;
 #[cfg(test)]
 mod tests;
@@ -72,6 +73,17 @@ pub enum TreeNode {
         owner: String,
         /// Whether the node is below the reader.
         from_reader: bool,
+    },
+    /// The stacks whose objects a stack uses.
+    Uses(String),
+    /// The stacks that use objects of a stack.
+    UsedBy(String),
+    /// The links between two stacks.
+    Links {
+        /// The stack that has the ids or names.
+        user: String,
+        /// The stack with the objects.
+        owner: String,
     },
     /// A page of a long list, starting with this entry.
     Page(Box<TreeNode>, usize),
@@ -250,6 +262,13 @@ fn lines_below(
                 .map(|dependency| line_of_dependency(snapshot, dependency, *from_reader))
                 .collect()
         }
+        TreeNode::Uses(name) => links::lines_of_owners(snapshot, snapshot.stack_id(name)?),
+        TreeNode::UsedBy(name) => links::lines_of_users(snapshot, snapshot.stack_id(name)?),
+        TreeNode::Links { user, owner } => links::lines_between(
+            snapshot,
+            snapshot.stack_id(user)?,
+            snapshot.stack_id(owner)?,
+        ),
         // pages have no pages
         TreeNode::Page(..) => return None,
     })
@@ -277,6 +296,16 @@ fn stack_lists(snapshot: &Snapshot, name: &str, stack: StackId) -> Vec<TreeLine>
         (TreeNode::Others(name()), Kind::Others, others),
         (TreeNode::ReadsFrom(name()), Kind::ReadsFrom, owners),
         (TreeNode::ReadBy(name()), Kind::ReadBy, readers),
+        (
+            TreeNode::Uses(name()),
+            Kind::ReadsFrom,
+            links::lines_of_owners(snapshot, stack).len(),
+        ),
+        (
+            TreeNode::UsedBy(name()),
+            Kind::ReadBy,
+            links::lines_of_users(snapshot, stack).len(),
+        ),
     ];
     let lists = lists.into_iter().filter(|(.., count)| *count > 0);
     lists

@@ -6,9 +6,10 @@ use petgraph::algo::{has_path_connecting, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 
 use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, find_order_conflicts};
+use crate::engine::analysis::{Snapshot, configured_uses, find_order_conflicts};
 use crate::engine::checks::{SPLIT_THE_CHANGE, find_cycles};
-use crate::engine::claims::{Conflict, StackDependency};
+use crate::engine::claims::{Conflict, Grade, StackDependency, Timing, Uncertainty};
+use crate::identity::MentionKind;
 use crate::inputs::project::StackId;
 
 /// A stack, and one that is applied before it.
@@ -64,6 +65,8 @@ impl ApplyOrder {
         // The resources of such a reader may still use the object by its name.
         let readers_first = given_up.iter().map(|it| (it.owner.stack, it.reader.stack));
         add_preferences(&mut graph, readers_first.collect());
+        let (new, possibly_new) = find_needed_objects(snapshot, stacks);
+        add_preferences(&mut graph, new);
         let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
         add_preferences(&mut graph, owners_first.collect());
         let indirect = stacks.iter().flat_map(|&reader| {
@@ -71,6 +74,7 @@ impl ApplyOrder {
             owners.map(move |owner| (reader, owner))
         });
         add_preferences(&mut graph, indirect.collect());
+        add_preferences(&mut graph, possibly_new);
         let mut cycles = find_cycles(&waits);
         cycles.retain(|cycle| cycle.iter().any(|stack| stacks.contains(stack)));
         Self {
@@ -100,6 +104,43 @@ impl ApplyOrder {
             format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")
         })
     }
+}
+
+/// The stacks that have the name or the id of an object which another one may still have to create.
+/// The first set has only those pairs for which the evidence is good.
+fn find_needed_objects(
+    snapshot: &Snapshot,
+    stacks: &BTreeSet<StackId>,
+) -> (BTreeSet<LaterAndEarlier>, BTreeSet<LaterAndEarlier>) {
+    let mut users = Vec::from_iter(stacks.iter().copied());
+    users.retain(|stack| snapshot.claims.has_stack(*stack));
+    let (mut certain, mut possible) = (BTreeSet::new(), BTreeSet::new());
+    // A single stack needs no order, and listing the links is slow.
+    if users.len() < 2 {
+        return (certain, possible);
+    }
+    for link in snapshot
+        .claims
+        .links_from(&users, configured_uses(snapshot))
+    {
+        let pair = (link.user.stack(), link.owner.stack());
+        // A permission is valid before its object exists.
+        if !link.is_declared
+            || !link.timing.is_planned()
+            || link.kind == MentionKind::Permission
+            || !stacks.contains(&pair.1)
+        {
+            continue;
+        }
+        match link.grade {
+            Grade::Possible(Uncertainty::OnlyText) => {}
+            Grade::Proven | Grade::Named if link.timing == Timing::AfterApply => {
+                _ = certain.insert(pair)
+            }
+            _ => _ = possible.insert(pair),
+        }
+    }
+    (certain, possible)
 }
 
 /// Those of `stacks` that a reader depends on through stacks which are not among them.

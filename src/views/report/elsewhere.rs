@@ -24,7 +24,12 @@ pub(crate) fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<Re
         return Vec::new();
     };
     let related = related_rows_in(snapshot, claims, own).into_iter();
-    published_rows(snapshot, related.map(|it| (it.relation, it.row)).collect())
+    published_rows(
+        snapshot,
+        related
+            .filter_map(|it| Some((it.relation, it.end.row()?)))
+            .collect(),
+    )
 }
 
 /// The relations of a `resource`, `data` or `output` block.

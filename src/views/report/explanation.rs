@@ -19,7 +19,7 @@ use crate::language::eval::Location;
 
 use super::{
     EndpointReport, IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation,
-    ResourceMatch, ResourceReport, RowRelation, related_and_used_rows,
+    ResourceMatch, ResourceReport, RowRelation, related::linked_to_address, related_and_used_rows,
 };
 
 /// Everything known about a resource, for `explain`.
@@ -173,7 +173,12 @@ impl<'a> Explanation<'a> {
             unreached_tag: target.row.and_then(|it| unreached_tag(snapshot, it)),
             read_states,
             missing_owners: missing_owners.unwrap_or_default(),
-            related: related_and_used_rows(snapshot, &rows_at_same_address(snapshot, target.row)),
+            related: match target.row {
+                Some(_) => {
+                    related_and_used_rows(snapshot, &rows_at_same_address(snapshot, target.row))
+                }
+                None => linked_to_address(snapshot, target.stack, address),
+            },
             other_realms: report
                 .as_ref()
                 .map_or_else(Vec::new, |it| it.other_realms()),
@@ -213,7 +218,7 @@ impl<'a> Explanation<'a> {
         let related = self.related.iter();
         related
             .filter(move |related| related.relation == relation && has_timing(related.timing))
-            .map(|it| it.row)
+            .filter_map(|it| it.end.row())
     }
 
     /// Whether a finding names this resource, or is in its block or at one of its tags. A duplicate

@@ -30,8 +30,9 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
             .iter()
             .filter(|it| it.relation == relation);
         Value::from_iter(rows.map(|related| {
-            let attributes = json!({ "attributes": related.attributes });
-            merge_objects([row_name_json(snapshot, related.row), attributes])
+            let attributes =
+                json!({ "attributes": related.attributes, "grade": related.grade.as_str() });
+            merge_objects([related.end.to_json(snapshot), attributes])
         }))
     };
     let record = explanation.record();

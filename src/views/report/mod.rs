@@ -42,7 +42,7 @@ pub(crate) use query::{
 };
 pub(crate) use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_and_used_rows,
-    related_rows,
+    related_rows, related_to_block, used_by_block,
 };
 pub(crate) use stack_report::StackReport;
 pub(crate) use text::{render_stacks, render_text};

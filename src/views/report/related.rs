@@ -1,28 +1,35 @@
 //! The other rows that claim, read, use or own the same object.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::{join_names, join_with};
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ClaimIndex, Duplicate, IdUse, RowOrStack, RowRef, Timing};
+use crate::engine::analysis::{Snapshot, configured_uses};
+use crate::engine::claims::{
+    ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing,
+};
 use crate::engine::plan::OutputSource;
-use crate::identity::{Identity, Mode};
+use crate::engine::plan::uses::LinkedBlock;
+use crate::identity::{Address, Identity, Mode};
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
 
 use super::{IdentityStatus, Relation, ResourceReport, timing_prefix};
 
 /// A row that claims, reads, uses or owns the object of another row.
 #[derive(Clone)]
 pub(crate) struct RelatedRow {
-    /// The related row.
-    pub row: RowRef,
+    /// The related row. Only a link can have a block in its place.
+    pub end: LinkEnd,
+    pub grade: Grade,
     /// How it uses the object.
     pub relation: RowRelation,
     /// When the relation holds.
     pub timing: Timing,
-    /// For a use: the attributes of the user that have the id.
+    /// For a use: the attributes of the user that have the id or the name.
     pub attributes: Vec<ArcStr>,
     /// Whether an apply ends the relation with harm.
     ends_with_harm: bool,
@@ -34,13 +41,28 @@ impl RelatedRow {
         self.timing.unless_harmful(self.ends_with_harm)
     }
 
+    /// Whether it has the address of one of some rows.
+    pub(crate) fn is_among(&self, snapshot: &Snapshot, rows: &[RowRef]) -> bool {
+        let own = self.end.row();
+        own.is_some_and(|own| rows.iter().any(|row| snapshot.is_same_address(*row, own)))
+    }
+
+    /// The words before it, such as `read by`.
+    pub(crate) fn phrase(&self) -> &'static str {
+        match (self.relation, self.grade) {
+            (RowRelation::User, Grade::Possible(_)) => "may be used by",
+            (RowRelation::Used, grade) => grade.verb(),
+            (relation, _) => relation.phrase(),
+        }
+    }
+
     /// ` in ATTRIBUTES` for a use, otherwise nothing. `name` writes an attribute.
     pub(crate) fn attribute_suffix(&self, name: impl Fn(&str) -> String) -> String {
         if self.attributes.is_empty() {
             return String::new();
         }
         let names = self.attributes.iter().map(|attribute| name(attribute));
-        format!(" in {}", join_with("and", names))
+        format!(" {} {}", self.grade.preposition(), join_with("and", names))
     }
 }
 
@@ -55,9 +77,9 @@ pub enum RowRelation {
     Owner,
     /// One of the two harms the other through a slot, a list or a parent.
     Overlapping,
-    /// A resource that has its id in an attribute.
+    /// A resource that has its id or name in an attribute.
     User,
-    /// Manages an object whose id the row has in an attribute.
+    /// Manages an object whose id or name the row has in an attribute.
     Used,
 }
 
@@ -91,35 +113,110 @@ pub(crate) fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRo
 
 /// Like [`related_rows`], and the rows whose objects `own` uses. That search is too slow for lenses.
 pub(crate) fn related_and_used_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    let stacks = Vec::from_iter(BTreeSet::from_iter(own.iter().map(|row| row.stack)));
+    let mut links = snapshot
+        .claims
+        .links_from(&stacks, configured_uses(snapshot));
+    links.retain(|link| own.iter().any(|row| is_end(snapshot, &link.user, *row)));
     let mut related = related_rows(snapshot, own);
-    let uses = own
-        .iter()
-        .flat_map(|row| snapshot.claims.objects_used_by(*row));
-    related.extend(rows_of_uses(uses, RowRelation::Used));
+    related.extend(group_links(links, RowRelation::Used));
     related
 }
 
-/// The users or the owners of some uses, sorted, each once.
-fn rows_of_uses(
-    uses: impl Iterator<Item = IdUse>,
+/// The configuration of a data source is linked as a block, also if it has a row.
+fn is_end(snapshot: &Snapshot, end: &LinkEnd, row: RowRef) -> bool {
+    match &end.block {
+        Some(block) => {
+            end.stack() == row.stack && *block.address == snapshot.planned_address(row).to_string()
+        }
+        None => end.row() == Some(row),
+    }
+}
+
+/// Like [`related_rows`], for all instances of a block. Without a state, most have no row.
+pub(crate) fn related_to_block(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+) -> Vec<RelatedRow> {
+    let mut related = related_rows(snapshot, &snapshot.rows_of(file, block.id));
+    let (header, configured) = (
+        Location::new(&file.path, block.header),
+        configured_uses(snapshot),
+    );
+    let is_own = |linked: &LinkedBlock| linked.location.as_ref() == Some(&header);
+    let stacks = list_stacks(snapshot, file).into_iter();
+    let links = stacks.flat_map(|stack| snapshot.claims.links_to_blocks(stack, configured, is_own));
+    related.extend(group_links(links, RowRelation::User));
+    related
+}
+
+/// The objects that the instances of a block use, if these have no row.
+pub(crate) fn used_by_block(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+) -> Vec<RelatedRow> {
+    let header = Location::new(&file.path, block.header);
+    let mut links = snapshot
+        .claims
+        .links_from(&list_stacks(snapshot, file), configured_uses(snapshot));
+    links.retain(|link| {
+        link.user
+            .block
+            .as_ref()
+            .is_some_and(|it| it.location.as_ref() == Some(&header))
+    });
+    group_links(links, RowRelation::Used).collect()
+}
+
+/// The users and the used objects of one instance without a row.
+pub(super) fn linked_to_address(
+    snapshot: &Snapshot,
+    stack: StackId,
+    address: &Address,
+) -> Vec<RelatedRow> {
+    let (address, configured) = (address.to_string(), configured_uses(snapshot));
+    let is_own = |block: &LinkedBlock| *block.address == address;
+    let users = snapshot.claims.links_to_blocks(stack, configured, is_own);
+    let mut used = snapshot.claims.links_from(&[stack], configured);
+    used.retain(|link| link.user.block.as_deref().is_some_and(is_own));
+    Vec::from_iter(
+        group_links(users, RowRelation::User).chain(group_links(used, RowRelation::Used)),
+    )
+}
+
+fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId> {
+    let mut stacks = Vec::from_iter(snapshot.nodes_of_file(file).iter().map(|node| node.stack));
+    stacks.dedup();
+    stacks.retain(|stack| snapshot.claims.has_stack(*stack));
+    stacks
+}
+
+/// The users or the owners of some links, sorted, each once for each grade.
+fn group_links(
+    links: impl IntoIterator<Item = Link>,
     relation: RowRelation,
 ) -> impl Iterator<Item = RelatedRow> {
     let mut rows = BTreeMap::new();
-    for used in uses {
-        let row = match relation {
-            RowRelation::User => used.user,
-            _ => used.owner,
+    for link in links {
+        let end = match relation {
+            RowRelation::User => link.user,
+            _ => link.owner,
         };
-        let related = rows.entry(row).or_insert_with(|| RelatedRow {
-            row,
-            relation,
-            timing: used.timing,
-            attributes: Vec::new(),
-            ends_with_harm: false,
-        });
-        related.timing = related.timing.or(used.timing);
-        if !related.attributes.contains(&used.attribute) {
-            related.attributes.push(used.attribute);
+        let related = rows
+            .entry((end.clone(), link.grade.as_str()))
+            .or_insert_with(|| RelatedRow {
+                end,
+                grade: link.grade,
+                relation,
+                timing: link.timing,
+                attributes: Vec::new(),
+                ends_with_harm: false,
+            });
+        related.timing = related.timing.or(link.timing);
+        if !related.attributes.contains(&link.attribute) {
+            related.attributes.push(link.attribute);
         }
     }
     rows.into_values()
@@ -133,7 +230,7 @@ pub(super) fn related_rows_in(
 ) -> Vec<RelatedRow> {
     let mut related: Vec<RelatedRow> = Vec::new();
     let mut known = HashMap::new();
-    let mut add = |row, relation, timing: Timing, ends_with_harm| {
+    let mut add = |row: RowRef, relation, timing: Timing, ends_with_harm| {
         let index = *known.entry((row, relation)).or_insert(related.len());
         match related.get_mut(index) {
             Some(found) => {
@@ -141,7 +238,8 @@ pub(super) fn related_rows_in(
                 found.ends_with_harm |= ends_with_harm;
             }
             None => related.push(RelatedRow {
-                row,
+                end: row.into(),
+                grade: Grade::Proven,
                 relation,
                 timing,
                 attributes: Vec::new(),
@@ -185,8 +283,10 @@ pub(super) fn related_rows_in(
             }
         }
     }
-    let uses = own.iter().flat_map(|row| claims.id_uses_of(*row));
-    related.extend(rows_of_uses(uses, RowRelation::User));
+    let links = own
+        .iter()
+        .flat_map(|row| claims.links_to_row(*row, configured_uses(snapshot)));
+    related.extend(group_links(links, RowRelation::User));
     related
 }
 
@@ -206,16 +306,18 @@ fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef,
 pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&RelatedRow>)> {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for resource in related {
-        let group = groups
-            .entry((resource.relation, resource.shown_timing()))
-            .or_default();
-        group.push(resource);
+        let key = (
+            resource.relation,
+            resource.grade.is_possible(),
+            resource.shown_timing(),
+        );
+        groups.entry(key).or_default().push(resource);
     }
     let phrase =
-        |(relation, timing): (RowRelation, _)| timing_prefix(timing).to_owned() + relation.phrase();
+        |first: &RelatedRow| timing_prefix(first.shown_timing()).to_owned() + first.phrase();
     groups
-        .into_iter()
-        .map(|(key, rows)| (phrase(key), rows))
+        .into_values()
+        .map(|rows| (phrase(rows[0]), rows))
         .collect()
 }
 
@@ -334,7 +436,7 @@ mod tests {
             );
             Vec::from_iter(
                 rows.iter()
-                    .map(|related| (related.row.stack, related.timing)),
+                    .map(|related| (related.end.stack(), related.timing)),
             )
         };
         let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);

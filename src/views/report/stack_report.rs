@@ -4,9 +4,9 @@ use std::collections::HashSet;
 
 use serde_json::{Value, json};
 
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{Snapshot, configured_uses};
 use crate::engine::checks::Finding;
-use crate::engine::claims::{IdUse, RowOrStack, RowRef, StackDependency};
+use crate::engine::claims::{Link, RowOrStack, StackDependency};
 use crate::engine::plan::Stack;
 use crate::inputs::state::merge_objects;
 
@@ -19,9 +19,9 @@ pub(crate) struct StackReport<'a> {
     /// The dependencies on the stack, sorted by reader.
     pub(super) read_by: Vec<&'a StackDependency>,
     /// The objects of other stacks that it uses, sorted by owner.
-    pub(super) uses: Vec<IdUse>,
+    pub(super) uses: Vec<Link>,
     /// The uses of its objects, sorted by user.
-    pub(super) used_by: Vec<IdUse>,
+    pub(super) used_by: Vec<Link>,
     /// The findings in the stack and those that harm it, one for each duplicate.
     pub(super) findings: Vec<&'a Finding>,
 }
@@ -47,14 +47,10 @@ impl<'a> StackReport<'a> {
         findings.extend(others.into_iter().filter(is_related));
         let mut objects = HashSet::new();
         findings.retain(|finding| finding.object().is_none_or(|key| objects.insert(key)));
-        let mut uses = snapshot.claims.used_objects(stack.id);
-        uses.sort_by_key(|used| used.owner);
-        let rows = stack.rows.indices().map(|row| RowRef {
-            stack: stack.id,
-            row,
-        });
-        let mut used_by = Vec::from_iter(rows.flat_map(|row| snapshot.claims.id_uses_of(row)));
-        used_by.sort_unstable();
+        let configured = configured_uses(snapshot);
+        let mut uses = snapshot.claims.links_from(&[stack.id], configured);
+        uses.sort_by(|a, b| a.owner.cmp(&b.owner));
+        let used_by = snapshot.claims.links_to_stack(stack.id, configured);
         Self {
             stack,
             uses,

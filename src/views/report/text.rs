@@ -8,7 +8,7 @@ pub(crate) use stack::render_stacks;
 
 use crate::base::text::{Encoding, MAX_NAMES, escape_control_characters};
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
+use crate::engine::claims::{LinkEnd, RowRef};
 use crate::identity::{Mode, NoIdentity};
 use crate::language::eval::Location;
 
@@ -293,7 +293,7 @@ impl ReportPrinter<'_> {
         self.write_heading("  Others");
         for (phrase, rows) in group_by_phrase(&explanation.related) {
             self.write_rows(&phrase, &rows, |printer, related| {
-                printer.describe_row(related.row) + &related.attribute_suffix(str::to_owned)
+                printer.describe_end(&related.end) + &related.attribute_suffix(str::to_owned)
             });
         }
         if has_no_owner {
@@ -316,6 +316,17 @@ impl ReportPrinter<'_> {
         }
         if rows.len() > MAX_NAMES {
             self.write_line(&format!("      and {} more", rows.len() - MAX_NAMES));
+        }
+    }
+
+    fn describe_end(&self, end: &LinkEnd) -> String {
+        if let Some(row) = end.row() {
+            return self.describe_row(row);
+        }
+        let name = format!("{} of {}", end.name(self.snapshot), end.stack());
+        match end.location(self.snapshot) {
+            Some(location) => format!("{name} ({})", self.describe_location(&location)),
+            None => name,
         }
     }
 

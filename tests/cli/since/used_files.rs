@@ -169,3 +169,14 @@ fn the_order_follows_a_chain_through_an_unchanged_stack() {
     assert_eq!(repository.run("affected --order a c d").out, "a\nc d\n");
     assert_eq!(repository.run("affected --order c d").out, "c d\n");
 }
+
+#[test]
+fn the_dependents_include_the_user_of_a_deleted_block() {
+    let user = "resource \"aws_s3_object\" \"a\" {\n  bucket = \"shop-logs\"\n}\n";
+    let repository = Repository::new(&[("a", BUCKET), ("b", user), ("c", TOPIC)]);
+    let arguments = ["affected", "--since", "HEAD", "--dependents"];
+    repository.write("a/main.tf", "");
+    assert_eq!(run(repository.root(), &arguments).out, "a\nb\n");
+    repository.delete_directory("a");
+    assert_eq!(run(repository.root(), &arguments).out, "a\nb\n");
+}

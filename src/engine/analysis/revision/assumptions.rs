@@ -11,7 +11,8 @@ use arcstr::ArcStr;
 use rayon::prelude::*;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ObjectKey, RowRef, User};
+use crate::engine::analysis::uses::{argument_ids, configured_uses};
+use crate::engine::claims::{NameOwner, ObjectKey, RowRef, User};
 use crate::engine::plan::predict::{
     assume_rows, deciding_variables, is_default_in_use, is_value_shown,
 };
@@ -150,12 +151,37 @@ impl<'a> ConcernSearch<'a> {
                 used.push(address);
             }
         }
+        let renamed = self.find_used_names(old.id, id);
+        used.extend(&renamed);
         let pasted = self.older.find_pasted_resources(old, id);
         used.extend(&pasted);
         if !used.is_empty() {
             let parts = self.parts.entry(id).or_default();
             parts.resources.extend(used.into_iter().cloned());
         }
+    }
+
+    /// The older resources that give up a name which another stack has.
+    fn find_used_names(&self, old: StackId, new: StackId) -> Vec<Address> {
+        let (older, current) = (&self.older.snapshot, &self.older.current);
+        let [before, after] = [(older, old), (current, new)]
+            .map(|(snapshot, id)| &argument_ids(snapshot, snapshot.stacks.lazy(id)).declared);
+        let kept = BTreeSet::from_iter(after.iter().map(|it| (it.name.id, &it.block.address)));
+        let mut addresses = Vec::new();
+        for name in before
+            .iter()
+            .filter(|it| !kept.contains(&(it.name.id, &it.block.address)))
+        {
+            let owner = NameOwner::declared(older.claims.facts(old), name);
+            if !current
+                .claims
+                .users_of_name(owner, configured_uses(current))
+                .is_empty()
+            {
+                addresses.extend(Address::parse(&name.block.address));
+            }
+        }
+        addresses
     }
 
     fn add_stack_with_state(&mut self, old: &Stack, new: &Stack) {
@@ -205,8 +231,8 @@ impl<'a> ConcernSearch<'a> {
                     reader.party.stack != owner
                 }
                 // These count as they are, so only the owner needs an assumed row.
-                User::Search(row) | User::Mention(row, _) => row.stack != owner,
-                User::Argument(party, _) => party.stack != owner,
+                User::Search(row) | User::Mention(row, ..) => row.stack != owner,
+                User::Argument(party, ..) => party.stack != owner,
             };
         }
         let reads = self.readers.find(object, Some(owner));

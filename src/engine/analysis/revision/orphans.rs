@@ -95,7 +95,7 @@ fn find_uses(
 ) -> Vec<OrphanedUse> {
     let to_use = |row, is_read, doubt| OrphanedUse::for_row(current, object, row, is_read, doubt);
     let (mut found, mut contents) = (Vec::new(), Vec::new());
-    let mut ids = IdUsers::new(current, &object.key.resource_type, &object.key.id);
+    let mut ids = IdUsers::new(current, None, &object.key.resource_type, &object.key.id);
     for user in object.find_users(snapshots) {
         match user {
             User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
@@ -118,8 +118,8 @@ fn find_uses(
                     found.extend(to_use(row, false, search.doubt));
                 }
             }
-            User::Mention(row, used) => ids.add_mention(row, used),
-            User::Argument(party, argument) => ids.add_argument(party, argument),
+            User::Mention(row, used, grade) => ids.add_mention(row, used, grade),
+            User::Argument(party, argument, grade) => ids.add_argument(party, argument, grade),
             User::Content(row, used) if used.stays() => {
                 contents.extend(to_use(row, false, used.doubt.as_deref().cloned()));
             }
@@ -194,6 +194,8 @@ impl OrphanedUse {
     fn for_id(current: &Snapshot, object: &OlderObject, victim: Victim) -> Option<Self> {
         let address = match victim.party.row() {
             Some(row) => current.planned_address(row).to_string(),
+            // A reader by rule has this address too, and is listed once.
+            None if victim.is_read => victim.part?.rsplit_once('.')?.0.to_owned(),
             None => victim.part?.to_string(),
         };
         let location = victim

@@ -95,7 +95,8 @@ impl<'a> OlderObject<'a> {
             stack: self.owner,
             row,
         });
-        let object = object.with_key(Some(self.key.clone())).with_predicted_ids();
+        let object = object.with_key(Some(self.key.clone()));
+        let object = object.with_declared_names(configured_uses(older));
         current.claims.users_of(&object, configured_uses(current))
     }
 }

@@ -9,7 +9,7 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::stack_moves::has_state_file;
 use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
-use crate::engine::claims::{ConfiguredUses, SharedKey};
+use crate::engine::claims::{ConfiguredUses, SharedKey, User};
 use crate::engine::plan::LazyStack;
 use crate::engine::plan::uses::{ArgumentIds, find_argument_ids};
 use crate::inputs::project::StackId;
@@ -21,19 +21,14 @@ const FEW_LOSSES: usize = 16;
 const QUERY: &str = "argument ids";
 
 /// The first call waits for other threads, so the caller must hold no lock.
-pub(in crate::engine::analysis) fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
+pub(crate) fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     let known = &snapshot.overview.configured_uses;
     if let Some(uses) = known.get() {
         return uses;
     }
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
-    let mut uses = ConfiguredUses::default();
-    for (stack, ids) in found.collect::<Vec<_>>() {
-        for argument in &ids.known {
-            uses.add(stack, argument);
-        }
-    }
+    let uses = ConfiguredUses::new(found.collect::<Vec<_>>());
     known.get_or_init(|| uses)
 }
 
@@ -61,8 +56,8 @@ pub(crate) fn find_configured_losses(
         return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    let arguments = stacks.flat_map(|stack| &argument_ids(snapshot, stack).known);
-    Vec::from_iter(arguments.flat_map(|it| snapshot.claims.loss_keys_of_id(it.mention.id)))
+    let ids = stacks.flat_map(|stack| argument_ids(snapshot, stack).hashes());
+    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
 }
 
 /// The part of [`find_configured_losses`] that a search has found already. A finding can name
@@ -73,8 +68,8 @@ pub(crate) fn known_configured_losses(
 ) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
     let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
-    let arguments = answers.flat_map(|ids| &ids.known);
-    Vec::from_iter(arguments.flat_map(|it| snapshot.claims.loss_keys_of_id(it.mention.id)))
+    let ids = answers.flat_map(ArgumentIds::hashes);
+    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
 }
 
 pub(in crate::engine::analysis) fn argument_ids<'a>(
@@ -114,10 +109,18 @@ pub(in crate::engine::analysis) fn find_unknown_uses(
     let (ids, mut found) = (argument_ids(snapshot, stack), Vec::new());
     let is_loss =
         |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
-    for argument in &ids.known {
+    for argument in ids.known.iter() {
         let id = argument.mention.id;
+        let is_meant = |owner| {
+            let users = claims.users_of(&claims.object_of(owner), configured_uses(snapshot));
+            users.iter().any(|user| {
+                matches!(user, User::Argument(_, it, grade) if std::ptr::eq(*it, argument) && !grade.is_possible())
+            })
+        };
         if let Some(name) = &argument.gap
-            && claims.rows_losing(id).any(|owner| is_loss(owner, id))
+            && claims
+                .rows_losing(id)
+                .any(|owner| is_loss(owner, id) && is_meant(owner))
         {
             found.push(name.as_str());
         }

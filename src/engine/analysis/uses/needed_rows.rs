@@ -21,7 +21,9 @@ pub(crate) fn row_coverage(snapshot: &Snapshot, row: RowRef) -> ResourceCoverage
 }
 
 pub(crate) fn is_needed_by_others(snapshot: &Snapshot, row: RowRef) -> bool {
-    !users_of(snapshot, row).is_empty()
+    users_of(snapshot, row)
+        .iter()
+        .any(|user| !user.is_only_possible())
 }
 
 /// The first row of another stack that makes the cloud refuse to delete the object of a row.
@@ -30,7 +32,11 @@ pub(crate) fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> 
     users_of(snapshot, owner)
         .into_iter()
         .find_map(|user| match user {
-            User::Mention(row, used) if snapshot.claims.holds_object(owner, used) => Some(row),
+            User::Mention(row, used, grade)
+                if !grade.is_possible() && snapshot.claims.holds_object(owner, used) =>
+            {
+                Some(row)
+            }
             User::Mention(..) => None,
             // A parent says in its own conflict whether a content holds it.
             User::Content(..) => None,

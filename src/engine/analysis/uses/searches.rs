@@ -63,8 +63,11 @@ pub(super) fn add_broken_searches(
             continue;
         };
         let is_removed = snapshot.row(owner).change.action.removes_object();
-        // A data source that asks by name is among the readers of a removed object.
-        if is_removed && snapshot.row(reader).extras.lookup_name.is_some() {
+        // These are among the readers of a removed object.
+        if is_removed
+            && (search_type.has_further_arguments
+                || snapshot.row(reader).extras.lookup_name.is_some())
+        {
             continue;
         }
         let Some(search) = find_search(snapshot.stack(reader), reader.row) else {
@@ -143,10 +146,7 @@ fn find_loss<'a>(
     let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
         return Some(SearchLoss::Removed);
     };
-    let is_lost = |criterion: &&Criterion| {
-        criterion.matches(&before) == Some(true)
-            && criterion.matches(&after.properties) == Some(false)
-    };
+    let is_lost = |criterion: &&Criterion| criterion.is_lost(&before, &after.properties);
     criteria.iter().find(is_lost).map(SearchLoss::Mismatch)
 }
 
@@ -181,25 +181,33 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
         || is_exact && others.any(|stack| any_object(stack, &matches))
 }
 
-fn differs_in_scope(one: &SearchScope, other: &SearchScope) -> bool {
+pub(super) fn differs_in_scope(one: &SearchScope, other: &SearchScope) -> bool {
     let mut parts = one.iter().zip(other);
     parts.any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
 
 /// Decides without a plan whether a stack may have objects of a type in a scope.
 fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -> bool {
-    let is_type = |name: &str| SearchType::find(name).is_some_and(|it| it.finds == object_type);
-    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let mut blocks = nodes.flat_map(|node| node.module.resources());
     let records = stack.temporary_records();
     let rows = || records.unpack_all().iter().map(|record| &record.row);
-    let has_type = stack.plan.is_some()
-        || blocks.any(
-            |it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_type(name)),
-        )
-        || rows()
-            .any(|row| row.address.mode == Mode::Managed && is_type(&row.address.resource_type));
+    let has_type = has_blocks_of_type(stack, object_type)
+        || rows().any(|row| {
+            row.address.mode == Mode::Managed
+                && is_found_as(&row.address.resource_type, object_type)
+        });
     has_type
         && (rows().next().is_none()
             || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
+}
+
+/// A real plan can have resources whose blocks were not read.
+pub(super) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut blocks = nodes.flat_map(|node| node.module.resources());
+    stack.plan.is_some()
+        || blocks.any(|it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_found_as(name, object_type)))
+}
+
+fn is_found_as(resource_type: &str, object_type: &str) -> bool {
+    SearchType::find(resource_type).is_some_and(|it| it.finds == object_type)
 }

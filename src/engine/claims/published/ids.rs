@@ -1,28 +1,29 @@
-//! The keys by which the owner of an id and its users meet in the organization index.
+//! The keys by which the owner of an id or a name and its users meet in the organization index.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 
 use crate::engine::claims::StackFacts;
-use crate::engine::plan::Action;
-use crate::engine::plan::uses::{OwnedIds, RowMention, StackIds};
-use crate::identity::{IdHash, Mention, MentionKind, Realm};
+use crate::engine::plan::uses::{ObjectName, OwnedIds, RowMention, StackIds};
+use crate::engine::plan::{Action, Place, PlaceScope};
+use crate::identity::mention::NameForm;
+use crate::identity::{Address, IdHash, Mention, Mode, Realm};
 use crate::inputs::project::RowId;
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
 
 use super::IndexSubject;
 
-/// Stands for the attribute of a user in a hidden repository.
-const HIDDEN_ATTRIBUTE: &str = "(hidden)";
-
-/// An id, with everything that must be equal for two stacks to mean one object.
+/// An id or a name, with everything that must be equal for two stacks to mean one object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct ScopedId {
     hash: IdHash,
     pub realm: Option<Realm>,
     /// The account and the region, only for an id that is unique within them.
     placement: Option<[ArcStr; 2]>,
+    /// Only for a name. It has no region, which either side may lack. It has no scope if the name can
+    /// be global.
+    place: Option<Place>,
 }
 
 /// Each role has its own key in the index, so a user does not fetch thousands of other users.
@@ -36,8 +37,44 @@ pub(crate) enum IdRole {
 pub(crate) struct RecordedId<'a> {
     pub id: ScopedId,
     pub row: RowId,
-    /// `None` if the row owns the id.
-    pub mention: Option<&'a RowMention>,
+    pub role: RecordedAs<'a>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum RecordedAs<'a> {
+    OwnId,
+    OwnName(ObjectName),
+    Mention(&'a RowMention),
+}
+
+impl RecordedAs<'_> {
+    /// The places of its keys. An id has none.
+    fn list_places(self) -> Vec<Option<Place>> {
+        let (place, is_global, is_local) = match self {
+            Self::OwnName(name) => {
+                let is_global = name.is_global || name.form == NameForm::Generated;
+                (name.place, is_global, !is_global)
+            }
+            Self::Mention(used) if !used.mention.is_id() => (used.place, true, true),
+            Self::OwnId | Self::Mention(_) => return vec![None],
+        };
+        // Another repository can have the same label for another scope.
+        let scope = place
+            .scope
+            .filter(|scope| is_local && matches!(scope, PlaceScope::Id(_)));
+        let mut scopes = vec![scope];
+        if is_global && scope.is_some() {
+            scopes.push(None);
+        }
+        let provider = place.provider;
+        Vec::from_iter(scopes.into_iter().map(|scope| {
+            Some(Place {
+                provider,
+                scope,
+                ..Place::default()
+            })
+        }))
+    }
 }
 
 impl ScopedId {
@@ -55,7 +92,16 @@ impl ScopedId {
             self.realm.as_ref().map_or("", Realm::as_str),
         );
         let placement = self.placement.iter().flatten().map(ArcStr::as_str);
-        IndexKey::new(["id", role, &hash, realm].into_iter().chain(placement))
+        let place = self.place.map(|place| match place.scope {
+            Some(PlaceScope::Id(scope)) => format!("{}:{:x}", place.provider, u32::from(scope)),
+            Some(PlaceScope::Label(_)) | None => place.provider.to_string(),
+        });
+        IndexKey::new(
+            ["id", role, &hash, realm]
+                .into_iter()
+                .chain(placement)
+                .chain(place.as_deref()),
+        )
     }
 
     /// The id without a realm. `None` if it needs an account and a region.
@@ -64,22 +110,27 @@ impl ScopedId {
             hash,
             realm: None,
             placement: None,
+            place: None,
         })
     }
 }
 
 impl RecordedId<'_> {
     pub(crate) fn subject(&self) -> IndexSubject {
-        let role = self.mention.map_or(IdRole::Owner, |_| IdRole::User);
+        let role = match self.role {
+            RecordedAs::OwnId | RecordedAs::OwnName(_) => IdRole::Owner,
+            RecordedAs::Mention(_) => IdRole::User,
+        };
         IndexSubject::Id(self.id.clone(), role)
     }
 
     /// The subject that finds the users of an owned id, or the owners of a mentioned id.
     pub(super) fn counterpart(self) -> IndexSubject {
-        IndexSubject::Id(
-            self.id,
-            self.mention.map_or(IdRole::User, |_| IdRole::Owner),
-        )
+        let role = match self.role {
+            RecordedAs::OwnId | RecordedAs::OwnName(_) => IdRole::User,
+            RecordedAs::Mention(_) => IdRole::Owner,
+        };
+        IndexSubject::Id(self.id, role)
     }
 }
 
@@ -92,47 +143,76 @@ impl StackFacts {
             (regions.iter()).map(|region| Some([account.clone(), region.clone()]))
         });
         let regional = Vec::from_iter(regional);
-        let owned = self.ids.owned.ids.iter().map(|&(row, id)| (row, id, None));
-        let mentions = self
-            .ids
-            .mentions
-            .iter()
-            .filter(|it| it.action != Action::Create);
         let mut ids = Vec::new();
-        for (row, hash, mention) in
-            owned.chain(mentions.map(|it| (it.row, it.mention.id, Some(it))))
-        {
-            let object = self.uses_of_row(row).first().filter(|_| mention.is_none());
-            let own_realm = object.map(|object| [object.realm.as_ref()]);
+        for (row, hash, role) in self.list_shared_hashes() {
+            let own_realm = match (role, self.uses_of_row(row).first()) {
+                (RecordedAs::Mention(_), _) | (_, None) => None,
+                (_, Some(object)) => Some([object.realm.clone()]),
+            };
             let placements = if hash.is_regional() {
                 &regional[..]
             } else {
                 &[None]
             };
+            let places = role.list_places();
             for realm in own_realm.as_ref().map_or(&realms[..], |it| it) {
-                ids.extend(placements.iter().map(|placement| RecordedId {
-                    id: ScopedId {
-                        hash,
-                        realm: realm.cloned(),
-                        placement: placement.clone(),
-                    },
-                    row,
-                    mention,
-                }));
+                for placement in placements {
+                    ids.extend(places.iter().map(|place| RecordedId {
+                        id: ScopedId {
+                            hash,
+                            realm: realm.clone(),
+                            placement: placement.clone(),
+                            place: *place,
+                        },
+                        row,
+                        role,
+                    }));
+                }
             }
         }
         ids
     }
 
+    /// The index gets no text that points to no type: it could be guessed, and would never warn. The
+    /// rules for readers publish the data sources that they know.
+    fn list_shared_hashes(&self) -> Vec<(RowId, IdHash, RecordedAs<'_>)> {
+        let ids = &self.ids;
+        let mut all = Vec::from_iter(
+            ids.owned
+                .ids
+                .iter()
+                .map(|&(row, id)| (row, id, RecordedAs::OwnId)),
+        );
+        for (row, name) in &ids.owned.names {
+            let place = name.place.completed_by(&ids.provider_places);
+            all.push((
+                *row,
+                name.id,
+                RecordedAs::OwnName(ObjectName { place, ..*name }),
+            ));
+        }
+        for used in &ids.mentions {
+            let has_rule = used.is_read && !self.uses_of_row(used.row).is_empty();
+            if used.action != Action::Create
+                && !used.mention.is_bare_text()
+                && !used.is_hint
+                && !has_rule
+            {
+                all.push((used.row, used.mention.id, RecordedAs::Mention(used)));
+            }
+        }
+        all
+    }
+
     /// The realms of the managed objects, each once. A stack without objects has no realm.
-    fn recorded_realms(&self) -> Vec<Option<&Realm>> {
+    fn recorded_realms(&self) -> Vec<Option<Realm>> {
         let keys = self.objects.keys().iter();
         let recorded = keys.filter(|key| key.timing.is_recorded() && !key.is_reader);
         let mut realms = BTreeSet::from_iter(recorded.map(|key| self.objects.realm(key)));
         if realms.is_empty() {
             realms.insert(None);
         }
-        Vec::from_iter(realms)
+        Vec::from_iter(realms.into_iter().map(Option::<&Realm>::cloned))
     }
 }
 
@@ -140,28 +220,37 @@ impl StackFacts {
 #[derive(Default)]
 pub(super) struct IdsBuilder {
     owned: BTreeSet<(RowId, IdHash)>,
-    mentions: BTreeSet<(RowId, Mention)>,
+    names: BTreeSet<(RowId, ObjectName)>,
+    mentions: BTreeMap<(RowId, Mention), (Place, bool)>,
     realms: BTreeSet<Option<Realm>>,
     placements: [BTreeSet<ArcStr>; 2],
 }
 
 impl IdsBuilder {
     pub(super) fn add(&mut self, row: RowId, id: &ScopedId, published: &IndexRow) {
-        match published.details.usage {
-            IndexUsage::OwnsId { .. } => _ = self.owned.insert((row, id.hash)),
-            IndexUsage::MentionsId {
-                is_permission,
-                is_binding,
-                ..
-            } => {
-                let mention = Mention {
-                    id: id.hash,
-                    attribute: published.attribute().unwrap_or(HIDDEN_ATTRIBUTE.into()),
-                    kind: MentionKind::new(is_permission, is_binding),
-                };
-                self.mentions.insert((row, mention));
-            }
-            _ => return,
+        let address = published.resource_address().and_then(Address::parse);
+        let mut place = id.place.unwrap_or_default();
+        if let IndexUsage::OwnsName { region, .. } | IndexUsage::MentionsName { region, .. } =
+            published.details.usage
+        {
+            place.region = region;
+        }
+        if let Some(mention) = published.mention() {
+            let is_read = address.is_some_and(|it| it.mode == Mode::Data);
+            // Of the two keys of a name, one has the scope.
+            let known = self
+                .mentions
+                .entry((row, mention))
+                .or_insert((place, is_read));
+            known.0.scope = known.0.scope.or(place.scope);
+        } else if let Some((name, address)) = published.own_name().zip(address) {
+            self.names
+                .insert((row, ObjectName::new(&name, &address, place)));
+        } else if matches!(published.details.usage, IndexUsage::OwnsId { .. }) {
+            self.owned.insert((row, id.hash));
+        } else {
+            // A name says too little without its type, which a hidden repository does not show.
+            return;
         }
         self.realms.insert(id.realm.clone());
         for (known, part) in self
@@ -174,19 +263,27 @@ impl IdsBuilder {
     }
 
     pub(super) fn finish(self) -> StackIds {
-        let mentions = self.mentions.into_iter().map(|(row, mention)| RowMention {
-            row,
-            mention,
-            action: Action::Keep,
-        });
+        let mentions = self
+            .mentions
+            .into_iter()
+            .map(|((row, mention), (place, is_read))| RowMention {
+                row,
+                mention,
+                action: Action::Keep,
+                place,
+                is_read,
+                is_hint: false,
+            });
         let owned = OwnedIds {
             ids: self.owned.into_iter().collect(),
+            names: self.names.into_iter().collect(),
             placements: self.placements.map(Vec::from_iter),
         };
         StackIds {
             owned: owned.into(),
             mentions: mentions.collect(),
             lost: Box::default(),
+            provider_places: Box::default(),
             published_realms: self.realms.into_iter().collect(),
         }
     }

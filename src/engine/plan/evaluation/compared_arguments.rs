@@ -2,11 +2,11 @@
 
 use smallvec::SmallVec;
 
-use crate::identity::StateRow;
 use crate::identity::replacement::{
     ArgumentChange, ComparedArgument, ConfiguredArgument, Trait, ValueDigest,
 };
 use crate::identity::template::split_path;
+use crate::identity::{Address, StateRow};
 use crate::language::eval::{KeyLookup, Marks, Type, Value, ValueData};
 
 use super::recorded_references::IdReference;
@@ -45,6 +45,19 @@ impl Evaluation<'_> {
         };
         reader.add_blocks(outer, split_path(argument.path).1);
         reader.reading
+    }
+
+    /// Whether a data source has digests, and asks the same question as in its last apply.
+    pub(in crate::engine::plan) fn has_recorded_arguments(
+        &self,
+        address: &Address,
+        record: &StateRow,
+    ) -> bool {
+        record.attributes.arguments.is_some()
+            && self.resource_at(address).is_some_and(|data| {
+                let mut arguments = self.compare_arguments(&data, record);
+                arguments.all(|argument| argument.change == ArgumentChange::Same)
+            })
     }
 
     /// Compares each argument that a row has digests for. It follows no reference to an id.

@@ -42,7 +42,13 @@ impl Evaluation<'_> {
         if let Some(outputs) = self.remote_outputs(resource, name) {
             return Some(outputs);
         }
-        let source = ResourceType::find(resource_type).placement.as_ref()?;
+        let known = ResourceType::find(resource_type);
+        if let Some(values) = &self.stack.read_values
+            && known.passed_values.contains(&name)
+        {
+            return values.get(&self.instance_address(resource)?).cloned();
+        }
+        let source = known.placement.as_ref()?;
         if !source.attributes.contains(&name)
             || source
                 .selectors
@@ -57,7 +63,9 @@ impl Evaluation<'_> {
             // Many names of existing objects contain these, and must not make every edit slow.
             _ => self.evident_placement(&provider, source.part),
         };
-        Some(Value::text(&value?))
+        Some(Value::text(
+            &value.or_else(|| self.guess_placement(source.part))?,
+        ))
     }
 
     /// The default tags that a provider block sets.

@@ -5,7 +5,7 @@ use compact_str::CompactString;
 use crate::identity::{InstanceKey, ModulePath};
 use crate::inputs::config::{ConfigFile, MergedBlock};
 use crate::inputs::project::NodeId;
-use crate::language::eval::{Location, Value, ValueEntry};
+use crate::language::eval::{Location, Marks, Value, ValueEntry};
 use crate::language::syntax::{Expression, NestedBlock};
 
 use super::super::model::UnknownReference;
@@ -213,8 +213,30 @@ impl Evaluation<'_> {
             ModuleSymbol::Output(name) => (name, module.outputs.get(name)),
             ModuleSymbol::Local(name) => (name, None),
         };
+        let marks = block.map(MergedBlock::secret_mark).unwrap_or_default();
         value
             .hidden_by_name(name)
-            .with_marks(block.map(MergedBlock::secret_mark).unwrap_or_default())
+            .with_marks(marks | self.find_passed_marks(self.module_node(*instance), symbol))
+    }
+
+    /// The marks of the variables to which module calls pass the whole value of a symbol.
+    fn find_passed_marks(&self, node: NodeId, symbol: &ModuleSymbol) -> Marks {
+        let mut marks = Marks::default();
+        for (id, called) in self.tree.nodes().iter_enumerated() {
+            let Some((_, call)) = called.caller.as_ref().filter(|(caller, _)| *caller == node)
+            else {
+                continue;
+            };
+            for (name, variable) in called.module.variables.iter() {
+                let passed = call
+                    .attribute(name)
+                    .and_then(|it| super::patterns::named_symbol(&it.value));
+                if passed.as_ref() == Some(symbol) {
+                    let further = self.find_passed_marks(id, &ModuleSymbol::Variable(name.into()));
+                    marks |= variable.secret_mark() | further;
+                }
+            }
+        }
+        marks
     }
 }

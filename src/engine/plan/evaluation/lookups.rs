@@ -13,6 +13,15 @@ use super::planned_object::ConfiguredObject;
 use super::{BlockInstance, Evaluation, PlannedObject};
 
 impl Evaluation<'_> {
+    /// An evaluation with the same inputs that ignores the recorded results of data sources. Equal
+    /// questions of two stacks then give equal texts, whether or not they were applied.
+    pub(in crate::engine::plan) fn with_questions(&self) -> Self {
+        Self {
+            shows_questions: true,
+            ..self.with_objects(Default::default())
+        }
+    }
+
     /// An attribute by which other blocks refer to the object of a data source.
     pub(super) fn looked_up_reference(&self, data: &BlockInstance, name: &str) -> Option<Value> {
         if !data.block.is_complete() {
@@ -22,7 +31,7 @@ impl Evaluation<'_> {
         if let Some(attributes) = lookup.predict_id() {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
         }
-        if self.stack.state.is_some() && self.stack.assumed.is_none() {
+        if !self.shows_questions && self.stack.state.is_some() && self.stack.assumed.is_none() {
             // A stand-in equals no recorded id.
             return None;
         }

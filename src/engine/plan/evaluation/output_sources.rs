@@ -8,6 +8,7 @@ use crate::language::syntax::ExpressionKind;
 
 use super::Evaluation;
 use super::blocks::{BlockInstance, ServingBlock};
+use super::recorded_locations::complete_from_state;
 
 /// A type of data source that reads the outputs of another state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -125,7 +126,14 @@ impl OutputSource {
     fn read_location(self, evaluation: &Evaluation, data: &BlockInstance) -> Option<StateLocation> {
         // Terraform 0.11 had a `config` block.
         let is_readable = data.block.is_complete() && !data.block.has_blocks(&["config"]);
-        is_readable.then(|| self.read_arguments(evaluation, data))
+        if !is_readable {
+            return None;
+        }
+        let location = self.read_arguments(evaluation, data);
+        if location.locate(evaluation.stack).is_ok() {
+            return Some(location);
+        }
+        Some(complete_from_state(evaluation, data, &location).unwrap_or(location))
     }
 
     fn read_arguments(self, evaluation: &Evaluation, data: &BlockInstance) -> StateLocation {
@@ -152,14 +160,14 @@ impl OutputSource {
 }
 
 /// The arguments of `terraform_remote_state` that locate a state.
-struct StateLocation {
-    backend: Value,
-    config: Value,
-    workspace: Value,
+pub(super) struct StateLocation {
+    pub backend: Value,
+    pub config: Value,
+    pub workspace: Value,
 }
 
 impl StateLocation {
-    fn locate(&self, stack: &StackContext) -> Result<StateAddress, AddressGap> {
+    pub(super) fn locate(&self, stack: &StackContext) -> Result<StateAddress, AddressGap> {
         let unknown = |name| AddressGap::Arguments {
             missing: Vec::new(),
             unknown: vec![name],
@@ -215,7 +223,11 @@ impl StateLocation {
 }
 
 /// The known parts of an entry of `config`. `None` unless the block writes the entry itself.
-fn config_pattern(evaluation: &Evaluation, data: &BlockInstance, key: &str) -> Option<TextPattern> {
+pub(super) fn config_pattern(
+    evaluation: &Evaluation,
+    data: &BlockInstance,
+    key: &str,
+) -> Option<TextPattern> {
     let config = data.block.attribute("config")?;
     let ExpressionKind::Object(entries) = &config.value.kind else {
         return None;

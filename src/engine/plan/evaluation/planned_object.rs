@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::identity::{
-    Address, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
+    Address, IdHash, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
 use crate::language::eval::Value;
 
@@ -34,6 +34,12 @@ pub(in crate::engine::plan) trait PlannedObject {
         };
         self.id_provider()?
             .predict_id(self.resource_type(), &argument, &placement)
+    }
+
+    /// The host names and addresses of a new object, as far as they are certain.
+    fn predict_unique_names(&self) -> Vec<IdHash> {
+        let known = ResourceType::find(self.resource_type());
+        known.fill_names(&|name| self.argument(name), &|part| self.placement(part))
     }
 
     /// Whether the arguments would decide the id if its provider and placement were known.

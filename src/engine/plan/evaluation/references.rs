@@ -1,7 +1,7 @@
 //! Resolves references to resources and module outputs.
 
 use crate::identity::overlap::OverlapType;
-use crate::identity::{InstanceKey, Mode};
+use crate::identity::{InstanceKey, Mode, ResourceType};
 use crate::inputs::config::{META_ARGUMENTS, MergedBlock};
 use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
 
@@ -80,6 +80,14 @@ impl Evaluation<'_> {
         let mut names = resource.attribute_names();
         if let Some((Mode::Data, data_type, _)) = resource.base().resource() {
             names.extend(computed_attributes(data_type).iter().map(|it| (*it).into()));
+            if self.stack.read_values.is_some() {
+                names.extend(
+                    ResourceType::find(data_type)
+                        .passed_values
+                        .iter()
+                        .map(|it| (*it).into()),
+                );
+            }
         }
         if let Some((mode, resource_type, _)) = resource.base().resource() {
             let recorded = self.recorded_attributes(mode, resource_type);

@@ -138,7 +138,7 @@ impl Evaluation<'_> {
     }
 
     /// The configurations of the clouds in the root module, also those without a block.
-    fn root_providers(&self) -> Vec<ProviderRef> {
+    pub(super) fn root_providers(&self) -> Vec<ProviderRef> {
         let blocks = self.tree.root_module().providers().iter();
         let mut references = Vec::from_iter(blocks.map(|block| {
             let instance = self.block_instance(InstanceId::ROOT, block, &None);

@@ -45,6 +45,8 @@ pub(crate) struct UseDetails {
     pub scope: Option<KeyScope>,
     /// Whether a stand-in for the result of a data source was needed. No state has such a key.
     pub has_lookup: bool,
+    /// Whether it is a second key of a slot, by which a new resource meets a recorded one.
+    pub is_further_key: bool,
     /// For a key that ends: whether the object stays, and only gets another name.
     pub is_renamed: bool,
 }
@@ -93,6 +95,11 @@ impl OverlapUse {
     /// See [`UseDetails::has_lookup`].
     pub(crate) fn has_lookup(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.has_lookup)
+    }
+
+    /// See [`UseDetails::is_further_key`].
+    pub(crate) fn is_further_key(&self) -> bool {
+        self.details.as_ref().is_some_and(|it| it.is_further_key)
     }
 
     /// See [`UseDetails::is_renamed`].

@@ -8,6 +8,7 @@ use crate::inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
 use super::doubt::Doubt;
+use super::gap::GapReason;
 use super::reason::PlanReason;
 use super::row_extras::SparseExtras;
 
@@ -115,6 +116,12 @@ impl ResolvedRow {
             ) => self.change_to(planned),
             Err(_) => IdentityAfter::UnknownId,
         }
+    }
+
+    /// Whether its block may exist, but was not read.
+    pub(crate) fn has_unread_block(&self) -> bool {
+        let doubt = self.extras.doubt.as_ref();
+        doubt.is_some_and(|doubt| doubt.gap() != GapReason::UnknownValue)
     }
 
     /// Whether the row exists only for the slots, lists or parents of a new resource.

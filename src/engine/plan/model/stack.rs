@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use index_vec::IndexVec;
 
-use crate::identity::{Address, IdentityRegistry, ProviderRules, Realm, TagScheme};
+use crate::identity::{Address, IdHash, IdentityRegistry, ProviderRules, Realm, TagScheme};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
@@ -22,6 +22,7 @@ use super::lookup_name::LookupName;
 use super::new_read::NewRead;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
+use super::place::Place;
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
@@ -48,6 +49,10 @@ pub struct Stack {
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Successors,
     pub(crate) servers: RowServers,
+    /// The places that the provider blocks of the root module and the settings name.
+    pub(in crate::engine::plan) provider_places: Box<[Place]>,
+    /// The names that rows give up although their blocks stay. Sorted.
+    pub(in crate::engine::plan) ended_names: Box<[(RowId, IdHash)]>,
     /// The data sources that ask for an object which they have not read before.
     pub(crate) new_reads: Box<[NewRead]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
@@ -89,6 +94,8 @@ pub(crate) struct StackPlan {
     pub shown_scopes: Vec<ShownScope>,
     pub successors: Vec<Successor>,
     pub servers: RowServers,
+    pub provider_places: Vec<Place>,
+    pub ended_names: Vec<(RowId, IdHash)>,
     pub new_reads: Vec<NewRead>,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
@@ -167,6 +174,8 @@ impl Stack {
             shown_scopes: plan.shown_scopes.into(),
             successors: Successors::new(plan.successors),
             servers: plan.servers,
+            provider_places: plan.provider_places.into(),
+            ended_names: plan.ended_names.into(),
             new_reads: plan.new_reads.into(),
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,

@@ -20,6 +20,8 @@ pub(crate) struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
     pub(crate) lasting: Option<OutputShapes>,
     pub(crate) changed: BTreeMap<ArcStr, OutputChange>,
+    /// The outputs with a known value that their recorded shape does not confirm. It may be new.
+    pub(crate) known_values: BTreeSet<ArcStr>,
 }
 
 /// The outputs after the next apply. They can have secrets, so they are never stored or shown.
@@ -63,6 +65,18 @@ impl ShapeChange {
 }
 
 impl OutputChanges {
+    /// The outputs whose next value can give a reader another plan than the recorded shape does.
+    pub(crate) fn list_telling(&self) -> BTreeSet<&ArcStr> {
+        let changed = self
+            .changed
+            .iter()
+            .filter(|(_, change)| change.shape != Some(ShapeChange::Unrecorded));
+        let mut names =
+            BTreeSet::from_iter(changed.map(|(name, _)| name).chain(&self.known_values));
+        names.retain(|name| self.changed.get(*name).is_none_or(|it| !it.needs_default));
+        names
+    }
+
     /// Whether the configuration certainly differs from the state. The other changes can last forever.
     pub(crate) fn are_pending(&self) -> bool {
         let mut changes = self.changed.values();
@@ -82,10 +96,16 @@ impl OutputPrediction {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
                 let mut prediction = Self::compare(stack, state, planned, |_| None);
                 // Only the shapes of a plan's outputs are kept, so the configuration gives the texts.
-                let documents = predict().planned.into_iter().filter(|(name, value)| {
-                    is_document(value) && plan.changed_outputs.contains_key(name.as_str())
-                });
-                prediction.planned.extend(documents);
+                let Self { changes, planned } = predict();
+                for (name, value) in planned {
+                    let is_known = value.is_wholly_known() && changes.known_values.contains(&name);
+                    if plan.changed_outputs.contains_key(name.as_str())
+                        && (is_known || is_document(&value))
+                    {
+                        prediction.changes.known_values.insert(name.clone());
+                        prediction.planned.insert(name, value);
+                    }
+                }
                 prediction
             }
             None => predict(),
@@ -220,6 +240,9 @@ impl OutputPrediction {
                 (parts, change)
             };
             let (mut parts, mut change) = examine(&value, false);
+            if count_known_values(&value) > count_references(&parts) {
+                changes.known_values.insert(name.clone());
+            }
             if (parts != *shape || !value.is_known())
                 && let Some(likely) = likely(name)
             {
@@ -275,6 +298,20 @@ pub(super) fn find_reshaped_outputs(
             .is_some_and(|change| change != ShapeChange::MoreEntries)
     });
     reshaped.map(|(name, _)| name.clone()).collect()
+}
+
+fn count_known_values(value: &Value) -> usize {
+    usize::from(value.is_primitive() && value.is_known())
+        + value.children().map(count_known_values).sum::<usize>()
+}
+
+fn count_references(shape: &OutputShape) -> usize {
+    match shape {
+        OutputShape::Reference(_) => 1,
+        OutputShape::Sequence(_, parts) => parts.iter().map(count_references).sum(),
+        OutputShape::Keyed(parts) => parts.iter().map(|(_, part)| count_references(part)).sum(),
+        _ => 0,
+    }
 }
 
 /// Whether it is a text that may come from `jsonencode` or `yamlencode`.

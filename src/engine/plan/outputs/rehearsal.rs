@@ -104,6 +104,11 @@ impl NextOutputs {
         }
     }
 
+    /// The object with all outputs of `state` after the apply.
+    pub(crate) fn to_next_value(&self, state: &StateAddress) -> Value {
+        self.to_value(state, OutputVersion::Next)
+    }
+
     /// The object with all outputs of `state`.
     fn to_value(&self, state: &StateAddress, version: OutputVersion) -> Value {
         if matches!(version, OutputVersion::Hiding(hidden) if hidden == state) {

@@ -2,7 +2,7 @@
 
 mod providers;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{LazyCell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use index_vec::IndexSlice;
@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
 use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
 use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::stand_in::has_stand_in;
+use crate::identity::stand_in::{has_lookup_stand_in, has_stand_in};
 use crate::identity::{Address, Mode, ModulePath, ResourceType};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::RowId;
@@ -24,10 +24,14 @@ pub(in crate::engine::plan) struct StackConfiguration<'a> {
     /// The rows before any is added.
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
     pub(super) evaluations: &'a Evaluations<'a>,
+    /// Whether a data source may give a key its value.
+    pub(super) has_questions: bool,
     /// Whether the configuration may have a gantrycd tag.
     pub(super) mentions_gantrycd: bool,
     /// Both evaluations again, with references to objects. Created when they are first needed.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
+    /// An evaluation in which each data source without a predictable id gives a stand-in.
+    questioning: OnceCell<Evaluation<'a>>,
     /// The same with the addresses of objects, for each `AddressTime`.
     with_addresses: [OnceCell<[Evaluation<'a>; 2]>; 2],
     /// The provider configuration that the state has for each address.
@@ -50,12 +54,23 @@ impl<'a> StackConfiguration<'a> {
         evaluations: &'a Evaluations<'a>,
         mentions_gantrycd: bool,
     ) -> Self {
+        let nodes = evaluations.tree.nodes().iter();
+        let mut blocks = nodes
+            .flat_map(|node| node.module.resources())
+            .filter_map(|it| it.base().resource());
+        let has_questions = blocks.any(|(mode, name, _)| {
+            mode == Mode::Data
+                && !ResourceType::find(name).has_predictable_id()
+                && OverlapType::find(name).is_some_and(|it| it.references().next().is_some())
+        });
         Self {
+            has_questions,
             stack,
             rows,
             evaluations,
             mentions_gantrycd,
             resolving: OnceCell::new(),
+            questioning: OnceCell::new(),
             with_addresses: Default::default(),
             recorded_providers: OnceCell::new(),
             common_lists: RefCell::default(),
@@ -207,7 +222,49 @@ impl<'a> StackConfiguration<'a> {
         });
         let objects =
             lasting.map(|(record, row)| (row.planned_address().clone(), &record.row.attributes));
-        Rc::new(objects.collect())
+        self.add_unedited_reads(Rc::new(objects.collect()))
+    }
+
+    /// Adds the data sources whose arguments are the recorded ones. These can refer to `objects`.
+    fn add_unedited_reads(&self, mut objects: LastingObjects<'a>) -> LastingObjects<'a> {
+        let evaluation = LazyCell::new({
+            let objects = objects.clone();
+            || self.evaluations.with_defaults.with_objects(objects)
+        });
+        for (record, row) in self.stack.records().zip(self.rows) {
+            let (address, attributes) = (row.planned_address(), &record.row.attributes);
+            if address.mode == Mode::Data
+                && attributes.full_id().is_some()
+                && attributes.arguments.is_some()
+                && evaluation.has_recorded_arguments(address, &record.row)
+            {
+                Rc::make_mut(&mut objects).insert(address.clone(), attributes);
+            }
+        }
+        objects
+    }
+
+    /// An argument that has the result of a data source, with the question in place of that result.
+    /// `None` for any other argument.
+    pub(super) fn argument_with_questions<'v>(
+        &self,
+        block: &MergedBlock,
+        address: &Address,
+        path: &str,
+    ) -> Option<KeyValues<'v>> {
+        let argument = block.attribute(values::split_path(path).0)?;
+        if argument.value.literal().is_some() {
+            return None;
+        }
+        let evaluation = self
+            .questioning
+            .get_or_init(|| self.evaluations.with_defaults.with_questions());
+        let values = read_argument(evaluation, address, path);
+        values
+            .iter()
+            .flatten()
+            .any(|text| has_lookup_stand_in(text))
+            .then_some(values)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Applies the rules of a type to one row.
 
 mod finder;
+mod further_keys;
 mod readers;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -127,7 +128,7 @@ impl<'a> RowReader<'a, '_> {
                 (OverlapRole::Slot, _) if rule.has_entries() => rule.entries(source).into_vec(),
                 _ => Vec::new(),
             };
-            let description = (!old.contains(&key)).then(|| rule.describe(source));
+            let description = (!old.contains(&key)).then(|| self.describe(rule, source));
             let scope = self.find_scope(
                 rule,
                 if old.contains(&key) {
@@ -143,6 +144,7 @@ impl<'a> RowReader<'a, '_> {
                 entries: entries.into(),
                 description: description.unwrap_or_default().into(),
                 has_lookup: self.has_lookup.get(),
+                is_further_key: false,
                 is_renamed,
             });
             uses.push(OverlapUse {
@@ -216,7 +218,7 @@ impl<'a> RowReader<'a, '_> {
                 row.own_ids().collect()
             }
             OverlapRole::Content if lacks_keys && rule.is_unconditional() => {
-                let mentions = row.attributes.mentions.iter();
+                let mentions = row.attributes.mentioned_ids();
                 let hidden = mentions.filter(|mention| is_hidden(&mention.attribute));
                 hidden.map(|mention| mention.id).collect()
             }
@@ -541,12 +543,13 @@ impl<'a> RowReader<'a, '_> {
         if after.known_paths.contains(&path) {
             return Some(OverlapType::recorded_values(&after.row.attributes, path));
         }
-        let is_sensitive = after.sensitive_arguments.iter().any(|it| **it == *name);
-        Some(if is_sensitive {
-            values::unknown()
-        } else {
-            values::at_path(&after.argument(name), rest)
-        })
+        if after.sensitive_arguments.iter().any(|it| **it == *name) {
+            return Some(
+                self.find_sensitive_id(path)
+                    .map_or_else(values::unknown, |(text, _)| text),
+            );
+        }
+        Some(values::at_path(&after.argument(name), rest))
     }
 
     fn placement(&self, part: PlacementPart) -> KeyValues<'a> {

@@ -8,8 +8,8 @@ use arcstr::ArcStr;
 use index_vec::IndexVec;
 
 use crate::engine::plan::evaluation::{
-    Evaluation, Evaluations, InstanceId, PlannedObject, StackConfigReader, find_tag_mention,
-    takes_tags,
+    Evaluation, Evaluations, Guesses, InstanceId, PlannedObject, StackConfigReader,
+    find_tag_mention, takes_tags,
 };
 use crate::engine::plan::model::{ScopeKey, Stack, StackPlan, TagMention};
 use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
@@ -17,7 +17,7 @@ use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use crate::identity::replacement::ArgumentChange;
 use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
 use crate::identity::{
-    Address, Identity, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes,
+    Address, IdHash, Identity, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes,
     SENSITIVE, StateRow,
 };
 use crate::inputs::project::RowId;
@@ -90,6 +90,7 @@ fn build_rows(
     let rows = stack.rows.unpack_all().iter();
     let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
     let claims = BTreeMap::from_iter(claims);
+    let guesses = Guesses::new(evaluations);
     let assumed = addresses.iter().filter_map(|address| {
         let mut row = assume_row(
             evaluations,
@@ -102,9 +103,27 @@ fn build_rows(
             row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
         }
         add_key_attributes(&configuration, address, &mut row.attributes);
+        let block = evaluations.resource(evaluations.find_resource(address)?);
+        row.attributes.names = evaluations
+            .configured_names(&guesses, address, block)
+            .into();
+        row.attributes.further_ids = predict_unique_names(evaluations, address).into();
         Some(row)
     });
     assumed.collect()
+}
+
+/// The host names and addresses that follow from the arguments of a new resource. Sorted.
+fn predict_unique_names(evaluations: &Evaluations, address: &Address) -> Vec<IdHash> {
+    let mut names = evaluations.prove(
+        |names: &Vec<IdHash>| !names.is_empty(),
+        |evaluation| match evaluation.object_at(address) {
+            Some(object) => object.predict_unique_names(),
+            None => Vec::new(),
+        },
+    );
+    names.sort_unstable();
+    names
 }
 
 fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Option<String> {

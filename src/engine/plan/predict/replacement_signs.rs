@@ -85,7 +85,9 @@ impl<'a> SignFinder<'a> {
             current.map(|(at, record)| (rows[at].planned_address(), (at, &record.row)));
         let unedited = planner.stack.records_enumerated().filter(|(at, record)| {
             record.row.address.mode == Mode::Data
-                && has_recorded_arguments(planner.evaluation, &rows[*at], &record.row)
+                && planner
+                    .evaluation
+                    .has_recorded_arguments(rows[*at].planned_address(), &record.row)
         });
         let unedited = unedited.map(|(at, _)| at).collect();
         let references = Rc::new(RecordedReferences::new(by_address.collect(), unedited));
@@ -360,15 +362,4 @@ impl<'a> SignFinder<'a> {
         let record = self.planner.stack.record(row);
         record.is_some_and(|record| record.row.attributes.arguments.is_some())
     }
-}
-
-/// Whether a data source has digests, and asks the same question as in its last apply.
-fn has_recorded_arguments(evaluation: &Evaluation, row: &ResolvedRow, record: &StateRow) -> bool {
-    record.attributes.arguments.is_some()
-        && evaluation
-            .resource_at(row.planned_address())
-            .is_some_and(|data| {
-                let mut arguments = evaluation.compare_arguments(&data, record);
-                arguments.all(|argument| argument.change == ArgumentChange::Same)
-            })
 }

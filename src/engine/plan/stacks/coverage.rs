@@ -205,7 +205,7 @@ impl Stack {
         }
         // Its cluster alone does not show a second resource for the same object.
         let uses = overlap_uses_of_row(&self.overlap_uses, id).iter();
-        let uses = uses.filter(|used| !used.rule().is_for_host());
+        let uses = uses.filter(|used| !used.rule().is_for_host() && !used.is_further_key());
         let has_id =
             row.recorded_claim().or(row.planned_claim()).is_some() || row.extras.short_id.is_some();
         let has_only_lookups = !has_id && uses.clone().all(|used| used.has_lookup());

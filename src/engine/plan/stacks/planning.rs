@@ -8,7 +8,7 @@ use crate::engine::plan::outputs::plan_remote_states;
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow};
 use crate::engine::plan::predict::{Planner, with_planner};
 use crate::engine::plan::real_plan::{resolve_outputs, resolve_rows};
-use crate::engine::plan::uses::find_new_reads;
+use crate::engine::plan::uses::{find_ended_names, find_new_reads};
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::{StackInput, StackOrigin, StateAddress};
 
@@ -54,6 +54,11 @@ fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> Stac
     plan_remote_states(evaluations, &mut plan);
     plan.provider_configs.extend(planner.provider_configs());
     plan.footprint = evaluations.take_footprint();
+    // An unknown value in these leaves no resource out, so it must not become a gap.
+    plan.provider_places = evaluations.list_provider_places();
+    plan.ended_names = find_ended_names(evaluations, &plan);
+    let more = evaluations.take_footprint();
+    plan.footprint.data_files.extend(more.data_files);
     plan
 }
 

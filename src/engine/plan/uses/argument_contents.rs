@@ -8,7 +8,7 @@ use arcstr::ArcStr;
 use crate::engine::plan::evaluation::{Evaluations, SourceAttribute};
 use crate::engine::plan::model::{Doubt, Stack};
 use crate::engine::plan::predict::{asks_for_other_object, has_predictable_id, name_argument};
-use crate::identity::mention::IdFinder;
+use crate::identity::mention::{FoundId, IdFinder};
 use crate::identity::naming::{id_segments, is_name_argument};
 use crate::identity::stand_in::last_name;
 use crate::identity::{Address, IdHash, Mention, Mode, ResourceType};
@@ -56,10 +56,9 @@ impl ArgumentContent {
         if texts.is_empty() && (self.has_only_names || is_path) {
             texts.extend(&self.texts);
         }
-        if texts
-            .iter()
-            .any(|(_, text)| is_its_name(text) && IdFinder::search_text(text).is_empty())
-        {
+        if texts.iter().any(|(_, text)| {
+            is_its_name(text) && !IdFinder::search_text(text).iter().any(FoundId::is_id)
+        }) {
             return FutureUse::Stays;
         }
         if let Some(doubt) = &self.doubt {
@@ -116,7 +115,7 @@ pub(super) fn read_content(
 ) -> ArgumentContent {
     let name = mention.attribute.as_str();
     let mut content = ArgumentContent {
-        has_only_names: has_only_names(value),
+        has_only_names: mention.is_id() && has_only_names(value),
         ..ArgumentContent::default()
     };
     add_texts(&name.into(), value, &mut content.texts);
@@ -178,12 +177,12 @@ fn find_supplied_object(
         // The row of a data source has the ids of its object, but not the unique names.
         && !source.may_be_unique_name()
     {
-        let (row, found) = (&stack.rows[at], &record.row.attributes.mentions);
-        let lacks_id = if found.iter().any(|mention| mention.id == id) {
+        let (row, found) = (&stack.rows[at], &record.row.attributes);
+        let lacks_id = if found.mentions.iter().any(|mention| mention.id == id) {
             asks_for_other_object(evaluations, row)
         } else {
             // A real plan has just read its data sources.
-            !found.is_empty()
+            found.mentioned_ids().next().is_some()
                 && (stack.plan.is_some()
                     || row.has_certain_lookup() && !asks_for_other_object(evaluations, row))
         };
@@ -246,5 +245,6 @@ fn add_texts(key: &Arc<str>, value: &Value, texts: &mut Vec<(Arc<str>, Arc<str>)
 fn has_only_names(value: &Value) -> bool {
     let mut texts = value.elements().iter().chain([value]);
     let is_name = |text: &str| !text.is_empty() && !text.trim_start().starts_with(['{', '[']);
-    texts.any(|it| it.as_text().is_some_and(is_name)) && find_ids_in(value).is_empty()
+    texts.any(|it| it.as_text().is_some_and(is_name))
+        && !find_ids_in(value).iter().any(FoundId::is_id)
 }

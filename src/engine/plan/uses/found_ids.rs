@@ -1,10 +1,10 @@
-//! Finds the ids in a value, by the rules for states.
+//! Finds the ids and names in a value, by the rules for states.
 
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
-use crate::identity::mention::{FoundId, IdFinder};
+use crate::identity::mention::{FoundId, IdFinder, ReferringType};
 use crate::identity::{Address, IdHash, Mention, MentionKind};
 use crate::language::eval::Value;
 use crate::language::syntax::ExpressionKind;
@@ -16,9 +16,22 @@ pub(crate) fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec
     Vec::from_iter(found.iter().map(|it| it.id))
 }
 
-/// The ids in the known parts of a value.
+/// The ids and names in the known parts of a value. A sensitive text is no name, because the cache
+/// keeps the results.
 pub(super) fn find_ids_in(value: &Value) -> Vec<FoundId> {
-    find_ids_in_json(known_texts(value))
+    let mut found = find_ids_in_json(known_texts(value, true));
+    if value.all_marks().is_sensitive() {
+        found.retain(FoundId::is_id);
+        let visible = find_ids_in_json(known_texts(value, false));
+        found.extend(visible.into_iter().filter(|it| !it.is_id()));
+    }
+    found
+}
+
+/// Whether a value has an id or a name, also in a sensitive part.
+pub(super) fn has_hash(value: &Value, id: IdHash) -> bool {
+    let found = find_ids_in_json(known_texts(value, true));
+    found.iter().any(|found| found.id == id)
 }
 
 pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
@@ -28,28 +41,36 @@ pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
     found
 }
 
-fn known_texts(value: &Value) -> Json {
-    match (value.as_text(), value.entries()) {
-        (Some(text), _) => text.into(),
-        (None, []) => value.elements().iter().map(known_texts).collect(),
-        (None, entries) => {
-            let entries = entries.iter();
-            entries
-                .map(|it| (&*it.key, known_texts(&it.value)))
-                .collect()
-        }
+fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
+    if value.is_sensitive() && !shows_sensitive {
+        return Json::Null;
+    }
+    let read = |part| known_texts(part, shows_sensitive);
+    match (value.as_text(), value.as_integer(), value.entries()) {
+        (Some(text), ..) => text.into(),
+        (_, Some(number), _) => number.into(),
+        (.., []) => value.elements().iter().map(read).collect(),
+        (.., entries) => entries
+            .iter()
+            .map(|it| (&*it.key, read(&it.value)))
+            .collect(),
     }
 }
 
-/// The ids that count as mentions in an argument of a type. Sorted, each once.
-pub(super) fn to_mentions(found: &[FoundId], resource_type: &str, argument: &str) -> Vec<Mention> {
+/// The ids and names that count as mentions in an argument of a type. Sorted, each once.
+pub(super) fn to_mentions(
+    found: &[FoundId],
+    rules: &ReferringType,
+    argument: &str,
+) -> Vec<Mention> {
     let mut mentions = Vec::new();
-    for id in found {
-        if let Some(kind) = id.kind_in(resource_type, argument) {
+    for found in found {
+        if let Some((kind, pointer)) = rules.read_mention(argument, found) {
             mentions.push(Mention {
-                id: id.id,
+                id: found.id,
                 attribute: argument.into(),
                 kind,
+                pointer,
             });
         }
     }
@@ -77,17 +98,36 @@ pub(super) fn evaluate_document(
     value
 }
 
-/// The ids in the known sources of an argument, with all defaults. Its value may have any of them.
-pub(super) fn find_possible_ids(
+/// The ids in the known sources of an argument. Its value may have any of them. A name does not count,
+/// because a source can be only a part of it.
+pub(super) fn find_source_ids(
     evaluation: &Evaluation,
     instance: &BlockInstance,
     name: &str,
 ) -> Vec<FoundId> {
-    let value = evaluate_document(evaluation, instance, name);
-    let mut found = find_ids_in(&value);
-    if !value.is_wholly_known() {
-        let sources = evaluation.find_sources(instance, name);
-        found.extend(sources.known.iter().flat_map(find_ids_in));
+    let sources = evaluation.find_sources(instance, name);
+    let found = sources.known.iter().flat_map(find_ids_in);
+    found.filter(FoundId::is_id).collect()
+}
+
+/// The ids in the blocks of a data source that builds a policy. They count as in the JSON of a policy.
+pub(super) fn find_document_mentions(
+    rules: &ReferringType,
+    name: &str,
+    blocks: &Value,
+) -> Vec<Mention> {
+    let mut statements = known_texts(blocks, true);
+    for statement in statements.as_array_mut().into_iter().flatten() {
+        let Some(members) = statement.as_object_mut() else {
+            continue;
+        };
+        let effect = members.remove("effect").filter(Json::is_string);
+        members.insert("Effect".into(), effect.unwrap_or("Allow".into()));
+        if let Some(resources) = members.remove("resources") {
+            members.insert("Resource".into(), resources);
+        }
     }
-    found
+    let mut found = find_ids_in_json(statements);
+    found.retain(FoundId::is_id);
+    to_mentions(&found, rules, name)
 }

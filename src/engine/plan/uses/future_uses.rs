@@ -7,14 +7,16 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
 use crate::engine::plan::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
 use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{Mention, is_echo, is_kept_if_unset};
+use crate::identity::mention::{has_objects, is_found_object, is_hint};
+use crate::identity::{Mention, Mode, is_echo, is_kept_if_unset};
 use crate::inputs::project::RowId;
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::{Location, Value};
 
 use super::argument_contents::{ArgumentContent, read_content};
-use super::found_ids::find_ids_in;
+use super::found_ids::{evaluate_document, has_hash};
 use super::mentioned_ids::{RowMention, StackIds};
+use super::questions::{Question, find_unchanged_question};
 use super::using_blocks::find_argument;
 
 /// A recorded row that mentions an id.
@@ -36,6 +38,8 @@ pub(crate) enum FutureUse {
     Ignored,
     /// The attribute only repeats other resources.
     Echo,
+    /// A data source has found the object, and asks the same question again.
+    Found(Question),
 }
 
 /// The future of each recorded mention, with the location of its argument.
@@ -82,12 +86,24 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
     if block.is_some_and(|it| it.may_ignore_changes(&|ignored, _| ignored == name)) {
         return FutureUse::Ignored;
     }
+    if address.mode == Mode::Data && is_found_object(name) {
+        return decide_result(evaluations, used);
+    }
     let instance = evaluations.without_defaults.resource_at(address);
     let value = instance.map(|it| evaluations.without_defaults.argument_or_blocks(&it, name));
-    if is_echo(&address.resource_type, name) && value.as_ref().is_some_and(Value::is_null) {
+    // A name that the block does not set is a default, or a copy from another object.
+    let is_copy = is_echo(&address.resource_type, name)
+        || !used.mention.is_id() && !is_kept_if_unset(&address.resource_type, name);
+    if is_hint(&address.resource_type, name)
+        && value.as_ref().is_some_and(Value::is_null)
+        && has_objects(&address.resource_type)
+    {
+        return FutureUse::Stays;
+    }
+    if is_copy && value.as_ref().is_some_and(Value::is_null) {
         return FutureUse::Echo;
     }
-    if stack.saved_plan().is_some() {
+    if stack.saved_plan().is_some() && address.mode == Mode::Managed {
         return decide_by_plan(evaluations, stack, used, value);
     }
     match (evaluations.find_unread_block(row), value) {
@@ -100,6 +116,18 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
         (None, None) => FutureUse::Stays,
         (None, Some(_)) if row.change.identity_after == IdentityAfter::Gone => FutureUse::Stays,
         (None, Some(value)) => decide_by_argument(evaluations, stack, used, &value),
+    }
+}
+
+/// The state proves the result of a data source, until its block asks another question.
+fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
+    match evaluations.find_unread_block(used.row) {
+        Some(_) if evaluations.is_module_excluded(used.row.planned_address()) => FutureUse::Ends,
+        Some(doubt) => FutureUse::MayStay(doubt),
+        None => match find_unchanged_question(evaluations, used.row, &used.record.row) {
+            Some(question) => FutureUse::Found(question),
+            None => FutureUse::Ends,
+        },
     }
 }
 
@@ -154,8 +182,10 @@ fn decide_by_argument(
 fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
     let instance = evaluation.resource_at(used.row.planned_address());
     instance.is_some_and(|instance| {
-        let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, argument));
-        ids.iter().any(|found| found.id == used.mention.id)
+        has_hash(
+            &evaluate_document(evaluation, &instance, argument),
+            used.mention.id,
+        )
     })
 }
 

@@ -1,59 +1,88 @@
-//! Finds the ids in the arguments of a stack. They count also if no state has them.
+//! Finds the ids and names in the arguments of a stack. They count also if no state has them.
 //!
 //! One pass gives each argument its known ids, and says whether it may have further ones. So no
 //! argument is left to another pass.
 
-use std::cell::LazyCell;
+use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations};
-use crate::engine::plan::model::{Doubt, Stack};
+use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
+use crate::engine::plan::model::{Doubt, NewRead, Place, PlaceScope, Stack};
 use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{Address, IdHash, Mention, can_mention};
+use crate::identity::mention::{Guess, ReferringType};
+use crate::identity::naming::OWNER_ARGUMENTS;
+use crate::identity::search::TextHash;
+use crate::identity::{Address, IdHash, Mention, Mode, PlacementPart, ResourceType, StateRow};
 use crate::inputs::project::RowId;
 use crate::language::eval::{Location, Value};
 
-use super::found_ids::{
-    evaluate_document, find_ids_in, find_ids_in_json, find_possible_ids, to_mentions,
-};
+use super::backend_uses::find_backend_uses;
+use super::declared_names::{DeclaredName, LinkedBlock, NameSearch, list_planned_names};
+use super::found_ids::{evaluate_document, find_source_ids, to_mentions};
+use super::guessed_uses::{find_guessed_mentions, find_wanted_tag};
 use super::new_reads::find_name_argument;
 use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
 use super::using_blocks::{
     BlockKind, UsingBlock, UsingInstance, asks_by_name_or_id, find_argument, list_using_blocks,
 };
 
-/// The ids of other stacks' objects that only the configuration of a stack shows.
+/// The ids and names that only the configuration of a stack shows.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct ArgumentIds {
-    pub known: Vec<IdArgument>,
+    /// Those that it mentions.
+    pub known: Arc<[IdArgument]>,
     pub unknown: Vec<UnknownId>,
+    /// Those that it gives to objects.
+    pub declared: Arc<[DeclaredName]>,
 }
 
-/// An argument has an id that the state does not have there.
+impl ArgumentIds {
+    /// All that it mentions or declares.
+    pub(crate) fn hashes(&self) -> impl Iterator<Item = IdHash> {
+        let mentioned = self.known.iter().map(|it| it.mention.id);
+        mentioned.chain(self.declared.iter().map(|it| it.name.id))
+    }
+}
+
+/// An argument has an id or a name that the state does not have there.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct IdArgument {
     pub mention: Mention,
     /// `None` unless the block is a resource with a row.
     pub row: Option<RowId>,
-    /// The name of the argument. Without a row, the address of the block comes first.
-    pub part: ArcStr,
+    pub block: Arc<LinkedBlock>,
+    pub place: Place,
     /// Whether no state has the block.
     pub is_new: bool,
+    /// Whether the block is a data source, which fails without the object.
+    pub is_read: bool,
     /// The reason why the block may not exist, or may get another value.
     pub doubt: Option<Doubt>,
+    pub guess: Option<Guess>,
     pub location: Option<Location>,
     /// Set if it is only one of the values that the argument may get. That gives no finding, but a gap
     /// with this name of the argument.
     pub gap: Option<String>,
 }
 
+impl IdArgument {
+    /// The name of the argument. Without a row, the address of the block comes first.
+    pub(crate) fn part(&self) -> ArcStr {
+        match self.row {
+            Some(_) => self.mention.attribute.clone(),
+            None => format!("{}.{}", self.block.address, self.mention.attribute).into(),
+        }
+    }
+}
+
 /// The evidence that an argument has an id.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Grade {
+enum Evidence {
     Used,
     /// A pipeline may override a default in it.
     Doubtful,
@@ -65,59 +94,178 @@ enum Grade {
 pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
     let stack = &stack.temporary();
     let found = with_evaluations(stack, |evaluations| {
+        let guesses = Guesses::new(evaluations);
         let mut search = IdSearch {
             evaluations,
             stack,
+            guesses: &guesses,
             without_outputs: evaluations.with_defaults.without_outputs(),
             own_ids: stack.records().flat_map(|it| it.row.own_ids()).collect(),
-            found: ArgumentIds::default(),
+            known: find_backend_uses(evaluations, stack),
+            unknown: Vec::new(),
+            declared: list_planned_names(stack),
         };
         for block in list_using_blocks(evaluations) {
             search.add_block(&block);
         }
-        search.add_backend();
-        search.found
+        search
+            .known
+            .retain(|it| !search.own_ids.contains(&it.mention.id));
+        ArgumentIds {
+            known: search.known.into(),
+            unknown: search.unknown,
+            declared: search.declared.into(),
+        }
     });
-    found.unwrap_or_default()
+    found.unwrap_or_else(|| ArgumentIds {
+        declared: list_planned_names(stack).into(),
+        ..ArgumentIds::default()
+    })
 }
 
-struct IdSearch<'a> {
-    evaluations: &'a Evaluations<'a>,
-    stack: &'a Stack,
+struct IdSearch<'a, 's> {
+    evaluations: &'s Evaluations<'a>,
+    stack: &'s Stack,
+    guesses: &'s Guesses<'a>,
     without_outputs: Option<Evaluation<'a>>,
     own_ids: FxHashSet<IdHash>,
-    found: ArgumentIds,
+    known: Vec<IdArgument>,
+    unknown: Vec<UnknownId>,
+    declared: Vec<DeclaredName>,
 }
 
-impl IdSearch<'_> {
+/// One instance of a block, while its arguments are searched.
+struct SearchedBlock<'b> {
+    block: &'b UsingBlock<'b>,
+    instance: &'b UsingInstance,
+    rules: &'b ReferringType<'b>,
+    is_recorded: bool,
+    /// Most blocks have no result, and need neither.
+    end: OnceCell<(Arc<LinkedBlock>, Place)>,
+}
+
+impl SearchedBlock<'_> {
+    fn end(&self, evaluations: &Evaluations) -> &(Arc<LinkedBlock>, Place) {
+        self.end.get_or_init(|| {
+            let (block, address) = (self.block, &self.instance.address);
+            let header = block.block.base().header_location();
+            let linked = LinkedBlock {
+                address: block.describe_instance(address).into(),
+                location: evaluations.tree.editable_location(block.node, header),
+            };
+            let place = block.find_place(evaluations, address);
+            (Arc::new(linked), place)
+        })
+    }
+}
+
+impl IdSearch<'_, '_> {
     fn add_block(&mut self, block: &UsingBlock) {
         let (evaluations, stack) = (self.evaluations, self.stack);
-        let names = block.list_arguments();
-        if names.is_empty() && block.kind != BlockKind::Reader
-            || block.is_unused_alias(evaluations, stack)
-        {
+        if block.is_unused_alias(evaluations, stack) {
             return;
         }
+        let mode = match block.kind {
+            BlockKind::Reader => Mode::Data,
+            _ => Mode::Managed,
+        };
+        let rules = ReferringType::new(mode, block.find_type(evaluations));
+        let names = block.list_arguments(&rules);
         for instance in block.list_instances(evaluations, stack) {
+            let searched = SearchedBlock {
+                block,
+                instance: &instance,
+                rules: &rules,
+                is_recorded: instance.row.is_some_and(|row| stack.record(row).is_some()),
+                end: OnceCell::new(),
+            };
             // Only its state shows that a stack such as an example is ever applied.
-            if !stack.completeness.is_deployed() && !self.is_recorded(&instance) {
+            if !stack.completeness.is_deployed() && !searched.is_recorded {
                 continue;
             }
-            for name in &names {
-                self.add_argument(block, &instance, name);
+            // The state of the resource that takes a document has its ids.
+            if block.is_document() && searched.is_recorded {
+                continue;
             }
-            if block.kind == BlockKind::Reader && instance.row.is_none() {
-                self.add_wanted_name(block, &instance);
+            let start = self.known.len();
+            for name in &names {
+                self.add_argument(&searched, name);
+            }
+            if block.kind == BlockKind::Reader {
+                self.apply_rule_for_reads(&searched, start);
+            }
+            match block.kind {
+                BlockKind::Reader if !searched.is_recorded => self.add_question(&searched, start),
+                BlockKind::Reader | BlockKind::Provider => {}
+                BlockKind::Resource | BlockKind::UnreadCall => self.add_own_names(&searched),
             }
         }
     }
 
-    /// Adds the name that a reader without a row asks for, unless a new read shows its object.
-    fn add_wanted_name(&mut self, block: &UsingBlock, instance: &UsingInstance) {
-        let (address, reads) = (&instance.address, &self.stack.new_reads);
-        let read = reads.get(reads.partition_point(|it| it.address < *address));
-        let read = read.filter(|read| read.address == *address);
-        if !asks_by_name_or_id(&address.resource_type)
+    /// Corrects the names of a data source that a rule knows. They begin at `start`.
+    fn apply_rule_for_reads(&mut self, searched: &SearchedBlock, start: usize) {
+        let (block, address) = (searched.block, &searched.instance.address);
+        let known = ResourceType::find(&address.resource_type);
+        if !known.is_read_by_name() {
+            return;
+        }
+        let id = find_new_read(self.stack, address).and_then(|read| read.id.as_ref());
+        let asks_other_owner = OWNER_ARGUMENTS
+            .iter()
+            .any(|name| block.block.attribute(name).is_some());
+        let mut added = self.known.split_off(start);
+        // Without a new id, a recorded block asks for its recorded object, or searches.
+        added.retain(|it| {
+            it.mention.is_id() || !asks_other_owner && (id.is_some() || !searched.is_recorded)
+        });
+        let account = id.and_then(|id| known.find_placement(id, PlacementPart::Account));
+        for argument in &mut added {
+            argument.place.scope = argument
+                .place
+                .scope
+                .or(account.map(|it| PlaceScope::Id(TextHash::new(it))));
+        }
+        self.known.append(&mut added);
+    }
+
+    fn add_own_names(&mut self, searched: &SearchedBlock) {
+        let (block, instance) = (searched.block, searched.instance);
+        let search = NameSearch {
+            evaluations: self.evaluations,
+            guesses: self.guesses,
+            stack: self.stack,
+        };
+        let names = match block.kind {
+            _ if instance.is_off_by_default => return,
+            BlockKind::UnreadCall if !list_records_in_call(self.stack, instance).is_empty() => {
+                return;
+            }
+            BlockKind::UnreadCall => {
+                search.find_in_call(block, instance, searched.end(self.evaluations).1)
+            }
+            _ => search.find_in_resource(block, instance),
+        };
+        self.declared
+            .extend(names.into_iter().map(|name| DeclaredName {
+                name,
+                row: instance.row,
+                block: searched.end(self.evaluations).0.clone(),
+            }));
+    }
+
+    /// Adds the tag that a new reader asks for, or else the doubt about its name. Its arguments begin
+    /// at `start`.
+    fn add_question(&mut self, searched: &SearchedBlock, start: usize) {
+        let (block, instance) = (searched.block, searched.instance);
+        if let Some((mention, guess)) =
+            find_wanted_tag(self.evaluations, self.guesses, block, &instance.address)
+        {
+            self.push(searched, mention, Evidence::Used, guess);
+        }
+        let address = &instance.address;
+        let read = find_new_read(self.stack, address);
+        if instance.row.is_some()
+            || !asks_by_name_or_id(&address.resource_type)
             || read.is_some_and(|read| read.id.is_some() || read.follows_output)
         {
             return;
@@ -129,40 +277,38 @@ impl IdSearch<'_> {
             return;
         };
         // A short id needs no account to name its object.
-        let count = self.found.known.len();
-        self.add_argument(block, instance, &argument);
-        if self.found.known.len() == count {
+        let mut found = self.known[start..].iter();
+        if !found
+            .any(|it| it.mention.is_id() && it.guess.is_none() && it.mention.attribute == *argument)
+        {
             let unknown = find_unknown_name(self.evaluations, block, instance, &argument, read);
-            self.found.unknown.extend(unknown);
+            self.unknown.extend(unknown);
         }
     }
 
-    fn is_recorded(&self, instance: &UsingInstance) -> bool {
-        instance
-            .row
-            .is_some_and(|row| self.stack.record(row).is_some())
-    }
-
-    fn add_argument(&mut self, block: &UsingBlock, instance: &UsingInstance, name: &str) {
-        let (evaluations, address) = (self.evaluations, &instance.address);
+    fn add_argument(&mut self, searched: &SearchedBlock, name: &str) {
+        let (evaluations, block, instance) = (self.evaluations, searched.block, searched.instance);
+        let (address, is_recorded) = (&instance.address, searched.is_recorded);
         let evaluate = |evaluation: &Evaluation| match evaluation.instance_at(address, block.block)
         {
             Some(found) => evaluate_document(evaluation, &found, name),
             None => Value::unknown(),
         };
-        let find = |value: &Value| to_mentions(&find_ids_in(value), &address.resource_type, name);
+        let find = |value: &Value| block.find_mentions(searched.rules, name, value);
         let doubt = || Doubt::UnknownArgument(block.describe_argument(address, name).into());
         let parts = evaluations.evaluate_parts(evaluate, find, doubt);
 
-        let is_recorded = self.is_recorded(instance);
         let recorded = LazyCell::new(|| list_recorded_mentions(self.stack, block, instance, name));
         let (mut ids, mut is_unknown) = (BTreeMap::new(), false);
         for part in &parts {
             match part {
-                Evaluated::Certain(mention) => _ = ids.insert(mention.clone(), Grade::Used),
+                Evaluated::Certain(mention) => _ = ids.insert(mention.clone(), Evidence::Used),
                 Evaluated::ByDefault(mention) => {
-                    let grade = grade_default(block, is_recorded.then(|| &recorded[..]), &parts);
-                    ids.insert(mention.clone(), grade);
+                    let recorded = is_recorded.then(|| &recorded[..]);
+                    ids.insert(
+                        mention.clone(),
+                        judge_default(block, mention, recorded, &parts),
+                    );
                 }
                 Evaluated::Unknown(_) => is_unknown = true,
             }
@@ -170,23 +316,20 @@ impl IdSearch<'_> {
         if is_unknown {
             // For a recorded block, the state has the ids from outside, and `future_use` judges them.
             if !is_recorded {
-                let unknown = find_unknown_ids(evaluations, block, address, name);
-                self.found.unknown.extend(unknown);
+                self.unknown
+                    .extend(find_unknown_ids(evaluations, block, address, name));
             }
-            for mention in list_possible_mentions(evaluations.with_defaults, block, address, name) {
+            for mention in list_possible_mentions(evaluations.with_defaults, searched, name) {
                 // A source lacks the key above it, so it does not show the kind of a mention.
-                if !ids
-                    .keys()
-                    .chain(recorded.iter().copied())
-                    .any(|it| it.id == mention.id)
-                {
-                    ids.insert(mention, Grade::Possible);
+                let mut known = ids.keys().chain(recorded.iter().copied());
+                if mention.is_id() && !known.any(|it| it.id == mention.id) {
+                    ids.insert(mention, Evidence::Possible);
                 }
             }
         }
         ids.retain(|mention, _| {
             let is_same = |other: &&Mention| match block.kind {
-                BlockKind::Resource => *other == mention,
+                BlockKind::Resource if mention.is_id() => *other == mention,
                 _ => other.id == mention.id,
             };
             !self.own_ids.contains(&mention.id) && !recorded.iter().any(is_same)
@@ -195,82 +338,65 @@ impl IdSearch<'_> {
         if let Some(evaluation) = &self.without_outputs
             && !ids.is_empty()
         {
-            let own = list_possible_mentions(evaluation, block, address, name);
+            let own = list_possible_mentions(evaluation, searched, name);
             let own = FxHashSet::from_iter(own.iter().map(|mention| mention.id));
             ids.retain(|mention, _| own.contains(&mention.id));
         }
-        for (mention, grade) in ids {
-            let mut argument = IdArgument::new(evaluations, block, instance, mention, !is_recorded);
-            if grade == Grade::Possible || instance.is_off_by_default {
-                argument.gap = Some(block.describe_cause(address, name));
-            } else if grade == Grade::Doubtful {
-                argument.doubt.get_or_insert_with(doubt);
+        if !is_recorded && !self.stack.knows_all_rows() {
+            let proven = ids
+                .iter()
+                .filter(|(_, evidence)| **evidence != Evidence::Possible);
+            let proven = Vec::from_iter(proven.map(|(mention, _)| mention.id));
+            for (mention, guess) in
+                find_guessed_mentions(self.guesses, is_unknown, (name, &proven), evaluate, find)
+            {
+                self.push(searched, mention, Evidence::Used, Some(guess));
             }
-            self.found.known.push(argument);
+        }
+        for (mention, evidence) in ids {
+            self.push(searched, mention, evidence, None);
         }
     }
 
-    /// A backend keeps the state in a bucket. It can log in with a role, and encrypt with a key.
-    fn add_backend(&mut self) {
-        let stack = self.stack;
-        let Some(backend) = stack
-            .backend
-            .as_ref()
-            .filter(|_| stack.completeness.is_deployed())
-        else {
-            return;
-        };
-        for (name, value) in backend
-            .arguments
-            .iter()
-            .filter(|(name, _)| can_mention("", name))
-        {
-            let value = backend
-                .storage_url(name)
-                .map(Into::into)
-                .or_else(|| value.clone());
-            let found = value.map(find_ids_in_json).unwrap_or_default();
-            let mut mentions = to_mentions(&found, "", name);
-            mentions.retain(|mention| !self.own_ids.contains(&mention.id));
-            self.found
-                .known
-                .extend(mentions.into_iter().map(|mention| IdArgument {
-                    mention,
-                    row: None,
-                    part: format!("backend.{name}").into(),
-                    is_new: false,
-                    doubt: None,
-                    location: stack.backend_location(),
-                    gap: None,
-                }));
-        }
-    }
-}
-
-impl IdArgument {
-    fn new(
-        evaluations: &Evaluations,
-        block: &UsingBlock,
-        instance: &UsingInstance,
+    fn push(
+        &mut self,
+        searched: &SearchedBlock,
         mention: Mention,
-        lacks_record: bool,
-    ) -> Self {
-        let (name, is_resource) = (&mention.attribute, block.kind == BlockKind::Resource);
-        let row = instance.row.filter(|_| is_resource);
-        let location = find_argument(block.block, name);
-        Self {
-            row,
-            part: match row {
-                Some(_) => name.clone(),
-                None => block.describe_argument(&instance.address, name).into(),
-            },
-            // No state shows whether a provider block is new.
-            is_new: lacks_record && block.kind != BlockKind::Provider,
-            doubt: instance.doubt.clone(),
-            location: location.and_then(|it| evaluations.tree.editable_location(block.node, it)),
-            gap: None,
-            mention,
+        evidence: Evidence,
+        guess: Option<Guess>,
+    ) {
+        let (block, instance, name) = (searched.block, searched.instance, &*mention.attribute);
+        let is_gap = evidence == Evidence::Possible || instance.is_off_by_default;
+        // A guess about a block that is probably off says too little.
+        if is_gap && guess.is_some() {
+            return;
         }
+        let mut doubt = instance.doubt.clone();
+        if evidence == Evidence::Doubtful && doubt.is_none() {
+            doubt = Some(Doubt::UnknownArgument(
+                block.describe_argument(&instance.address, name).into(),
+            ));
+        }
+        let (linked, place) = searched.end(self.evaluations).clone();
+        let location = find_argument(block.block, name);
+        self.known.push(IdArgument {
+            row: if block.kind == BlockKind::Resource {
+                instance.row
+            } else {
+                None
+            },
+            block: linked,
+            place,
+            // No state shows whether a provider block is new.
+            is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
+            is_read: block.kind == BlockKind::Reader && !block.is_document(),
+            doubt,
+            guess,
+            location: location
+                .and_then(|it| self.evaluations.tree.editable_location(block.node, it)),
+            gap: is_gap.then(|| block.describe_cause(&instance.address, name)),
+            mention,
+        });
     }
 }
 
@@ -291,37 +417,51 @@ fn list_recorded_mentions<'a>(
         BlockKind::Reader => mentions.extend(own),
         BlockKind::Provider => {}
         BlockKind::UnreadCall => {
-            let depth = instance.address.module.steps().len();
-            for record in stack.records() {
-                let call = record.row.address.module.steps().get(depth);
-                if call.is_some_and(|(call, _)| **call == *instance.address.name) {
-                    mentions.extend(&record.row.attributes.mentions);
-                }
+            for row in list_records_in_call(stack, instance) {
+                mentions.extend(&row.attributes.mentions);
             }
         }
     }
     mentions
 }
 
+fn list_records_in_call<'a>(stack: &'a Stack, call: &UsingInstance) -> Vec<&'a StateRow> {
+    let depth = call.address.module.steps().len();
+    let rows = stack.records().map(|record| &record.row);
+    Vec::from_iter(rows.filter(|row| {
+        let step = row.address.module.steps().get(depth);
+        step.is_some_and(|(name, _)| **name == *call.address.name)
+    }))
+}
+
 fn list_possible_mentions(
     evaluation: &Evaluation,
-    block: &UsingBlock,
-    address: &Address,
+    searched: &SearchedBlock,
     name: &str,
 ) -> Vec<Mention> {
-    let instance = evaluation.instance_at(address, block.block);
-    let found = instance.map(|it| find_possible_ids(evaluation, &it, name));
-    to_mentions(&found.unwrap_or_default(), &address.resource_type, name)
+    let (block, address) = (searched.block, &searched.instance.address);
+    let Some(instance) = evaluation.instance_at(address, block.block) else {
+        return Vec::new();
+    };
+    let value = evaluate_document(evaluation, &instance, name);
+    let mut mentions = block.find_mentions(searched.rules, name, &value);
+    // The statements of a document decide which of its ids count.
+    if !value.is_wholly_known() && !block.is_document() {
+        let found = find_source_ids(evaluation, &instance, name);
+        mentions.extend(to_mentions(&found, searched.rules, name));
+    }
+    mentions
 }
 
 /// The evidence for an id that needs a default. `recorded` is `None` for a new block.
-fn grade_default(
+fn judge_default(
     block: &UsingBlock,
+    mention: &Mention,
     recorded: Option<&[&Mention]>,
     parts: &[Evaluated<Mention>],
-) -> Grade {
+) -> Evidence {
     let Some(recorded) = recorded else {
-        return Grade::Used;
+        return Evidence::Used;
     };
     let has_id = |id| {
         parts.iter().any(|part| match part {
@@ -330,9 +470,18 @@ fn grade_default(
             Evaluated::Unknown(_) => true,
         })
     };
-    if block.kind == BlockKind::Resource && !recorded.iter().all(|mention| has_id(mention.id)) {
+    let mut alike = recorded.iter().filter(|it| it.pointer == mention.pointer);
+    if block.kind == BlockKind::Resource && !alike.all(|it| has_id(it.id)) {
         // The state has other ids there, so the pipeline has probably overridden the default.
-        return Grade::Possible;
+        return Evidence::Possible;
     }
-    Grade::Doubtful
+    Evidence::Doubtful
+}
+
+fn find_new_read<'a>(stack: &'a Stack, address: &Address) -> Option<&'a NewRead> {
+    let position = stack.new_reads.partition_point(|it| it.address < *address);
+    stack
+        .new_reads
+        .get(position)
+        .filter(|read| read.address == *address)
 }

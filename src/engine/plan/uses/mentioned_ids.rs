@@ -1,4 +1,4 @@
-//! Collects the ids that the rows of a planned stack own, mention and lose.
+//! Collects the ids and names that the rows of a planned stack own, mention and lose.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,14 +7,23 @@ use arcstr::ArcStr;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{Action, ResolvedRow, Stack, overlap_uses_of_row};
-use crate::identity::overlap::OverlapRole;
-use crate::identity::{
-    IdHash, IdOrigin, Mention, Mode, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow,
-    is_echo,
+use crate::engine::plan::model::{
+    Action, IdentityAfter, Place, ResolvedRow, Stack, overlap_uses_of_row,
 };
+use crate::identity::mention::{NameForm, ReferringType, is_found_object, is_hint};
+use crate::identity::overlap::OverlapRole;
+use crate::identity::search::SearchType;
+use crate::identity::{
+    IdHash, IdOrigin, Mention, Mode, NoIdentity, PlacementPart, ProviderRules, Realm, ResourceType,
+    StateRow, is_echo,
+};
+use crate::inputs::config::MergedBlock;
 use crate::inputs::project::RowId;
+use crate::inputs::state::RecordedRow;
 use crate::inputs::state::saved_plan::ResourceChange;
+use crate::language::syntax::ExpressionKind;
+
+use super::object_names::{ObjectName, OwnNames, RecordedPlaces, list_recorded_names};
 
 /// The ids that a stack owns, mentions and loses.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -26,6 +35,8 @@ pub(crate) struct StackIds {
     pub lost: Box<[LostIds]>,
     /// The realms of these ids, for a stack of another repository. Its objects are mostly unknown.
     pub published_realms: Box<[Option<Realm>]>,
+    /// See [`Place::completed_by`].
+    pub provider_places: Box<[Place]>,
 }
 
 /// The ids of the objects in one state.
@@ -33,6 +44,8 @@ pub(crate) struct StackIds {
 pub(crate) struct OwnedIds {
     /// Sorted by row.
     pub ids: Box<[(RowId, IdHash)]>,
+    /// Sorted by row.
+    pub names: Box<[(RowId, ObjectName)]>,
     /// The accounts, and the regions, that the ids of the state show.
     pub placements: [Vec<ArcStr>; 2],
 }
@@ -41,11 +54,11 @@ pub(crate) struct OwnedIds {
 #[derive(Debug)]
 pub(crate) struct RecordedIds {
     pub owned: Arc<OwnedIds>,
-    /// Each element is a row and a position in its mentions. Leaves out the objects of the same state.
-    pub foreign_mentions: Box<[(RowId, u32)]>,
+    /// Each element is a row, a position in its mentions, and its place. Leaves out the objects of the same state.
+    pub foreign_mentions: Box<[(RowId, u32, Place)]>,
 }
 
-/// A row mentions an id.
+/// A row mentions an id or a name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct RowMention {
     pub row: RowId,
@@ -53,6 +66,11 @@ pub(crate) struct RowMention {
     /// `Create` or `Destroy` if the next apply starts or ends the mention, otherwise `Keep`. Only a
     /// real plan shows an edited argument here. See [`FutureUse`].
     pub action: Action,
+    pub place: Place,
+    /// Whether the row is a data source.
+    pub is_read: bool,
+    /// See [`is_hint`].
+    pub is_hint: bool,
 }
 
 /// The ids that name no object after the next apply of a row, unless a new object gets them.
@@ -60,11 +78,26 @@ pub(crate) struct RowMention {
 pub(crate) struct LostIds {
     pub row: RowId,
     pub ids: Box<[IdHash]>,
+    pub names: Box<[IdHash]>,
     /// The text of its full id, if the state has one.
     pub full_id: Option<ArcStr>,
 }
 
+impl LostIds {
+    pub(crate) fn ids_and_names(&self) -> impl Iterator<Item = IdHash> {
+        self.ids.iter().chain(&self.names).copied()
+    }
+}
+
 impl StackIds {
+    /// The names of a row, each with all that is known of its place.
+    pub(crate) fn names_of_row(&self, row: RowId) -> impl Iterator<Item = ObjectName> {
+        self.owned.names_of_row(row).map(|name| ObjectName {
+            place: name.place.completed_by(&self.provider_places),
+            ..*name
+        })
+    }
+
     pub(crate) fn mentions_of_row(&self, row: RowId) -> &[RowMention] {
         let rest = &self.mentions[self.mentions.partition_point(|it| it.row < row)..];
         &rest[..rest.partition_point(|it| it.row == row)]
@@ -83,6 +116,12 @@ impl OwnedIds {
         own.map(|(_, id)| *id)
     }
 
+    fn names_of_row(&self, row: RowId) -> impl Iterator<Item = &ObjectName> {
+        let rest = &self.names[self.names.partition_point(|(owner, _)| *owner < row)..];
+        let own = rest.iter().take_while(move |(owner, _)| *owner == row);
+        own.map(|(_, name)| name)
+    }
+
     /// Whether two states certainly have no account or no region in common.
     pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
         let mut parts = self.placements.iter().zip(&other.placements);
@@ -97,12 +136,17 @@ impl StackIds {
         let recorded = stack.state_answers.get_or_init(|| read_state(stack));
         let changes = changes_by_row(stack);
         let mut mentions = Vec::new();
-        for &(row, position) in &recorded.foreign_mentions {
+        for &(row, position, place) in &recorded.foreign_mentions {
             let Some(record) = stack.record(row) else {
                 continue;
             };
             let mention = &record.row.attributes.mentions[position as usize];
-            let is_ended = stack.rows[row].change.action == Action::Destroy
+            let (change, is_read) = (
+                &stack.rows[row].change,
+                record.row.address.mode == Mode::Data,
+            );
+            let is_ended = change.action == Action::Destroy
+                || is_read && change.identity_after == IdentityAfter::Gone
                 || changes.get(&row).is_some_and(|it| ends(it, mention));
             mentions.push(RowMention {
                 row,
@@ -112,6 +156,9 @@ impl StackIds {
                 } else {
                     Action::Keep
                 },
+                place: place.completed_by(&stack.provider_places),
+                is_read,
+                is_hint: is_hint(&record.row.address.resource_type, &mention.attribute),
             });
         }
         if !changes.is_empty() {
@@ -120,11 +167,15 @@ impl StackIds {
         }
         mentions.retain(|it| counts(stack, it));
         let rows = stack.rows.indices();
-        let lost = rows.filter_map(|row| find_lost_ids(stack, row, &changes, &recorded.owned));
+        let mut lost = Vec::from_iter(
+            rows.filter_map(|row| find_lost_ids(stack, row, &changes, &recorded.owned)),
+        );
+        drop_kept_names(&mut lost, &recorded.owned);
         Self {
             owned: recorded.owned.clone(),
             mentions: mentions.into(),
-            lost: lost.collect(),
+            lost: lost.into(),
+            provider_places: stack.provider_places.clone(),
             published_realms: Box::default(),
         }
     }
@@ -136,16 +187,49 @@ fn read_state(stack: &Stack) -> RecordedIds {
         rows.filter(|(_, row)| row.address.mode == Mode::Managed)
     };
     let all = Vec::from_iter(rows().flat_map(|(id, row)| row.own_ids().map(move |it| (id, it))));
-    let own: FxHashSet<_> = all.iter().map(|(_, id)| *id).collect();
+    let is_adopted =
+        |row: RowId| ResourceType::find(&stack.address(row).resource_type).is_only_adopted();
+    let own = FxHashSet::from_iter(
+        all.iter()
+            .filter(|(row, _)| !is_adopted(*row))
+            .map(|(_, id)| *id),
+    );
+    let adopted = FxHashMap::from_iter(
+        all.iter()
+            .filter(|(row, _)| is_adopted(*row))
+            .map(|(row, id)| (*id, *row)),
+    );
     let compared: Vec<bool> = (stack.records().zip(stack.rows.unpack_all()))
         .map(|(record, row)| is_compared(&record.row, row))
         .collect();
-    let foreign = rows().filter(|(id, _)| compared[id.index()]);
-    let foreign = foreign.flat_map(|(id, row)| {
-        let mentions = (0..).zip(&row.attributes.mentions);
-        let foreign = mentions.filter(|(_, mention)| !own.contains(&mention.id));
-        foreign.map(move |(position, _)| (id, position))
-    });
+    let places = RecordedPlaces::new(stack.records().map(|record| &record.row));
+    let mut names = Vec::new();
+    for (id, row) in rows().filter(|(id, _)| compared[id.index()]) {
+        let own = list_recorded_names(row, places.find_for_own_names(row));
+        names.extend(own.into_iter().map(|name| (id, name)));
+    }
+    let own_names = OwnNames::new(names.iter().map(|(_, name)| name));
+    let mut foreign = Vec::new();
+    for (id, RecordedRow { row, .. }) in stack.records_enumerated() {
+        if !compared[id.index()] || row.attributes.mentions.is_empty() {
+            continue;
+        }
+        let place = places.find(row);
+        for (position, mention) in (0..).zip(&row.attributes.mentions) {
+            // A resource that adopts an object needs the stack whose object has created it.
+            let is_own =
+                own.contains(&mention.id) || adopted.get(&mention.id).is_some_and(|row| *row != id);
+            // A machine has an address as its name, and may still get it from another stack.
+            let is_own_name = row
+                .attributes
+                .names
+                .iter()
+                .any(|it| it.id == mention.id && it.form == NameForm::Generated);
+            if !is_own && (is_own_name || !own_names.has_meant_object(mention, place)) {
+                foreign.push((id, position, place));
+            }
+        }
+    }
     let placements = [PlacementPart::Account, PlacementPart::Region].map(|part| {
         let values = rows().filter_map(|(_, row)| {
             ProviderRules::behavior_for(&row.provider).recorded_placement(row, part)
@@ -156,9 +240,10 @@ fn read_state(stack: &Stack) -> RecordedIds {
     });
     let ids = all.into_iter().filter(|(id, _)| compared[id.index()]);
     RecordedIds {
-        foreign_mentions: foreign.collect(),
+        foreign_mentions: foreign.into(),
         owned: Arc::new(OwnedIds {
             ids: ids.collect(),
+            names: names.into(),
             placements,
         }),
     }
@@ -211,6 +296,7 @@ fn ends(change: &ResourceChange, mention: &Mention) -> bool {
 /// The mentions that a real plan adds.
 fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> Vec<RowMention> {
     let own: FxHashSet<_> = owned.ids.iter().map(|(_, id)| *id).collect();
+    let places = RecordedPlaces::new(stack.records().map(|record| &record.row));
     let mut mentions = Vec::new();
     for (&row, change) in changes {
         let Some(after) = &change.after else {
@@ -225,23 +311,62 @@ fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> 
             row,
             mention: mention.clone(),
             action: Action::Create,
+            place: places.find(&after.row).completed_by(&stack.provider_places),
+            is_read: false,
+            is_hint: is_hint(&after.row.address.resource_type, &mention.attribute),
         }));
     }
     mentions
 }
 
-/// Whether a mention counts. It does not if its row has an ignore comment. An attribute that repeats
-/// other resources counts only if the block sets it.
+/// Whether a mention counts. It does not if its row has an ignore comment, or if its attribute only
+/// repeats other objects.
 fn counts(stack: &Stack, used: &RowMention) -> bool {
     let (row, attribute) = (&stack.rows[used.row], &*used.mention.attribute);
-    let is_set = || {
-        let block = row.resource_id.map(|id| stack.resource(id));
-        block.is_some_and(|it| it.attribute(attribute).is_some() || it.has_blocks(&[attribute]))
-    };
-    !is_ignored(stack, row)
-        && (used.action == Action::Create
-            || !is_echo(&row.address.resource_type, attribute)
-            || is_set())
+    let resource_type = &*row.address.resource_type;
+    let block = row.resource_id.map(|id| stack.resource(id));
+    let is_set = || block.is_some_and(|block| sets_attribute(block, attribute));
+    if is_ignored(stack, row) {
+        return false;
+    }
+    if !used.is_read {
+        // A block that cannot be read may set the attribute.
+        return used.action == Action::Create
+            || !is_echo(resource_type, attribute)
+            || is_set()
+            || row.has_unread_block();
+    }
+    let (known, search) = (
+        ResourceType::find(resource_type),
+        SearchType::find(resource_type),
+    );
+    // A lookup by name and a search have their own rules, which know more.
+    let has_rule = row.extras.lookup_name.is_some()
+        || match search {
+            Some(search) => !search.has_further_arguments,
+            None => known.is_read_by_name(),
+        };
+    // No rule sees that an object keeps its id, and gets another name.
+    let asks_for_name = row.extras.lookup_name.is_some() && !known.has_predictable_id();
+    let is_decided = is_found_object(attribute)
+        || known.is_read_by_name()
+        || row.lookup.is_some() && !asks_for_name;
+    if known.placement.is_some() || has_rule && is_decided {
+        return false;
+    }
+    if is_found_object(attribute) {
+        return true;
+    }
+    let rules = || ReferringType::new(Mode::Data, resource_type);
+    is_set()
+        || (block.is_none() || row.has_unread_block()) && rules().find_listed(attribute).is_some()
+}
+
+fn sets_attribute(block: &MergedBlock, name: &str) -> bool {
+    match block.attribute(name) {
+        Some(argument) => !matches!(argument.value.kind, ExpressionKind::Null),
+        None => block.has_blocks(&[name]),
+    }
 }
 
 fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
@@ -250,15 +375,18 @@ fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
 }
 
 fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) -> Option<LostIds> {
-    let row = &stack.rows[at];
+    let (row, change) = (&stack.rows[at], changes.get(&at));
+    let ended = &stack.ended_names[stack.ended_names.partition_point(|(row, _)| *row < at)..];
+    let ended = &ended[..ended.partition_point(|(row, _)| *row == at)];
     let keeps_id = (row.recorded_claim().zip(row.planned_claim()))
         .is_some_and(|(recorded, planned)| recorded.id == planned.id);
-    let listed = match (row.change.action, changes.get(&at)) {
+    let listed = match (row.change.action, change) {
         // A plan can show the old ids for the new object. The index knows whom that object serves.
         (Action::Replace, Some(_)) if keeps_id => None,
-        (Action::Update | Action::Replace, Some(change)) => Some(&change.lost_ids),
+        (Action::Update | Action::Replace, Some(change)) => Some(&change.lost_ids[..]),
         (action, _) if action.removes_object() => None,
-        _ => return None,
+        _ if ended.is_empty() => return None,
+        _ => Some(&[][..]),
     };
     if is_ignored(stack, row) && row.extras.ignored_removal.is_none() {
         return None;
@@ -270,16 +398,53 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     {
         return None;
     }
+    let recorded = &stack.record(at)?.row;
     let ids = owned.ids_of_row(at);
     let ids: Box<[_]> = ids
         .filter(|id| listed.is_none_or(|lost| lost.contains(id)))
         .collect();
+    let own_names = recorded.own_names();
+    let is_lost = |id: &IdHash| match (own_names.iter().find(|name| name.id == *id), change) {
+        _ if row.change.action == Action::Destroy => true,
+        (Some(name), Some(change)) => change.ends_name(name),
+        (Some(_), None) => ended.contains(&(at, *id)),
+        // The block of the new object shows whether that has the tag too.
+        (None, _) => row.change.action == Action::Replace,
+    };
+    let names: Box<[_]> = owned
+        .names_of_row(at)
+        .map(|name| name.id)
+        .filter(is_lost)
+        .collect();
     let claim = row.recorded_claim();
     let claim = claim.filter(|claim| claim.origin == IdOrigin::Discovered);
-    let full_id = stack.record(at)?.row.attributes.full_id();
-    (!ids.is_empty()).then(|| LostIds {
+    let full_id = recorded.attributes.full_id();
+    (!ids.is_empty() || !names.is_empty()).then(|| LostIds {
         row: at,
         ids,
+        names,
         full_id: full_id.or(claim.map(|claim| &claim.id)).cloned(),
     })
+}
+
+/// A name is not lost while another row of the state keeps it, as the successor of a deposed object.
+fn drop_kept_names(lost: &mut Vec<LostIds>, owned: &OwnedIds) {
+    if lost.iter().all(|it| it.names.is_empty()) {
+        return;
+    }
+    let ended = lost
+        .iter()
+        .flat_map(|it| it.names.iter().map(|id| (it.row, *id)));
+    let ended = FxHashSet::from_iter(ended);
+    let kept = owned
+        .names
+        .iter()
+        .filter(|(row, name)| !ended.contains(&(*row, name.id)));
+    let kept = OwnNames::new(kept.map(|(_, name)| name));
+    for of_row in lost.iter_mut() {
+        let names = owned.names_of_row(of_row.row);
+        let names = names.filter(|name| of_row.names.contains(&name.id) && !kept.serves(name));
+        of_row.names = names.map(|name| name.id).collect();
+    }
+    lost.retain(|it| !it.ids.is_empty() || !it.names.is_empty());
 }

@@ -1,16 +1,22 @@
 //! The tags and attributes by which a search finds an object.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
 
 use crate::identity::search::{GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash};
 use crate::identity::{StateRow, TagScheme};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange};
 
 /// The properties of an object, as far as they are known.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct ObjectProperties {
     /// `None` is an unknown value.
     pub(in crate::engine::plan) values: BTreeMap<TextHash, Option<TextHash>>,
+    /// The tags that the configuration shows. A wildcard needs their texts, which are never stored.
+    #[serde(skip)]
+    pub(in crate::engine::plan) texts: BTreeMap<TextHash, Arc<str>>,
     /// Whether the object certainly has no further tags.
     pub(in crate::engine::plan) is_complete: bool,
 }
@@ -22,6 +28,7 @@ impl ObjectProperties {
         let values = properties.into_iter().flatten();
         Self {
             values: values.map(|it| (it.name, Some(it.value))).collect(),
+            texts: BTreeMap::new(),
             is_complete: properties.is_some(),
         }
     }
@@ -38,6 +45,9 @@ impl ObjectProperties {
                 Some(value) => value.is_some_and(|value| value != property.value),
                 None => self.is_complete && property.kind != PropertyKind::Attribute,
             };
+            if is_changed && is_kept(property) {
+                self.texts.remove(&property.name);
+            }
             if !is_changed || is_kept(property) {
                 self.values.insert(property.name, Some(property.value));
             }

@@ -3,21 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations};
 use crate::engine::plan::model::{Doubt, ResolvedRow, Stack};
 use crate::engine::plan::predict::{is_instantiated, name_argument, searches, with_evaluations};
 use crate::identity::search::{
-    FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash,
+    FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash, to_attribute_form,
 };
 use crate::inputs::project::RowId;
 use crate::inputs::state::RecordedRow;
-use crate::language::eval::Value;
+use crate::language::eval::{TextPattern, Value};
 
 use super::object_properties::ObjectProperties;
 use super::searchable_objects::has_all_keys;
 
 /// With this argument, a search takes the next older object when one is removed.
-const MOST_RECENT: &str = "most_recent";
+pub(super) const MOST_RECENT: &str = "most_recent";
 
 /// The criteria in a block, by the hash of their name.
 #[derive(Default)]
@@ -31,6 +33,8 @@ struct ConfiguredCriterion {
     label: Arc<str>,
     /// `None` if a value is unknown.
     values: Option<Vec<Property>>,
+    /// The values of its `filter` blocks.
+    texts: Vec<Arc<str>>,
 }
 
 /// The criteria of a data source, which are the same as in its last apply.
@@ -42,20 +46,29 @@ pub(crate) struct Search {
 }
 
 /// A property must have one of some values.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Criterion {
     pub(crate) name: TextHash,
     /// The name as a filter or an argument spells it. `None` if only the state has the criterion.
     pub(crate) label: Option<Arc<str>>,
     /// `None` if any value may match.
     pub(crate) values: Option<Vec<TextHash>>,
+    /// The wanted values, if one of them has a wildcard.
+    patterns: Vec<Arc<str>>,
 }
 
 /// The search of a recorded data source. `None` if it no longer counts.
 pub(crate) fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
     let record = stack.record(row)?;
     let properties = record.row.attributes.properties.as_deref();
-    with_evaluations(stack, |it| read_search(it, &stack.rows[row], record)).unwrap_or_else(|| {
+    let find = |evaluations: &Evaluations| {
+        let row = &stack.rows[row];
+        if asks_only_by_name(evaluations, row) {
+            return None;
+        }
+        read_search(evaluations, row, record)
+    };
+    with_evaluations(stack, find).unwrap_or_else(|| {
         Some(Search::recorded(
             properties.unwrap_or_default(),
             Doubt::NoConfiguration,
@@ -63,8 +76,26 @@ pub(crate) fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
     })
 }
 
-/// `None` if the data source is gone, asks by name, takes the most recent object, or was edited.
-fn read_search(
+fn asks_only_by_name(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
+    let evaluation = choose_evaluation(evaluations);
+    let data = evaluation.resource_at(row.planned_address());
+    evaluations.find_unread_block(row).is_none()
+        && data.is_some_and(|it| {
+            !searches(evaluation, &it) && name_argument(evaluation, &it).is_some()
+        })
+}
+
+/// The state confirms a default, or shows that the criteria differ.
+fn choose_evaluation<'e, 'a>(evaluations: &'e Evaluations<'a>) -> &'e Evaluation<'a> {
+    if evaluations.stack.completeness.inputs.is_partial() {
+        evaluations.without_defaults
+    } else {
+        evaluations.with_defaults
+    }
+}
+
+/// `None` if the data source is gone, takes the most recent object, or was edited.
+pub(super) fn read_search(
     evaluations: &Evaluations,
     row: &ResolvedRow,
     record: &RecordedRow,
@@ -76,17 +107,10 @@ fn read_search(
         let is_gone = evaluations.is_module_excluded(address);
         return (!is_gone).then(|| Search::recorded(recorded, doubt));
     }
-    // The state confirms a default, or shows that the criteria differ.
-    let evaluation = if evaluations.stack.completeness.inputs.is_partial() {
-        evaluations.without_defaults
-    } else {
-        evaluations.with_defaults
-    };
+    let evaluation = choose_evaluation(evaluations);
     let instance = evaluation.resource_at(address)?;
     let most_recent = evaluation.argument(&instance, MOST_RECENT);
-    if !most_recent.is_null() && most_recent.as_bool() != Some(false)
-        || !searches(evaluation, &instance) && name_argument(evaluation, &instance).is_some()
-    {
+    if !most_recent.is_null() && most_recent.as_bool() != Some(false) {
         return None;
     }
     let search_type = SearchType::find(&address.resource_type)?;
@@ -126,6 +150,7 @@ fn to_criterion(name: TextHash, label: Option<Arc<str>>, values: &[Property]) ->
         name,
         label,
         values,
+        patterns: Vec::new(),
     }
 }
 
@@ -140,7 +165,11 @@ impl ConfiguredSearch {
             search.add_single(&format!("{TAG_FILTER}{}", tag.key), &tag.value);
         }
         for name in search_type.attributes() {
-            search.add_single(name, &evaluation.argument(instance, name));
+            let value = evaluation.argument(instance, name);
+            match value.to_visible_text() {
+                Some(text) => search.add_single(name, &Value::text(to_attribute_form(&text))),
+                None => search.add_single(name, &value),
+            }
         }
         let filters = evaluation.argument_or_blocks(instance, FILTER_BLOCK);
         let mut are_all_known = filters.is_known();
@@ -166,8 +195,19 @@ impl ConfiguredSearch {
         let values = filter.entry_value("values");
         let values = values.filter(|values| values.is_known() && !values.is_sensitive());
         let wanted = |value: &Value| Some(search_type.filter(&name, &value.to_visible_text()?));
-        let values = values.and_then(|values| values.elements().iter().map(wanted).collect());
-        self.add(search_type.property_name(&name).unwrap_or(&name), values);
+        let property = search_type.property_name(&name).unwrap_or(&name);
+        self.add(
+            property,
+            values.and_then(|values| values.elements().iter().map(wanted).collect()),
+        );
+        let texts = values
+            .into_iter()
+            .flat_map(Value::elements)
+            .filter_map(Value::to_visible_text);
+        self.criteria
+            .get_mut(&TextHash::new(property))?
+            .texts
+            .extend(texts);
         Some(())
     }
 
@@ -177,6 +217,7 @@ impl ConfiguredSearch {
         let criterion = criterion.or_insert_with(|| ConfiguredCriterion {
             label: name.into(),
             values: Some(Vec::new()),
+            texts: Vec::new(),
         });
         let both = criterion.values.take().zip(values);
         criterion.values = both.map(|(known, new)| [known, new].concat());
@@ -198,7 +239,15 @@ impl ConfiguredSearch {
         if !criteria.is_empty() && self.unknown_argument.is_none() {
             return None;
         }
-        for (name, ConfiguredCriterion { label, values }) in self.criteria {
+        for (
+            name,
+            ConfiguredCriterion {
+                label,
+                values,
+                texts,
+            },
+        ) in self.criteria
+        {
             let with_name = recorded.iter().copied().filter(|it| it.name == name);
             let (wanted, found): (Vec<_>, Vec<_>) = with_name.partition(Property::is_wanted);
             let is_edited = match (values.as_deref(), &wanted[..], &found[..]) {
@@ -214,8 +263,15 @@ impl ConfiguredSearch {
             if is_edited {
                 return None;
             }
+            // `?` and `\` are further special characters of a filter.
+            let has_all_texts = values.as_ref().is_some_and(|it| it.len() == texts.len())
+                && texts.iter().all(|it| !it.contains(['?', '\\']));
             let values = values.unwrap_or(if wanted.is_empty() { found } else { wanted });
-            criteria.push(to_criterion(name, Some(label), &values));
+            let mut criterion = to_criterion(name, Some(label), &values);
+            if has_all_texts && criterion.values.is_none() {
+                criterion.patterns = texts;
+            }
+            criteria.push(criterion);
         }
         Some(criteria)
     }
@@ -224,11 +280,28 @@ impl ConfiguredSearch {
 impl Criterion {
     /// `None` if it is unknown.
     pub(crate) fn matches(&self, object: &ObjectProperties) -> Option<bool> {
+        if !self.patterns.is_empty()
+            && let Some(text) = object.texts.get(&self.name)
+        {
+            return Some(
+                self.patterns
+                    .iter()
+                    .any(|it| TextPattern::from_glob(it).may_match(text)),
+            );
+        }
         let wanted = self.values.as_ref()?;
         match object.values.get(&self.name) {
             Some(value) => Some(wanted.contains(value.as_ref()?)),
             None => object.is_complete.then_some(false),
         }
+    }
+
+    /// Whether an object that the search has found certainly stops to meet it.
+    pub(crate) fn is_lost(&self, before: &ObjectProperties, after: &ObjectProperties) -> bool {
+        // A state has no text for a wildcard, so the edit of the tag is the evidence.
+        let is_edited = !self.patterns.is_empty()
+            && before.values.get(&self.name) != after.values.get(&self.name);
+        (is_edited || self.matches(before) == Some(true)) && self.matches(after) == Some(false)
     }
 
     /// Whether the object has the property, but with another value.

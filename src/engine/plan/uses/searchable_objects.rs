@@ -6,11 +6,11 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluations, Instance, PlannedObject, ServingBlock,
+    BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ServingBlock,
 };
 use crate::engine::plan::model::{Action, ResolvedRow, Stack};
 use crate::engine::plan::predict::{successors_in_unread_modules, with_evaluations};
-use crate::identity::search::{Property, PropertyKind, SearchType, TextHash};
+use crate::identity::search::{Property, PropertyKind, SearchType, TextHash, to_attribute_form};
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
 use crate::inputs::config::IgnoredPart;
 use crate::inputs::project::{ResourceId, RowId};
@@ -124,7 +124,7 @@ fn changes_in_plan(stack: &Stack) -> ObjectChanges {
 }
 
 /// The scope of all recorded objects that show one. A plan has no account for a new object.
-fn common_scope(stack: &Stack) -> SearchScope {
+pub(super) fn common_scope(stack: &Stack) -> SearchScope {
     let scopes = stack.records().map(|record| recorded_scope(&record.row));
     let mut scopes = scopes.filter(|scope| scope.iter().all(Option::is_some));
     let first = scopes.next();
@@ -173,10 +173,11 @@ fn updated_properties(
     }
     let search_type = SearchType::find(&address.resource_type)?;
     let instance = evaluations.instance_without_defaults(address, row.resource_id?)?;
-    let provider = find_provider_block(evaluations, &instance);
+    let provider = find_provider_block(evaluations.without_defaults, &instance);
     // A tool may generate the provider block, with its default tags.
     let has_provider_block = matches!(provider, ServingBlock::Known(_));
-    let planned = configured_properties(evaluations, &instance, search_type);
+    // The pipeline may override the default of a variable, so such a value is unknown.
+    let planned = configured_properties(evaluations.without_defaults, &instance, search_type);
     Some(planned.updating(recorded, |property| {
         property.kind == PropertyKind::DefaultTag && !has_provider_block
             || may_be_ignored(property, &instance)
@@ -231,7 +232,8 @@ fn new_object(
     instance: BlockInstance,
     search_type: &SearchType,
 ) -> SearchableObject {
-    let mut properties = configured_properties(evaluations, &instance, search_type);
+    let mut properties =
+        configured_properties(evaluations.without_defaults, &instance, search_type);
     properties.generate_id();
     let object = evaluations.without_defaults.object(instance);
     SearchableObject {
@@ -262,23 +264,21 @@ fn objects_in_unread_modules(
 }
 
 fn find_provider_block<'a>(
-    evaluations: &Evaluations<'a>,
+    evaluation: &Evaluation<'a>,
     instance: &BlockInstance,
 ) -> ServingBlock<'a> {
-    let evaluation = evaluations.without_defaults;
     let wanted = evaluation.provider_of(instance);
     evaluation.serving_block(instance.module_instance, wanted.as_ref())
 }
 
-/// The pipeline may override the default of a variable, so such a value is unknown.
-fn configured_properties(
-    evaluations: &Evaluations,
+pub(super) fn configured_properties(
+    evaluation: &Evaluation,
     instance: &BlockInstance,
     search_type: &SearchType,
 ) -> ObjectProperties {
-    let (evaluation, scheme) = (evaluations.without_defaults, instance.block.tag_scheme());
+    let scheme = instance.block.tag_scheme();
     let own = evaluation.argument(instance, scheme.own);
-    let default = match find_provider_block(evaluations, instance) {
+    let default = match find_provider_block(evaluation, instance) {
         ServingBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
         ServingBlock::Implicit => Value::null(Type::Unknown),
         ServingBlock::Unknown => Value::unknown(),
@@ -292,14 +292,20 @@ fn configured_properties(
         for tag in tags.entries().iter().filter(|tag| !tag.value.is_null()) {
             let may_be_overridden = matches!(own.get(&tag.key), KeyLookup::Unknown);
             let value = hash(&tag.value).filter(|_| !may_be_overridden && !tags.is_sensitive());
-            properties.values.insert(TextHash::for_tag(&tag.key), value);
+            let name = TextHash::for_tag(&tag.key);
+            properties.values.insert(name, value);
+            match value.and(tag.value.to_visible_text()) {
+                Some(text) => properties.texts.insert(name, text),
+                None => properties.texts.remove(&name),
+            };
         }
     }
     for name in search_type.attributes() {
         // The cloud chooses the value of an argument that is null or empty.
         let value = Some(evaluation.argument(instance, name));
         let value = value.filter(|value| value.as_text() != Some(""));
-        let value = value.as_ref().and_then(hash);
+        let value =
+            value.and_then(|it| Some(TextHash::new(to_attribute_form(&it.to_visible_text()?))));
         properties.values.insert(TextHash::new(name), value);
     }
     properties

@@ -4,15 +4,16 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use crate::engine::plan::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
-use crate::engine::plan::model::{Action, Doubt, IdentityAfter, Stack};
-use crate::identity::mention::IdFinder;
-use crate::identity::naming::is_name_argument;
-use crate::identity::search::SearchType;
-use crate::identity::{Address, Mode, ModulePath, ResourceType, can_mention};
+use crate::engine::plan::model::{Action, Doubt, IdentityAfter, Place, Stack};
+use crate::identity::mention::{IdFinder, Pointer, ReferringType, has_objects};
+use crate::identity::naming::{is_id_argument, is_name_argument};
+use crate::identity::{Address, Mention, Mode, ModulePath, ResourceType, can_mention};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId};
-use crate::language::eval::Location;
+use crate::language::eval::{Location, Value};
 use crate::language::syntax::{Expression, ExpressionKind};
+
+use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
 
 /// The kinds of blocks that can need an object.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,13 +90,12 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
     blocks
 }
 
-/// Other data sources, such as a policy document, only pass their arguments on to a resource.
+/// Other data sources, such as a template, only pass their arguments on to a resource.
 fn is_reader(block: &MergedBlock) -> bool {
     let Some((_, data_type, _)) = block.base().resource_or_ephemeral() else {
         return false;
     };
-    asks_by_name_or_id(data_type)
-        || SearchType::find(data_type).is_some()
+    has_objects(data_type) && ResourceType::find(data_type).placement.is_none()
         || OutputSource::from_block(block).is_some()
 }
 
@@ -105,37 +105,45 @@ pub(super) fn asks_by_name_or_id(data_type: &str) -> bool {
 }
 
 impl UsingBlock<'_> {
-    /// The arguments and nested blocks that may mention an object. The name that a reader asks for
-    /// is none of them, because it makes a [`NewRead`](crate::engine::plan::model::NewRead).
-    pub(super) fn list_arguments(&self) -> Vec<Box<str>> {
-        let label = self.block.base().block().label().unwrap_or_default();
-        let lacks_ids = |value: &Expression| match value.literal() {
-            Some((text, _)) => IdFinder::search_text(text).is_empty(),
+    /// The arguments and nested blocks that may mention an object.
+    pub(super) fn list_arguments(&self, rules: &ReferringType) -> Vec<Box<str>> {
+        let lacks_mention = |name: &str, value: &Expression| match value.literal() {
+            Some((text, _)) => to_mentions(&IdFinder::search_text(text), rules, name).is_empty(),
             None => matches!(
                 value.kind,
                 ExpressionKind::Bool(_) | ExpressionKind::Number(_)
             ),
         };
         let counts = |name: &str| match self.kind {
-            BlockKind::Resource => can_mention(label, name),
-            // The `config` of a remote state is that of a backend.
-            BlockKind::Reader if OutputSource::from_block(self.block).is_some() => {
-                can_mention("", name)
-            }
-            BlockKind::Reader => {
-                let reads = ResourceType::find(label).reads;
-                can_mention(label, name)
-                    && !is_name_argument(label, name)
-                    && reads.is_none_or(|(_, argument)| argument != name)
-            }
-            BlockKind::Provider | BlockKind::UnreadCall => can_mention("", name),
+            BlockKind::Resource => can_mention(self.label(), name),
+            BlockKind::Reader => name == "id" || can_mention("", name),
+            BlockKind::Provider => can_mention("", name),
+            BlockKind::UnreadCall => can_mention("", name) && !self.names_own_object(name),
         };
         let mut names = Vec::from_iter(self.block.provider_arguments());
         names.retain(|name| {
             let argument = self.block.attribute(name);
-            !argument.is_some_and(|it| lacks_ids(&it.value)) && counts(name)
+            counts(name) && !argument.is_some_and(|it| lacks_mention(name, &it.value))
         });
         names
+    }
+
+    pub(super) fn label(&self) -> &str {
+        self.block.base().block().label().unwrap_or_default()
+    }
+
+    /// Whether an argument of an unread module probably names an object that this module creates:
+    /// `name`, or `cluster_name` in a module whose source has the word `cluster`.
+    pub(super) fn names_own_object(&self, argument: &str) -> bool {
+        let source = self.block.attribute("source");
+        let source = source.as_ref().and_then(|it| it.value.literal());
+        let name = source
+            .map_or("", |(text, _)| text)
+            .replace(['-', '/', '.'], "_");
+        let mut starts = name.match_indices('_').map(|(end, _)| &name[..end]);
+        !is_id_argument(argument)
+            && (is_name_argument(&name, argument)
+                || starts.any(|it| is_name_argument(it, argument)))
     }
 
     pub(super) fn list_instances(
@@ -236,12 +244,16 @@ impl UsingBlock<'_> {
 
     /// An argument as Terraform would name it, such as `data.aws_subnets.all.filter`.
     pub(super) fn describe_argument(&self, address: &Address, name: &str) -> String {
-        let text = format!("{address}.{name}");
+        format!("{}.{name}", self.describe_instance(address))
+    }
+
+    pub(super) fn describe_instance(&self, address: &Address) -> String {
+        let text = address.to_string();
         match (self.kind, self.resource) {
             (BlockKind::Provider, _) => {
                 let alias = self.block.attribute("alias");
                 match alias.as_ref().and_then(|it| it.value.literal()) {
-                    Some((alias, _)) => format!("{address}.{alias}.{name}"),
+                    Some((alias, _)) => format!("{address}.{alias}"),
                     None => text,
                 }
             }
@@ -251,6 +263,49 @@ impl UsingBlock<'_> {
             }
             _ => text,
         }
+    }
+
+    /// The type whose rules its arguments follow. For a module, that is the first cloud of its stack.
+    pub(super) fn find_type<'s>(&'s self, evaluations: &Evaluations) -> &'s str {
+        match self.kind {
+            BlockKind::UnreadCall => evaluations.find_main_cloud(),
+            BlockKind::Resource | BlockKind::Reader | BlockKind::Provider => self.label(),
+        }
+    }
+
+    pub(super) fn find_place(&self, evaluations: &Evaluations, address: &Address) -> Place {
+        match self.kind {
+            BlockKind::Resource | BlockKind::Reader => evaluations.find_place(address, self.block),
+            BlockKind::UnreadCall if self.block.attribute("providers").is_none() => {
+                evaluations.find_default_place(self.find_type(evaluations))
+            }
+            BlockKind::UnreadCall | BlockKind::Provider => {
+                Place::for_provider(self.find_type(evaluations))
+            }
+        }
+    }
+
+    /// Whether it is a data source that only builds a policy.
+    pub(super) fn is_document(&self) -> bool {
+        self.kind == BlockKind::Reader && ResourceType::find(self.label()).is_document
+    }
+
+    /// The mentions in the value of one of its arguments.
+    pub(super) fn find_mentions(
+        &self,
+        rules: &ReferringType,
+        name: &str,
+        value: &Value,
+    ) -> Vec<Mention> {
+        if self.is_document() {
+            return find_document_mentions(rules, name, value);
+        }
+        let mut mentions = to_mentions(&find_ids_in(value), rules, name);
+        // A login and the address of a state have names such as a profile, which mean no object.
+        if self.kind == BlockKind::Provider || OutputSource::from_block(self.block).is_some() {
+            mentions.retain(|it| it.pointer.is_none_or(Pointer::is_complete));
+        }
+        mentions
     }
 }
 

@@ -31,6 +31,7 @@ impl StackInput {
             input_variables,
             readable_states: _,
             address_outputs: _,
+            read_values: _,
             root,
             tool_setting,
             overlay: _,

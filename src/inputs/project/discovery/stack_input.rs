@@ -1,28 +1,28 @@
 //! The inputs of a stack: a root module, one of its states, and the values of its variables.
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::files::{FileBoundary, Overlay, ReadLog};
 use crate::base::text::Span;
-use crate::identity::Address;
-use crate::identity::ProviderRules;
+use crate::identity::{Address, ProviderRules};
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::loading::manifest::allows_only_older;
+use crate::inputs::project::loading::schemas::{ProviderSchema, locked_providers};
+use crate::inputs::project::states::state_selection::StateSelection;
 use crate::inputs::project::{
     AddressOutputs, Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates,
     StackDefinition,
 };
 use crate::inputs::settings::{StackScopes, Tool};
 use crate::inputs::state::RecordedRows;
-use crate::language::eval::Location;
+use crate::language::eval::{Location, Value};
 
 use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::loading::manifest::allows_only_older;
-use crate::inputs::project::loading::schemas::{ProviderSchema, locked_providers};
-use crate::inputs::project::states::state_selection::StateSelection;
 
 index_vec::define_index_type! {
     /// A row, by its position in its stack. The recorded rows come first, in the order of the state.
@@ -47,6 +47,8 @@ pub struct StackInput {
     pub(crate) readable_states: ReadableStates,
     /// It follows from the other fields, and is known before any stack is planned.
     pub(crate) address_outputs: Option<Arc<AddressOutputs>>,
+    /// Only for a trial: the values that data sources return after the applies of other stacks.
+    pub(crate) read_values: Option<Arc<BTreeMap<Address, Value>>>,
     /// The root of the workspace.
     pub(crate) root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 
 use crate::identity::{
-    Address, IdOrigin, IdSource, Identity, Mention, MentionKind, Mode, NoIdentity, ProviderRules,
-    Realm, RowAttributes, StateRow,
+    Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
+    StateRow,
 };
 use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
 use crate::inputs::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
@@ -97,7 +97,11 @@ impl PublishedState {
             .into_iter()
             .filter_map(|(key, uses)| Some((recorded_row(key?.0, &uses), overlaps(&uses))));
         let (records, overlaps): (Vec<_>, _) = resources.unzip();
-        let missing_fact = lacks_ids(&records).then_some(InventoryFact::Mentions);
+        let missing_fact = if lacks_ids(&records) {
+            Some(InventoryFact::Mentions)
+        } else {
+            lacks_names(&records).then_some(InventoryFact::PlainNames)
+        };
         let file = State {
             // Two stacks with one published state are one state.
             lineage: Some(stack.state_key.to_string().into()),
@@ -129,6 +133,8 @@ fn belongs_to_resource(row: &IndexRow) -> bool {
         | IndexUsage::ReadsState
         | IndexUsage::OwnsId { .. }
         | IndexUsage::MentionsId { .. }
+        | IndexUsage::OwnsName { .. }
+        | IndexUsage::MentionsName { .. }
         | IndexUsage::Overlaps(_) => true,
         IndexUsage::WritesState { .. }
         | IndexUsage::DeclaresOutput
@@ -138,28 +144,22 @@ fn belongs_to_resource(row: &IndexRow) -> bool {
 }
 
 fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
-    let (mut owned, mut mentions) = (BTreeSet::new(), BTreeSet::new());
-    for row in uses {
-        match row.details.usage {
-            IndexUsage::OwnsId { id } => _ = owned.insert(id),
-            IndexUsage::MentionsId {
-                id,
-                is_permission,
-                is_binding,
-                ..
-            } => {
-                let kind = MentionKind::new(is_permission, is_binding);
-                mentions.extend(row.attribute().map(|attribute| Mention {
-                    id,
-                    attribute,
-                    kind,
-                }));
-            }
-            _ => {}
-        }
-    }
-    attributes.further_ids = owned.into_iter().collect();
+    let owned = uses.iter().filter_map(|row| match row.details.usage {
+        IndexUsage::OwnsId { id } => Some(id),
+        _ => None,
+    });
+    attributes.further_ids = BTreeSet::from_iter(owned).into_iter().collect();
+    let mentions = BTreeSet::from_iter(uses.iter().filter_map(|row| row.mention()));
     attributes.mentions = mentions.into_iter().collect();
+    let names = BTreeSet::from_iter(uses.iter().filter_map(|row| row.own_name()));
+    attributes.names = names.into_iter().collect();
+}
+
+/// Like [`lacks_ids`]. A row without stored names may show one in its id.
+fn lacks_names(records: &[RecordedRow]) -> bool {
+    let mut rows = records.iter().map(|record| &record.row);
+    rows.clone().all(|row| row.attributes.names.is_empty())
+        && rows.any(|row| !row.own_names().is_empty())
 }
 
 /// Whether an older release has published the rows. This release would have published their ids.

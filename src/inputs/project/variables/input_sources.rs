@@ -120,6 +120,7 @@ impl InputSources {
             input_variables: Arc::new(variables),
             readable_states: ReadableStates::default(),
             address_outputs: None,
+            read_values: None,
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
             overlay: workspace.overlay.clone(),
@@ -147,6 +148,7 @@ impl InputSources {
             backend,
             input_variables: Arc::new(variables),
             address_outputs: None,
+            read_values: None,
             ..old.clone()
         }
     }

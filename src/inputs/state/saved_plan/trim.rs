@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 
 use memchr::memmem::Finder;
 
-use crate::identity::mention::may_contain_id;
 use crate::inputs::state::brackets::split_members;
 use crate::inputs::state::known_names::KnownNames;
 
@@ -36,8 +35,7 @@ fn write_trimmed(key: &[u8], value: &[u8], output: &mut Vec<u8>) -> Option<()> {
     // One null shows that the provider wrote all attributes.
     let mut needs_null = true;
     rewrite_object(value, output, |name, value, output| {
-        let is_needed =
-            names.find(name).is_some() || name.contains(&b'\\') || may_contain_id(value);
+        let is_needed = names.find(name).is_some() || name.contains(&b'\\') || may_have_name(value);
         if is_needed || value == b"null" && std::mem::take(&mut needs_null) {
             write_member(name, value, output);
         }
@@ -64,4 +62,9 @@ fn write_member(key: &[u8], value: &[u8], output: &mut Vec<u8>) {
     output.extend_from_slice(key);
     output.extend_from_slice(b"\":");
     output.extend_from_slice(value);
+}
+
+/// Most attributes are null, a switch, a small number or empty.
+fn may_have_name(json: &[u8]) -> bool {
+    json.len() > "false".len() || json.len() > 2 && json.starts_with(b"\"")
 }

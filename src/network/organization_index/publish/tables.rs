@@ -32,6 +32,8 @@ impl RowToPublish {
             | IndexUsage::HasBackendFile
             | IndexUsage::OwnsId { .. }
             | IndexUsage::MentionsId { .. }
+            | IndexUsage::OwnsName { .. }
+            | IndexUsage::MentionsName { .. }
             | IndexUsage::Overlaps(_) => ResourceTable::Use,
         }
     }

@@ -100,7 +100,7 @@ const list = (items, made) => {
   return element('ul', {}, ...rows);
 };
 const action = (it) => (it.kind === 'uses'
-  ? [' uses ', rowLink(it.owner, 'a resource'), ' in ', element('code', {}, it.attribute)]
+  ? [it.grade === 'possible' ? ' may use ' : ' uses ', rowLink(it.owner, 'a resource'), it.grade === 'named' ? ' by name in ' : ' in ', element('code', {}, it.attribute)]
   : [' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')]);
 const dependency = (at, name) => {
   const { objects } = graph.dependencies[at];

@@ -10,8 +10,8 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::markdown::{code, prose};
 use crate::views::report::{
-    EndpointReport, IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase,
-    related_and_used_rows,
+    EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, describe_state,
+    group_by_phrase, related_and_used_rows,
 };
 
 use super::HoverPrinter;
@@ -120,8 +120,11 @@ impl HoverPrinter<'_> {
 
     /// The rows that are related to `rows`, in one line for each relation.
     fn related_lines(&self, rows: &[RowRef]) -> Vec<String> {
-        let mut related = related_and_used_rows(self.snapshot, rows);
-        related.sort_by_key(|related| related.row.stack);
+        self.describe_related(related_and_used_rows(self.snapshot, rows))
+    }
+
+    pub(super) fn describe_related(&self, mut related: Vec<RelatedRow>) -> Vec<String> {
+        related.sort_by_key(|related| related.end.stack());
         group_by_phrase(&related)
             .iter()
             .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))

@@ -98,11 +98,13 @@ pub(super) fn line_of_directory(count: usize, prefix: &str) -> TreeLine {
 
 /// A list that belongs to one stack.
 pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> TreeLine {
-    let (label, description) = match kind {
-        TreeLineKind::ReadsFrom => ("Reads from", count_noun(count, "stack")),
-        TreeLineKind::ReadBy => ("Read by", count_noun(count, "stack")),
-        TreeLineKind::Claims => ("With identity", count.to_string()),
-        TreeLineKind::Others => ("Without identity", count.to_string()),
+    let (label, description) = match node {
+        TreeNode::ReadsFrom(_) => ("Reads from", count_noun(count, "stack")),
+        TreeNode::ReadBy(_) => ("Read by", count_noun(count, "stack")),
+        TreeNode::Uses(_) => ("Uses objects of", count_noun(count, "stack")),
+        TreeNode::UsedBy(_) => ("Used by", count_noun(count, "stack")),
+        TreeNode::Claims(_) => ("With identity", count.to_string()),
+        TreeNode::Others(_) => ("Without identity", count.to_string()),
         _ => ("Duplicates", count.to_string()),
     };
     TreeLine {
@@ -281,7 +283,7 @@ pub(super) fn line_of_dependency(
 }
 
 impl TreeLine {
-    fn new(kind: TreeLineKind, label: &str, node: Option<TreeNode>) -> Self {
+    pub(super) fn new(kind: TreeLineKind, label: &str, node: Option<TreeNode>) -> Self {
         Self {
             node,
             label: label.to_owned(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IdUse, RowOrStack, StackDependency};
+use crate::engine::claims::{Link, RowOrStack, StackDependency};
 use crate::engine::plan::Stack;
 use crate::inputs::project::StackId;
 use crate::views::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
@@ -71,8 +71,8 @@ impl ReportPrinter<'_> {
         }
         self.write_dependencies("Reads from", &report.reads, |read| read.owner);
         self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
-        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack);
-        self.write_uses("Is used by", &report.used_by, |used| used.user.stack);
+        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack());
+        self.write_uses("Is used by", &report.used_by, |used| used.user.stack());
     }
 
     fn write_options(&mut self, option: &str, files: &[Arc<Path>]) {
@@ -85,7 +85,7 @@ impl ReportPrinter<'_> {
     }
 
     /// Lists the uses below the name of the other stack.
-    fn write_uses(&mut self, heading: &str, uses: &[IdUse], other: fn(&IdUse) -> StackId) {
+    fn write_uses(&mut self, heading: &str, uses: &[Link], other: fn(&Link) -> StackId) {
         if !uses.is_empty() {
             self.write_heading(&format!("  {heading}"));
         }

@@ -5,7 +5,7 @@
 //! The guide has the steps to [replace an object](../guide/replace-a-shared-object.md) and to
 //! [retire an output](../guide/retire-an-output.md).
 //!
-//! For objects, this is reported in five cases:
+//! For objects, this is reported in these cases:
 //!
 //! - A data source reads the object by its name or id. It is not reported if its block is deleted or
 //!   asks for another object, or if a new object certainly gets the same name. A data source that asks
@@ -15,8 +15,10 @@
 //!   So is a rename in place, while another stack has the old name.
 //! - A resource [uses the object](../reference/harm.md#an-id-that-another-stack-uses): its state or
 //!   its configuration has the id, or a unique name such as a host name. This is a warning, because no plan fails.
+//! - A block has [the plain name](../reference/links.md) of the object, or any other data source has
+//!   found it. This is a warning, or information if the name may mean another object.
 //! - A data source [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters,
-//!   and will find nothing. This is a warning, because an object outside of the workspace may match.
+//!   and will find nothing, or a second object. This is a warning, because only the cloud knows all objects.
 //! - An object is destroyed and [created with the same id](../reference/harm.md#a-new-object-with-the-same-id),
 //!   while another stack needs its data, holds it, or has a grant for it. This is a warning, because
 //!   no plan fails.
@@ -29,6 +31,9 @@
 //! It is also reported if the output gets [another shape](../reference/harm.md#a-new-shape), and an
 //! expression of the reader then certainly fails. For example, the reader needs an attribute that the
 //! output loses.
+//!
+//! You get a warning if [the new value](../reference/harm.md#a-new-value) of an output or a parameter
+//! makes a reader destroy an object that holds data.
 //!
 //! A reader counts until its configuration proves that it is gone or asks for something else. If that
 //! is unknown, the finding is a warning, and a note says why:
@@ -54,7 +59,7 @@
 //! [their arguments show the object](../reference/prediction.md#new-readers).
 //!
 //! A `terraform_remote_state` inside a module that is not installed gives no finding, because
-//! gantrycd-ls does not store which state it has read.
+//! only its code shows which outputs it needs.
 //!
 //! # Example
 //!
@@ -87,8 +92,11 @@
 //! ```
 
 mod objects;
+mod output_values;
 pub(super) mod outputs;
+mod passed_values;
 mod searches;
+mod second_matches;
 mod slots;
 
 use crate::engine::analysis::Snapshot;
@@ -100,7 +108,12 @@ pub(crate) const CHECK: Check = Check {
     code: "breaks-reader",
     page: include_str!("../../../../../docs/checks/breaks-reader.md"),
     severity: Severity::Error,
-    scope: CheckScope::Conflicts(check),
+    scope: CheckScope::Several(&[
+        CheckScope::Conflicts(check),
+        CheckScope::Workspace(second_matches::check),
+        CheckScope::Workspace(output_values::check),
+        CheckScope::Workspace(passed_values::check),
+    ]),
     fixes: reader_fixes,
 };
 

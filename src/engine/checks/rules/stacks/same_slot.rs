@@ -76,6 +76,13 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .with_note(describe_slot(wording))
         .with_notes(used.rule().note.map(String::from));
 
+    let finding = if used.is_further_key() {
+        finding
+            .with_severity(Severity::Warning)
+            .with_note("a data source gives both stacks the same value, unless its result has changed since the last apply")
+    } else {
+        finding
+    };
     Some(match used.action {
         Action::Destroy => {
             let help = describe_loss_remedy(wording.snapshot, wording.cause);

@@ -8,9 +8,8 @@ use serde_json::{Value as Json, json};
 use super::{RealSchema, entries, in_repository};
 
 /// An attribute that ends with one of these words has no id and no unique name, so the table leaves it out.
-const WORDS_WITHOUT_IDS: &str = "addresses all at code count date description etag fingerprint \
-    hash ip ips labels message mode password reason region state time timestamp token type uid \
-    version";
+const WORDS_WITHOUT_IDS: &str = "all at code count date description etag fingerprint hash \
+    labels message mode password reason region state time timestamp token type uid version";
 
 /// Nested attributes are many, so the table has only those that end with one of these words.
 const NESTED_WORDS: &str = "account arn arns email endpoint fqdn id ids link uri url";

@@ -136,6 +136,7 @@ variable "users" {}
 variable "environment" {}
 locals {
   secret_name = "visible"
+  passed      = "hunter2"
   api_token   = "hunter2"
   a = ["x-${var.marked.a}-${x_y.a.id}", "${var.brief}!", lower("pg://${var.db_password}")]
   b = [jsonencode(var.users), var.users.bob.password, sensitive("hunter2"), local.api_token]
@@ -148,6 +149,10 @@ resource "x_y" "a" { password = "hunter2" }
 module "m" {
   source = "../m"
   hidden = { a = "hunter2" }
+}
+module "n" {
+  source = "../m"
+  hidden = local.passed
 }
 #- a/terraform.tfvars
 brief       = "hunter2"

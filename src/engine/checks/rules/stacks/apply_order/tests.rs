@@ -244,13 +244,11 @@ fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
     let title = "b: Apply z first: it adds the parameter `/old`";
     assert_order(&[owner(""), reader(AWS)], &[title], "z | b");
     assert_order(&[owner(PARAMETER), reader(AWS)], &[], "b z");
-    for provider in [
-        &AWS.replace("1111", "9999"),
-        &AWS.replace("west", "north"),
-        "",
-    ] {
+    for provider in [&AWS.replace("1111", "9999"), &AWS.replace("west", "north")] {
         assert_order(&[owner(""), reader(provider)], &[], "b z");
     }
+    // An unknown account proves no wait, but this order costs nothing.
+    assert_order(&[owner(""), reader("")], &[], "z | b");
     let unused = format!("{AWS}data 'aws_ssm_parameter' 'x' {{\n  count = 0\n  name = '/old'\n}}");
     assert_order(&[owner(""), stack("b", &unused, "")], &[], "b z");
 }
@@ -326,7 +324,8 @@ fn a_new_content_waits_only_for_a_parent_that_is_certainly_new() {
         "#- z/terraform.tfstate\noutput.x",
         "terraform {\n  backend \"s3\" {}\n}",
     );
-    for z in [applied, without_state, stack("z", &log_group("other"), "")] {
+    assert_order(&[without_state, b.clone()], &[], "z | b");
+    for z in [applied, stack("z", &log_group("other"), "")] {
         assert_order(&[z, b.clone()], &[], "b z");
     }
 }

@@ -85,7 +85,10 @@ pub(super) fn is_search(snapshot: &Snapshot, victim: &Victim) -> bool {
 }
 
 pub(super) fn describe_search(snapshot: &Snapshot, victim: &Victim) -> String {
-    format!("{} searches for it", snapshot.describe_party(victim.party))
+    let row = victim.party.row();
+    let search = row.and_then(|row| SearchType::find(&snapshot.address(row).resource_type));
+    let verb = search.map_or("reads", |_| "searches for");
+    format!("{} {verb} it", snapshot.describe_party(victim.party))
 }
 
 /// The value of a tag is never printed.

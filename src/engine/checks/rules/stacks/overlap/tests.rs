@@ -1,5 +1,6 @@
 mod edited_keys;
 mod endpoints;
+mod hidden_values;
 mod other_keys;
 mod readers;
 

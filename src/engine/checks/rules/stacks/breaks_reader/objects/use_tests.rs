@@ -438,14 +438,18 @@ fn uses_are_found_from_both_sides() {
         stack: snapshot.stack_id(name).unwrap(),
         row: 0.into(),
     });
-    let uses = snapshot.claims.all_uses();
-    assert_eq!(
-        Vec::from_iter(uses.iter().map(|it| (it.owner, it.user))),
-        [(owner, user)]
+    let (claims, configured) = (
+        &snapshot.claims,
+        crate::engine::analysis::configured_uses(&snapshot),
     );
-    assert_eq!(snapshot.claims.id_uses_of(owner), uses);
-    assert_eq!(snapshot.claims.used_objects(user.stack), uses);
-    assert_eq!(snapshot.claims.used_objects(owner.stack), []);
+    let links = claims.all_links(configured);
+    assert_eq!(
+        Vec::from_iter(links.iter().map(|it| (it.owner.row(), it.user.row()))),
+        [(Some(owner), Some(user))]
+    );
+    assert_eq!(claims.links_to_row(owner, configured), links);
+    assert_eq!(claims.links_from(&[user.stack], configured), links);
+    assert_eq!(claims.links_from(&[owner.stack], configured), []);
 }
 
 #[test]

@@ -1,0 +1,85 @@
+//! With the next value of an output, another stack destroys an object that holds data or that others
+//! need.
+
+use std::sync::Arc;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{OutputLoss, Snapshot, find_output_losses};
+use crate::engine::checks::fixes::output_fix::edit_location;
+use crate::engine::checks::rules::stacks::harm_wording::with_article;
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, MissingOutput, Victim};
+use crate::engine::plan::object_noun;
+
+use super::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let losses = find_output_losses(snapshot);
+    let by_output = losses.chunk_by(|a, b| a.output == b.output);
+    by_output
+        .filter_map(|losses| finding(snapshot, losses))
+        .collect()
+}
+
+fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
+    let (output, first) = (&losses[0].output, losses[0].row);
+    let (owner, name) = (&snapshot.stacks[output.owner], &output.name);
+    let victims = losses.iter().map(|loss| Victim {
+        location: snapshot.target_location(loss.row),
+        ..Victim::new(loss.row, false)
+    });
+    let conflict = Conflict::breaking(
+        ConflictSubject::OutputValue(name.clone()),
+        owner.id,
+        victims.collect(),
+    )?;
+    let stacks = conflict.victim_stacks();
+    let names = join_briefly(stacks.len(), &stacks);
+    let object = with_article(object_noun(&snapshot.address(first).resource_type));
+    let (title, label, location) = match owner
+        .module()
+        .and_then(|root| root.outputs.get(name.as_str()))
+    {
+        Some(block) => (
+            format!("The output {name} makes {names} destroy {object}"),
+            format!(
+                "its value differs from the one that {} has applied",
+                first.stack
+            ),
+            Some(block.base().header_location()),
+        ),
+        None => {
+            let missing = MissingOutput {
+                state: Arc::new(output.state.clone()),
+                name: name.clone(),
+                owner: owner.id,
+                is_recorded: true,
+                shape_change: None,
+            };
+            (
+                format!("Removing the output {name} makes {names} destroy {object}"),
+                format!("{} no longer declares {name}", owner.id),
+                edit_location(snapshot, &missing),
+            )
+        }
+    };
+    let objects = losses.iter().map(|loss| snapshot.describe_party(loss.row));
+    let mut finding = CHECK
+        .finding(location.or_else(|| owner.location())?, title)
+        .with_severity(Severity::Warning)
+        .with_label(label)
+        .with_note(format!(
+            "no plan fails, but after this apply the next one destroys or replaces {}",
+            join_briefly(losses.len(), objects)
+        ))
+        .with_help(format!(
+            "keep the old value, or write it into {} first",
+            first.stack
+        ))
+        .with_victims(&conflict, |victim| {
+            format!("{} depends on it", snapshot.describe_party(victim.party))
+        })
+        .with_conflict(snapshot, &conflict, vec![owner.id.into()]);
+    finding.address = Some(format!("output.{name}"));
+    Some(finding)
+}

@@ -1,0 +1,78 @@
+//! With the next value of a parameter, another stack fails, or destroys an object.
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
+use crate::engine::checks::rules::stacks::harm_wording::with_article;
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, Victim};
+use crate::engine::plan::object_noun;
+
+use super::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let harms = find_value_harms(snapshot);
+    let is_alike = |a: &ValueHarm, b: &ValueHarm| {
+        a.owner == b.owner && std::mem::discriminant(&a.effect) == std::mem::discriminant(&b.effect)
+    };
+    harms
+        .chunk_by(is_alike)
+        .filter_map(|harms| finding(snapshot, harms))
+        .collect()
+}
+
+fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
+    let owner = harms[0].owner;
+    let victims = harms.iter().map(|harm| match &harm.effect {
+        ValueEffect::Fails(stack, location) => Victim {
+            location: Some(location.clone()),
+            ..Victim::new(*stack, false)
+        },
+        ValueEffect::Removes(row) => Victim {
+            location: snapshot.target_location(*row),
+            ..Victim::new(*row, false)
+        },
+    });
+    let conflict = Conflict::breaking(ConflictSubject::PassedValue, owner, victims.collect())?;
+    let (stacks, noun) = (
+        conflict.victim_stacks(),
+        object_noun(&snapshot.address(owner).resource_type),
+    );
+    let names = join_briefly(stacks.len(), &stacks);
+    let (title, consequence) = match harms[0].effect {
+        ValueEffect::Fails(..) => (
+            format!("The value of this {noun} breaks {names}"),
+            format!(
+                "an expression of {} fails with this value, and so does its next plan",
+                stacks[0]
+            ),
+        ),
+        ValueEffect::Removes(first) => {
+            let object = with_article(object_noun(&snapshot.address(first).resource_type));
+            let objects = conflict
+                .victims
+                .iter()
+                .map(|victim| snapshot.describe_party(victim.party));
+            (
+                format!("The value of this {noun} makes {names} destroy {object}"),
+                format!(
+                    "no plan fails, but with this value the next apply destroys or replaces {}",
+                    join_briefly(harms.len(), objects)
+                ),
+            )
+        }
+    };
+    let finding = CHECK
+        .finding(snapshot.target_location(owner)?, title)
+        .with_severity(Severity::Warning)
+        .with_label(format!(
+            "{} reads the value of {}",
+            stacks[0],
+            snapshot.address(owner)
+        ))
+        .with_note(consequence)
+        .with_help(format!("keep the old value, or change {} first", stacks[0]))
+        .with_victims(&conflict, |victim| {
+            format!("{} depends on it", snapshot.describe_party(victim.party))
+        });
+    Some(finding.with_conflict(snapshot, &conflict, vec![owner.into()]))
+}

@@ -1,0 +1,57 @@
+//! The next apply gives a second result to a search of another stack that needs exactly one.
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{Snapshot, find_second_matches};
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, ConflictSubject, Link, Victim};
+use crate::engine::plan::object_noun;
+
+use super::CHECK;
+use super::searches::describe_search;
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let links = find_second_matches(snapshot);
+    let by_object = links.chunk_by(|a, b| a.owner == b.owner);
+    by_object
+        .filter_map(|links| finding(snapshot, links))
+        .collect()
+}
+
+fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
+    let (owner, reader) = (&links[0].owner, links[0].user.row()?);
+    let (block, stack) = (owner.block.as_ref()?, owner.stack());
+    let victims = links.iter().map(|link| Victim {
+        location: snapshot.target_location(link.user.party),
+        ..Victim::new(link.user.party, false)
+    });
+    let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
+    let (stacks, noun) = (
+        conflict.victim_stacks(),
+        object_noun(&snapshot.address(reader).resource_type),
+    );
+    let names = join_briefly(stacks.len(), &stacks);
+    let ending = if stacks.len() == 1 { "s" } else { "" };
+    let location = block
+        .location
+        .clone()
+        .or_else(|| snapshot.target_location(stack))?;
+    let mut finding = CHECK
+        .finding(
+            location,
+            format!("After the next apply, {names} find{ending} a second {noun}"),
+        )
+        .with_severity(Severity::Warning)
+        .with_label(format!("{} starts to meet the search", block.address))
+        .with_note(format!(
+            "{} needs exactly one {noun}; its next plan then fails",
+            snapshot.describe_party(reader)
+        ))
+        .with_help(format!(
+            "give this {noun} another name or other tags, or narrow the search in {} first",
+            reader.stack
+        ))
+        .with_victims(&conflict, |victim| describe_search(snapshot, victim))
+        .with_conflict(snapshot, &conflict, vec![stack.into()]);
+    finding.address = Some(block.address.to_string());
+    Some(finding)
+}

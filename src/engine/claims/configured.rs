@@ -1,0 +1,96 @@
+//! The ids and names that only the configurations of all stacks have.
+//!
+//! The facts lack them, because finding them is slow. The caller lists them when it first needs them.
+
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::uses::{ArgumentIds, DeclaredName, IdArgument};
+use crate::identity::IdHash;
+use crate::inputs::project::StackId;
+
+#[derive(Default)]
+pub(crate) struct ConfiguredUses {
+    arguments: HashIndex<IdArgument>,
+    names: HashIndex<DeclaredName>,
+}
+
+/// Shares the lists of the stacks, so that it is cheap to build after each edit.
+struct HashIndex<T> {
+    lists: FxHashMap<StackId, Arc<[T]>>,
+    /// Sorted. The number is a position in the list of the stack.
+    entries: Vec<(IdHash, StackId, u32)>,
+}
+
+impl<T> Default for HashIndex<T> {
+    fn default() -> Self {
+        Self {
+            lists: FxHashMap::default(),
+            entries: Vec::new(),
+        }
+    }
+}
+
+impl<T> HashIndex<T> {
+    fn add(&mut self, stack: StackId, list: &Arc<[T]>, hash: fn(&T) -> IdHash) {
+        let entries = list.iter().zip(0..);
+        self.entries
+            .extend(entries.map(|(item, position)| (hash(item), stack, position)));
+        self.lists.insert(stack, list.clone());
+    }
+
+    fn with_hash(&self, id: IdHash) -> impl Iterator<Item = (StackId, &T)> {
+        let rest = &self.entries[self.entries.partition_point(|entry| entry.0 < id)..];
+        let entries = rest.iter().take_while(move |entry| entry.0 == id);
+        entries.map(|(_, stack, position)| (*stack, &self.lists[stack][*position as usize]))
+    }
+
+    fn has(&self, stack: StackId, id: IdHash) -> bool {
+        let found = self
+            .entries
+            .binary_search_by_key(&(id, stack), |it| (it.0, it.1));
+        found.is_ok()
+    }
+
+    fn of_stack(&self, stack: StackId) -> &[T] {
+        self.lists.get(&stack).map_or(&[], |list| list)
+    }
+}
+
+impl ConfiguredUses {
+    pub(crate) fn new<'a>(stacks: impl IntoIterator<Item = (StackId, &'a ArgumentIds)>) -> Self {
+        let mut all = Self::default();
+        for (stack, ids) in stacks {
+            all.arguments.add(stack, &ids.known, |it| it.mention.id);
+            all.names.add(stack, &ids.declared, |it| it.name.id);
+        }
+        all.arguments.entries.sort_unstable();
+        all.names.entries.sort_unstable();
+        all
+    }
+
+    pub(super) fn arguments_with(
+        &self,
+        id: IdHash,
+    ) -> impl Iterator<Item = (StackId, &IdArgument)> {
+        self.arguments.with_hash(id)
+    }
+
+    pub(crate) fn names_with(&self, id: IdHash) -> impl Iterator<Item = (StackId, &DeclaredName)> {
+        self.names.with_hash(id)
+    }
+
+    pub(super) fn arguments_of(&self, stack: StackId) -> &[IdArgument] {
+        self.arguments.of_stack(stack)
+    }
+
+    pub(crate) fn names_of(&self, stack: StackId) -> &[DeclaredName] {
+        self.names.of_stack(stack)
+    }
+
+    /// Whether a stack mentions or declares a name.
+    pub(super) fn has_name(&self, stack: StackId, id: IdHash) -> bool {
+        self.arguments.has(stack, id) || self.names.has(stack, id)
+    }
+}

@@ -1,0 +1,443 @@
+//! Decides which object a name means, and how good the evidence is.
+//!
+//! Each object with the name is a candidate. The best one wins, and a tie is only possible. An own
+//! object of the user wins each tie.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
+use crate::engine::plan::{Action, Place, PlaceMatch};
+use crate::identity::mention::{Fit, Guess, NameForm};
+use crate::identity::{IdHash, Mention};
+use crate::inputs::project::{RowId, StackId};
+
+use super::facts::ObjectUse;
+use super::index::FactsChange;
+use super::table::{ClaimEntry, SortedEntries};
+use super::{ClaimIndex, ConfiguredUses, RowOrStack, StackDependency, StackFacts};
+
+/// The evidence that a stack needs an object.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
+)]
+pub(crate) enum Grade {
+    /// It has the id of the object, or a rule shows the use.
+    #[default]
+    Proven,
+    /// It has the name of the object, in an attribute that points to its type.
+    Named,
+    Possible(Uncertainty),
+}
+
+/// The reason why an equal name may mean another object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum Uncertainty {
+    UnknownScope,
+    /// The name is unique only within a parent, which the user does not name.
+    OtherParent,
+    SeveralObjects,
+    /// Both have the same expression of unknown values.
+    UnknownValues,
+    /// The attribute does not point to the type of the object.
+    OnlyText,
+}
+
+impl Grade {
+    /// The stable name in JSON output.
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Proven => "proven",
+            Self::Named => "named",
+            Self::Possible(_) => "possible",
+        }
+    }
+
+    pub(crate) fn is_possible(self) -> bool {
+        matches!(self, Self::Possible(_))
+    }
+}
+
+/// A block has a name or an id.
+#[derive(Clone, Copy)]
+pub(super) struct NameUse<'a> {
+    pub user: RowOrStack,
+    pub mention: &'a Mention,
+    place: Place,
+    guess: Option<Guess>,
+    is_recorded: bool,
+    /// Whether it is a data source with a recorded result.
+    has_result: bool,
+}
+
+impl<'a> NameUse<'a> {
+    pub(super) fn in_row(stack: StackId, used: &'a RowMention) -> Self {
+        Self {
+            user: RowOrStack {
+                stack,
+                row: Some(used.row),
+            },
+            mention: &used.mention,
+            place: used.place,
+            guess: None,
+            is_recorded: used.action != Action::Create,
+            has_result: used.is_read,
+        }
+    }
+
+    pub(super) fn in_argument(stack: StackId, argument: &'a IdArgument) -> Self {
+        Self {
+            user: RowOrStack {
+                stack,
+                row: argument.row,
+            },
+            mention: &argument.mention,
+            place: argument.place,
+            guess: argument.guess,
+            is_recorded: false,
+            has_result: false,
+        }
+    }
+}
+
+/// An object has a name.
+#[derive(Clone, Copy)]
+pub(crate) struct NameOwner<'a> {
+    /// They can belong to an older revision.
+    pub(super) facts: &'a StackFacts,
+    pub(super) row: Option<RowId>,
+    pub(super) name: ObjectName,
+    /// `None` if the state has the name.
+    pub(super) block: Option<&'a Arc<LinkedBlock>>,
+}
+
+impl<'a> NameOwner<'a> {
+    pub(crate) fn declared(facts: &'a StackFacts, declared: &'a DeclaredName) -> Self {
+        Self {
+            facts,
+            row: declared.row,
+            name: declared.name,
+            block: Some(&declared.block),
+        }
+    }
+
+    pub(super) fn recorded(facts: &'a StackFacts, row: RowId) -> impl Iterator<Item = Self> {
+        facts.ids.names_of_row(row).map(move |name| Self {
+            facts,
+            row: Some(row),
+            name,
+            block: None,
+        })
+    }
+
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        self.facts.id == other.facts.id && self.block == other.block && self.row == other.row
+    }
+}
+
+/// A better candidate is greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    can_warn: bool,
+    fit: Fit,
+    has_parent: bool,
+    is_in_place: bool,
+}
+
+impl ClaimIndex {
+    /// Updates the table of the names that states own.
+    pub(super) fn update_names(&mut self, changes: &[FactsChange]) {
+        let changes = Vec::from_iter(changes.iter().filter(|change| {
+            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
+            old != new
+        }));
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        self.name_entries.replace(
+            &SortedEntries::new(old.flat_map(name_entries).collect()),
+            &SortedEntries::new(new.flat_map(name_entries).collect()),
+        );
+    }
+
+    /// The objects of other stacks that a mention means. `also` is a further candidate, which this
+    /// index may lack. For an id, only new objects count.
+    pub(super) fn find_named_objects<'a>(
+        &'a self,
+        used: &NameUse,
+        configured: &'a ConfiguredUses,
+        also: Option<NameOwner<'a>>,
+    ) -> Vec<(NameOwner<'a>, Grade)> {
+        let (mut best, mut winners) = (None, Vec::new());
+        // A machine with a public address may mean its reservation, but no machine.
+        let own_names = used
+            .user
+            .row
+            .into_iter()
+            .flat_map(|row| self.facts(used.user.stack).ids.names_of_row(row));
+        let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
+        let own_type = generated
+            .find(|name| name.id == used.mention.id)
+            .map(|name| name.words);
+        let known = self.list_candidates(used.mention.id, configured);
+        let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
+        for owner in others.chain(also) {
+            let is_own = self.is_own(used, &owner);
+            // A state cannot mean an object that its stack has not created yet.
+            if is_own && used.is_recorded && owner.block.is_some()
+                || Some(owner.name.words) == own_type
+                || !is_own && !self.can_mean(used, &owner)
+            {
+                continue;
+            }
+            let Some((rank, grade)) = self.judge(used, &owner, configured) else {
+                continue;
+            };
+            // The user knows its own object better than its account.
+            let rank = Rank {
+                can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
+                is_in_place: rank.is_in_place || is_own,
+                ..rank
+            };
+            if Some(rank) > best {
+                (best, winners) = (Some(rank), Vec::new());
+            }
+            if Some(rank) == best {
+                winners.push((owner, grade));
+            }
+        }
+        if winners.iter().any(|(owner, _)| self.is_own(used, owner)) {
+            return Vec::new();
+        }
+        break_ties(used.user.stack, &mut winners);
+        winners.retain(|(owner, grade)| {
+            // The index shows too little of another repository to judge an equal text there.
+            let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
+            self.compares(owner.facts.id, used.user.stack) && !(is_far && grade.is_possible())
+        });
+        winners
+    }
+
+    fn list_candidates<'a>(
+        &'a self,
+        id: IdHash,
+        configured: &'a ConfiguredUses,
+    ) -> impl Iterator<Item = NameOwner<'a>> {
+        let entries = self.name_entries.with_hash(id.into()).iter();
+        let recorded = entries.flat_map(|it| NameOwner::recorded(self.facts(it.stack), it.row));
+        let declared = configured
+            .names_with(id)
+            .filter(|(stack, _)| self.has_stack(*stack));
+        let declared = declared.map(|(stack, name)| NameOwner::declared(self.facts(stack), name));
+        recorded
+            .filter(move |owner| owner.name.id == id)
+            .chain(declared)
+    }
+
+    fn is_own(&self, used: &NameUse, owner: &NameOwner) -> bool {
+        owner.facts.id == used.user.stack
+            || self
+                .facts(used.user.stack)
+                .state
+                .is_same(&owner.facts.state)
+    }
+
+    /// Whether the servers, the realms and the result of a data source allow a link.
+    fn can_mean(&self, used: &NameUse, owner: &NameOwner) -> bool {
+        let user = self.facts(used.user.stack);
+        let rows = used.user.row.zip(owner.row);
+        let is_excluded = |(own, other)| {
+            user.is_apart(own, owner.facts, other)
+                || used.has_result
+                    && has_found_other_object(user.uses_of_row(own), owner.facts.uses_of_row(other))
+        };
+        !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
+    }
+
+    /// `None` if the mention does not mean this object.
+    fn judge(
+        &self,
+        used: &NameUse,
+        owner: &NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<(Rank, Grade)> {
+        let name = &owner.name;
+        let fit = used
+            .mention
+            .pointer
+            .map_or(Fit::Type, |it| it.fit(name.words));
+        let place = match used.place.compare(name.place) {
+            _ if name.is_global
+                && (used.place.provider == name.place.provider || fit == Fit::Type) =>
+            {
+                PlaceMatch::Same
+            }
+            place => place,
+        };
+        let has_parent =
+            (name.parent).is_none_or(|it| self.knows_parent(used.user.stack, it, configured));
+        let grade = find_grade(used, name, place, fit, has_parent)?;
+        let rank = Rank {
+            can_warn: !grade.is_possible(),
+            // An object in an unread module may have the right type.
+            fit: if name.words.is_known() {
+                fit
+            } else {
+                Fit::LastWord
+            },
+            has_parent,
+            is_in_place: place == PlaceMatch::Same,
+        };
+        Some((rank, grade))
+    }
+
+    /// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
+    fn knows_parent(&self, user: StackId, name: IdHash, configured: &ConfiguredUses) -> bool {
+        let is_known = |parent: NameOwner| {
+            let is_read = |it: &StackDependency| {
+                it.owner.stack == parent.facts.id
+                    && (it.owner.row.is_none() || it.owner.row == parent.row)
+            };
+            let rows = parent.row.into_iter();
+            let mut ids = rows.flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
+            self.dependencies_of(user).iter().any(is_read)
+                || ids.any(|id| self.has_name(user, id, configured))
+        };
+        self.has_name(user, name, configured)
+            || self.list_candidates(name, configured).any(is_known)
+    }
+
+    /// Whether a stack mentions or owns a name.
+    fn has_name(&self, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
+        self.id_entries.has(id.into(), true, stack)
+            || self.name_entries.has(id.into(), false, stack)
+            || configured.has_name(stack, id)
+    }
+}
+
+/// Whether a data source has found another object of the owner's type, such as the public zone with
+/// the name of a private one.
+fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
+    let pairs = found
+        .iter()
+        .flat_map(|it| owned.iter().map(move |own| (it.key(), own.key())));
+    let mut alike = pairs
+        .filter(|(a, b)| a.resource_type == b.resource_type)
+        .peekable();
+    alike.peek().is_some() && alike.all(|(a, b)| a.id != b.id)
+}
+
+fn find_grade(
+    used: &NameUse,
+    name: &ObjectName,
+    place: PlaceMatch,
+    fit: Fit,
+    has_parent: bool,
+) -> Option<Grade> {
+    let possible = |reason| Some(Grade::Possible(reason));
+    let guesses = match name.form {
+        NameForm::Guessed(guess) => [used.guess, Some(guess)],
+        _ => [used.guess, None],
+    };
+    let Some(pointer) = used.mention.pointer else {
+        return match (guesses, place) {
+            // The name at the end of an id says something only about an object whose id is unknown.
+            ([Some(Guess::NameInId), _], _) if name.words.is_known() => None,
+            ([None, None], _) => Some(Grade::Proven),
+            // The guess has put a stand-in in place of the account, so the id can be in any other.
+            ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
+            _ => possible(Uncertainty::UnknownValues),
+        };
+    };
+    if name.form == NameForm::Generated {
+        // The accounts of a cloud share their objects, but two servers count their ids apart.
+        if place == PlaceMatch::Apart && !name.place.is_in_cloud() {
+            return None;
+        }
+        let is_meant = used.place.provider == name.place.provider || fit > Fit::None;
+        return if is_meant {
+            Some(Grade::Named)
+        } else {
+            possible(Uncertainty::OnlyText)
+        };
+    }
+    if fit == Fit::Excluded || place == PlaceMatch::Apart {
+        return None;
+    }
+    let is_common = name.form == NameForm::Common;
+    if fit == Fit::None {
+        let says_enough = match name.form {
+            _ if !name.words.is_known() && pointer.is_complete() => true,
+            NameForm::Common => false,
+            // A small provider has few types, and its scope is seldom known.
+            NameForm::Word => {
+                place == PlaceMatch::Same
+                    || used.place.provider == name.place.provider && !name.place.is_in_cloud()
+            }
+            _ => true,
+        };
+        return if says_enough {
+            possible(Uncertainty::OnlyText)
+        } else {
+            None
+        };
+    }
+    // A common name needs a second sign: its parent, or an attribute that takes only its type.
+    if is_common && (!has_parent || name.parent.is_none() && !pointer.is_complete()) {
+        return None;
+    }
+    if !has_parent {
+        return possible(Uncertainty::OtherParent);
+    }
+    match (guesses, place) {
+        // One expression in one Terraform workspace is meant to name one object.
+        ([Some(Guess::Workspace), Some(Guess::Workspace)], _) if fit == Fit::Type => {
+            Some(Grade::Named)
+        }
+        ([Some(Guess::OneTag), _], _) => possible(Uncertainty::SeveralObjects),
+        ([Some(_), _] | [_, Some(_)], _) => possible(Uncertainty::UnknownValues),
+        (_, PlaceMatch::Same) => Some(Grade::Named),
+        _ => possible(Uncertainty::UnknownScope),
+    }
+}
+
+/// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside a
+/// recorded one is no tie, because it can be its successor.
+fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
+    let new_count = winners.iter().filter(|it| it.0.block.is_some()).count();
+    let is_tie = |owner: &NameOwner, total: usize| match owner.block {
+        Some(_) => new_count > 1,
+        None => total - new_count > 1,
+    };
+    let total = winners.len();
+    if !winners.iter().any(|(owner, _)| is_tie(owner, total)) {
+        return;
+    }
+    for (owner, grade) in winners.iter_mut() {
+        // Several stacks that create one id have a duplicate, and each of them is meant.
+        if is_tie(owner, total) && *grade == Grade::Named && owner.name.form != NameForm::Generated
+        {
+            *grade = Grade::Possible(Uncertainty::SeveralObjects);
+        }
+    }
+    let nearest = winners
+        .iter()
+        .map(|it| count_shared_words(user, it.0.facts.id))
+        .max();
+    winners.retain(|(owner, grade)| {
+        !grade.is_possible() || Some(count_shared_words(user, owner.facts.id)) == nearest
+    });
+}
+
+/// `prod/web` is nearer to `prod/network` than to `dev/network`.
+fn count_shared_words(user: StackId, owner: StackId) -> usize {
+    let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
+    split(owner)
+        .filter(|word| split(user).any(|own| own == *word))
+        .count()
+}
+
+fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    let names = facts.ids.owned.names.iter();
+    names.map(|(row, name)| ClaimEntry::for_id(facts.id, *row, name.id, false))
+}

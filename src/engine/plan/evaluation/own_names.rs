@@ -1,0 +1,133 @@
+//! Evaluates the names that a block gives to its object.
+
+use crate::identity::mention::{
+    Guess, KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
+};
+use crate::identity::search::{SearchType, TextHash};
+use crate::identity::template::split_path;
+use crate::identity::{Address, IdHash, Mode};
+use crate::inputs::config::MergedBlock;
+
+use super::{BlockInstance, Evaluation, Evaluations, Guesses};
+
+impl Evaluations<'_> {
+    /// The names that `find` shows. `find` also returns whether it knows all names. Until it does,
+    /// each guess adds further ones.
+    pub(in crate::engine::plan) fn prove_or_guess_names(
+        &self,
+        guesses: &Guesses,
+        find: impl Fn(&Evaluation) -> (Vec<OwnName>, bool),
+    ) -> Vec<OwnName> {
+        let (mut names, mut is_complete) = self.prove(|found: &(_, bool)| found.1, &find);
+        for (guess, evaluation) in guesses.iter() {
+            if is_complete {
+                break;
+            }
+            let guessed;
+            (guessed, is_complete) = find(evaluation);
+            add_guessed_names(&mut names, guessed, guess);
+        }
+        names
+    }
+
+    /// The names of the object of a resource, with the tags by which a search may find it.
+    pub(in crate::engine::plan) fn configured_names(
+        &self,
+        guesses: &Guesses,
+        address: &Address,
+        block: &MergedBlock,
+    ) -> Vec<OwnName> {
+        let resource_type = &*address.resource_type;
+        if !has_objects(resource_type) {
+            return Vec::new();
+        }
+        let rules = ReferringType::new(Mode::Managed, resource_type);
+        let arguments = block.provider_arguments();
+        let usual = arguments.iter().map(|name| &**name);
+        let listed = rules.listed_names().iter().copied();
+        let is_set = |path: &&str| arguments.iter().any(|name| **name == *split_path(path).0);
+        let paths = Vec::from_iter(
+            usual
+                .filter(|name| rules.is_usual_name(name))
+                .chain(listed.filter(is_set)),
+        );
+        self.prove_or_guess_names(guesses, |evaluation| {
+            let Some(resource) = evaluation.instance_at(address, block) else {
+                return (Vec::new(), true);
+            };
+            let (mut names, mut is_complete) = evaluation.read_names(&resource, &paths);
+            if !names.is_empty() {
+                let parent = evaluation.find_parent_name(&resource, &rules);
+                names.iter_mut().for_each(|name| name.parent = parent);
+            }
+            if SearchType::find(resource_type).is_some() {
+                is_complete &= evaluation.add_tag_names(&resource, &mut names);
+            }
+            (names, is_complete)
+        })
+    }
+}
+
+fn add_guessed_names(names: &mut Vec<OwnName>, guessed: Vec<OwnName>, guess: Guess) {
+    for name in guessed {
+        if names.iter().all(|known| known.id != name.id) {
+            let form = NameForm::Guessed(guess);
+            names.push(OwnName { form, ..name });
+        }
+    }
+}
+
+impl Evaluation<'_> {
+    /// The names at some paths, and whether all are known.
+    pub(in crate::engine::plan) fn read_names(
+        &self,
+        resource: &BlockInstance,
+        paths: &[&str],
+    ) -> (Vec<OwnName>, bool) {
+        let (mut names, mut is_complete) = (Vec::new(), true);
+        for path in paths {
+            let value = self.argument_at(resource, path);
+            is_complete &= value.is_known();
+            if let Some(name) = value.to_visible_text().and_then(|it| PlainName::find(&it))
+                && !KeyMeaning::find(path).is_secret
+            {
+                names.push(OwnName::given(name, (*path).into()));
+            }
+        }
+        (names, is_complete)
+    }
+
+    /// The name of the object within which the names of a resource are unique.
+    fn find_parent_name(&self, resource: &BlockInstance, rules: &ReferringType) -> Option<IdHash> {
+        let mut arguments = rules.list_parent_arguments().into_iter();
+        let argument = arguments.find(|name| resource.block.attribute(name).is_some())?;
+        if let Some(text) = self.argument(resource, argument).to_visible_text() {
+            return read_parent(&text);
+        }
+        // A state has the generated id of a parent, which its name would not equal.
+        if self.stack.knows_all_rows() {
+            return None;
+        }
+        let [source] = &self.find_sources(resource, argument).attributes[..] else {
+            return None;
+        };
+        let name = self.argument(&self.resource_at(&source.address)?, "name");
+        read_parent(&name.to_visible_text()?)
+    }
+
+    /// Returns whether all tags are known.
+    fn add_tag_names(&self, resource: &BlockInstance, names: &mut Vec<OwnName>) -> bool {
+        let argument = resource.block.tag_scheme().own;
+        let tags = self.argument(resource, argument);
+        for tag in tags.entries() {
+            if let Some(value) = tag.value.to_visible_text()
+                && !tags.is_sensitive()
+                && !KeyMeaning::find(&tag.key).is_secret
+            {
+                let name = PlainName::for_tag(TextHash::for_tag(&tag.key), TextHash::new(&value));
+                names.push(OwnName::given(name, argument.into()));
+            }
+        }
+        tags.is_wholly_known()
+    }
+}

@@ -1,0 +1,107 @@
+//! The account and the region within which a plain name means one object.
+
+use serde::{Deserialize, Serialize};
+
+use crate::identity::mention::WordHash;
+use crate::identity::search::TextHash;
+use crate::identity::{Address, CLOUDS, LOCATION_ARGUMENTS, ProviderRules, ResourceType};
+
+/// Where a resource is, as far as that is known. Each part is a hash, because each name has a place.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
+)]
+pub(crate) struct Place {
+    /// Providers that talk to the same server have one value.
+    pub provider: WordHash,
+    /// The alias of its provider block.
+    pub alias: WordHash,
+    pub scope: Option<PlaceScope>,
+    /// It is none if it is unknown, or if a name holds in all regions.
+    pub region: WordHash,
+}
+
+/// An account, a project, a subscription or a server.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum PlaceScope {
+    Id(TextHash),
+    /// The user's word for an unknown id.
+    Label(TextHash),
+}
+
+/// Whether a name means the same object in two places.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum PlaceMatch {
+    Same,
+    Unknown,
+    Apart,
+}
+
+impl Place {
+    pub(crate) fn for_provider(name: &str) -> Self {
+        Self {
+            provider: WordHash::new(name),
+            ..Self::default()
+        }
+    }
+
+    /// The unknown place of a resource.
+    pub(crate) fn for_type(resource_type: &str) -> Self {
+        let rules = ProviderRules::for_type(resource_type);
+        let (name, _) = resource_type.split_once('_').unwrap_or((resource_type, ""));
+        Self::for_provider(rules.endpoint().map_or(name, |_| rules.scope_name()))
+    }
+
+    pub(crate) fn is_in_cloud(self) -> bool {
+        CLOUDS
+            .iter()
+            .any(|cloud| WordHash::new(cloud.name) == self.provider)
+    }
+
+    pub(crate) fn is_known(&self) -> bool {
+        self.scope.is_some() && !self.region.is_none()
+    }
+
+    /// The place of the names of a resource. Those of a role, for example, hold in all regions.
+    pub(crate) fn for_own_names(mut self, address: &Address) -> Self {
+        let known = ResourceType::find(&address.resource_type);
+        let is_regional = if ProviderRules::for_type(&address.resource_type)
+            .behavior
+            .has_regional_names()
+        {
+            known.may_be_regional()
+        } else {
+            known
+                .used_arguments()
+                .any(|name| LOCATION_ARGUMENTS.contains(&name))
+        };
+        if !is_regional {
+            self.region = WordHash::default();
+        }
+        self
+    }
+
+    pub(crate) fn compare(self, other: Self) -> PlaceMatch {
+        if self.provider != other.provider {
+            return PlaceMatch::Unknown;
+        }
+        if !self.region.is_none() && !other.region.is_none() && self.region != other.region {
+            return PlaceMatch::Apart;
+        }
+        match (self.scope, other.scope) {
+            (Some(own), Some(other)) if own == other => PlaceMatch::Same,
+            (Some(PlaceScope::Id(_)), Some(PlaceScope::Id(_)))
+            | (Some(PlaceScope::Label(_)), Some(PlaceScope::Label(_))) => PlaceMatch::Apart,
+            _ => PlaceMatch::Unknown,
+        }
+    }
+
+    /// Takes an unknown scope from the provider block or the settings.
+    pub(crate) fn completed_by(mut self, providers: &[Self]) -> Self {
+        if self.scope.is_none() {
+            let mut providers = providers.iter();
+            let own = providers.find(|it| (it.provider, it.alias) == (self.provider, self.alias));
+            self.scope = own.and_then(|provider| provider.scope);
+        }
+        self
+    }
+}

@@ -1,0 +1,82 @@
+//! Evaluates the values that data sources of other stacks return, such as that of a parameter. Like an
+//! output, such a value can make its reader fail.
+
+use std::collections::BTreeMap;
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::model::{Action, Stack, StackContext};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::{Mode, ResourceType};
+use crate::inputs::project::{RowId, StackInput};
+use crate::language::eval::{Location, Value};
+
+use super::Rehearsal;
+use super::failures::{Defaults, FailureKind, find_failures};
+
+/// The certain values after the next apply. They can be secrets, so they are never stored or shown.
+pub(crate) struct PassedValues(pub BTreeMap<RowId, Value>);
+
+impl PassedValues {
+    pub(crate) fn find(stack: &Stack) -> Self {
+        let stack = &stack.temporary();
+        let find = |evaluations: &Evaluations| {
+            let rows = stack.records_enumerated();
+            rows.filter_map(|(row, _)| Some((row, read_value(evaluations, stack, row)?)))
+                .collect()
+        };
+        Self(with_evaluations(stack, find).unwrap_or_default())
+    }
+}
+
+fn read_value(evaluations: &Evaluations, stack: &Stack, row: RowId) -> Option<Value> {
+    let (row, evaluation) = (&stack.rows[row], evaluations.without_defaults);
+    let names = &ResourceType::find(&row.address.resource_type).passed_values;
+    let is_kept = row.address.mode == Mode::Managed
+        && matches!(row.change.action, Action::Keep | Action::Update);
+    if names.is_empty() || !is_kept || evaluations.find_unread_block(row).is_some() {
+        return None;
+    }
+    let resource = evaluation.resource_at(row.planned_address())?;
+    // Many blocks have only a placeholder, and a person sets the real value.
+    if names
+        .iter()
+        .any(|name| resource.block.may_ignore_path(name))
+    {
+        return None;
+    }
+    let mut values = names
+        .iter()
+        .map(|name| evaluation.argument(&resource, name));
+    Some(Value::text(
+        &values.find_map(|value| value.to_visible_text())?,
+    ))
+}
+
+/// The first argument that certainly fails because of the `read_values` of a stack.
+pub(crate) fn find_value_failure(reader: &StackInput) -> Option<Location> {
+    let rehearsal = Rehearsal {
+        states: BTreeMap::new(),
+        edited: Default::default(),
+        has_readers: false,
+    };
+    let run = |input| {
+        find_failures(
+            &StackContext::without_observed_types(input),
+            &rehearsal,
+            Defaults::Unknown,
+        )
+    };
+    let mut after = run(reader.clone()).expressions;
+    after.retain(|_, failure| failure.doubt.is_none() && failure.kind == FailureKind::Error);
+    if after.is_empty() {
+        return None;
+    }
+    let before = run(StackInput {
+        read_values: None,
+        ..reader.clone()
+    });
+    let mut new = after
+        .into_keys()
+        .filter(|part| !before.expressions.contains_key(part));
+    Some(new.next()?.0)
+}

@@ -1,0 +1,56 @@
+//! Finds the objects that a backend needs: its bucket, its lock table, its key and its role.
+
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+
+use crate::engine::plan::evaluation::Evaluations;
+use crate::engine::plan::model::{Place, Stack};
+use crate::identity::mention::{Pointer, ReferringType, WordHash};
+use crate::identity::{Mode, can_mention};
+
+use super::declared_names::LinkedBlock;
+use super::found_ids::{find_ids_in_json, to_mentions};
+use super::id_arguments::IdArgument;
+
+pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec<IdArgument> {
+    // The backend of an example is never used.
+    let (Some(backend), true) = (&stack.backend, stack.completeness.is_deployed()) else {
+        return Vec::new();
+    };
+    let cloud = backend.storing_cloud();
+    let mut place = match cloud {
+        Some(cloud) if !backend.has_own_login() => evaluations.find_default_place(cloud),
+        _ => Place::for_provider(cloud.unwrap_or_default()),
+    };
+    let region = backend
+        .arguments
+        .get("region")
+        .and_then(|it| it.as_ref()?.as_str());
+    place.region = WordHash::new(region.unwrap_or_default());
+    let block = Arc::new(LinkedBlock {
+        address: arcstr::literal!("backend"),
+        location: stack.backend_location(),
+    });
+    let rules_name = format!("{}_backend", cloud.unwrap_or_default());
+    let (rules, mut uses) = (ReferringType::new(Mode::Managed, &rules_name), Vec::new());
+    for (name, value) in &backend.arguments {
+        let found = find_ids_in_json(value.clone().unwrap_or(Json::Null));
+        let mut mentions = to_mentions(&found, &rules, name);
+        // Its other texts are paths and logins.
+        mentions.retain(|it| can_mention("", name) && it.pointer.is_none_or(Pointer::is_complete));
+        uses.extend(mentions.into_iter().map(|mention| IdArgument {
+            mention,
+            row: None,
+            block: block.clone(),
+            place,
+            is_new: false,
+            is_read: true,
+            doubt: None,
+            guess: None,
+            location: block.location.clone(),
+            gap: None,
+        }));
+    }
+    uses
+}

@@ -1,0 +1,199 @@
+//! Finds the names and ids that a configuration gives to objects which no state has.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::evaluation::{ANY_ACCOUNT, Evaluations, Guesses, PlannedObject};
+use crate::engine::plan::model::{Action, Place, Stack};
+use crate::identity::mention::{Guess, NameForm, OwnName, PlainName, TypeWords};
+use crate::identity::search::TextHash;
+use crate::identity::{Address, IdHash, PlacementPart, ResourceType};
+use crate::inputs::project::RowId;
+use crate::inputs::state::saved_plan::ResourceAction;
+use crate::language::eval::Location;
+
+use super::object_names::{ObjectName, RecordedPlaces, list_recorded_names};
+use super::using_blocks::{UsingBlock, UsingInstance};
+
+/// A name or an id that an object has only after the next apply. Without a state, these are all.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct DeclaredName {
+    pub name: ObjectName,
+    pub row: Option<RowId>,
+    pub block: Arc<LinkedBlock>,
+}
+
+/// One instance of a block at an end of a link.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct LinkedBlock {
+    /// As Terraform would print it.
+    pub address: ArcStr,
+    pub location: Option<Location>,
+}
+
+/// The search in one stack.
+pub(super) struct NameSearch<'a, 's> {
+    pub evaluations: &'s Evaluations<'a>,
+    pub guesses: &'s Guesses<'a>,
+    pub stack: &'s Stack,
+}
+
+impl NameSearch<'_, '_> {
+    /// The names of a resource, unless its state has them all.
+    pub(super) fn find_in_resource(
+        &self,
+        block: &UsingBlock,
+        instance: &UsingInstance,
+    ) -> Vec<ObjectName> {
+        let is_unchanged = instance.row.is_some_and(|row| {
+            self.stack.record(row).is_some()
+                && !matches!(
+                    self.stack.rows[row].change.action,
+                    Action::Replace | Action::Rename
+                )
+                && self
+                    .stack
+                    .ended_names
+                    .binary_search_by_key(&row, |it| it.0)
+                    .is_err()
+        });
+        if is_unchanged {
+            return Vec::new();
+        }
+        let address = &instance.address;
+        let mut names = self
+            .evaluations
+            .configured_names(self.guesses, address, block.block);
+        names.extend(self.predict_ids(block, address));
+        if names.is_empty() {
+            return Vec::new();
+        }
+        let place = self.evaluations.find_place(address, block.block);
+        Vec::from_iter(
+            names
+                .iter()
+                .map(|name| ObjectName::new(name, address, place)),
+        )
+    }
+
+    /// The ids of a new object. It also gets those with any account, for users whose account is unknown.
+    fn predict_ids(&self, block: &UsingBlock, address: &Address) -> Vec<OwnName> {
+        let known = ResourceType::find(&address.resource_type);
+        if !known.owns_predictable_id() {
+            return Vec::new();
+        }
+        let predict =
+            |object: &dyn PlannedObject, placement: &dyn Fn(PlacementPart) -> Option<Arc<str>>| {
+                let mut ids = known.fill_names(&|name| object.argument(name), placement);
+                ids.extend(known.fill_own_id(&|name| object.argument(name), placement));
+                ids
+            };
+        let certain = self.evaluations.prove(
+            |ids: &Vec<IdHash>| !ids.is_empty(),
+            |evaluation| match evaluation.instance_at(address, block.block) {
+                Some(resource) => {
+                    let object = evaluation.object(resource);
+                    predict(&object, &|part| object.placement(part))
+                }
+                None => Vec::new(),
+            },
+        );
+        let mut names = Vec::from_iter(certain.iter().map(|id| to_name(*id, NameForm::Id)));
+        let evaluation = self.guesses.equal_inputs();
+        if let Some(resource) = evaluation.instance_at(address, block.block) {
+            let object = evaluation.object(resource);
+            let placement = |part| {
+                object
+                    .placement(part)
+                    .or_else(|| evaluation.guess_placement(part))
+            };
+            let any_account = |part| match part {
+                PlacementPart::Account => Some(ANY_ACCOUNT.into()),
+                _ => placement(part),
+            };
+            for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
+                if names.iter().all(|name| name.id != id) {
+                    names.push(to_name(id, NameForm::Guessed(Guess::EqualInputs)));
+                }
+            }
+        }
+        names
+    }
+
+    /// The names that the call of an unread module probably gives to its objects, of any type.
+    pub(super) fn find_in_call(
+        &self,
+        block: &UsingBlock,
+        instance: &UsingInstance,
+        place: Place,
+    ) -> Vec<ObjectName> {
+        let mut arguments = Vec::from_iter(block.block.provider_arguments());
+        arguments.retain(|name| block.names_own_object(name));
+        let paths = Vec::from_iter(arguments.iter().map(|name| &**name));
+        let names = self
+            .evaluations
+            .prove_or_guess_names(self.guesses, |evaluation| {
+                let Some(call) = evaluation.instance_at(&instance.address, block.block) else {
+                    return (Vec::new(), true);
+                };
+                let (mut names, is_complete) = evaluation.read_names(&call, &paths);
+                // Modules for networks put their name into this tag.
+                if let Some(text) = evaluation.argument(&call, "name").to_visible_text() {
+                    let tag = PlainName::for_name_tag(TextHash::new(&text));
+                    names.push(OwnName::given(tag, ArcStr::new()));
+                }
+                (names, is_complete)
+            });
+        let names = names.iter().map(|name| ObjectName {
+            words: TypeWords::UNKNOWN,
+            ..ObjectName::new(name, &instance.address, place)
+        });
+        names.collect()
+    }
+}
+
+/// The names that a real plan gives to objects.
+pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
+    let Some(plan) = stack.saved_plan() else {
+        return Vec::new();
+    };
+    let places = RecordedPlaces::new(stack.records().map(|record| &record.row));
+    let mut declared = Vec::new();
+    for change in &plan.changes {
+        let Some(after) = &change.after else {
+            continue;
+        };
+        let place = places
+            .find_for_own_names(&after.row)
+            .completed_by(&stack.provider_places);
+        let block = Arc::new(LinkedBlock {
+            address: change.address.to_string().into(),
+            location: None,
+        });
+        let row = change.row.map(RowId::new);
+        let mut names = list_recorded_names(&after.row, place);
+        if let (Some(before), false) = (&change.before, change.action == ResourceAction::Replace) {
+            let old = list_recorded_names(&before.row, place);
+            names.retain(|name| old.iter().all(|it| it.id != name.id));
+        }
+        // A plan shows an old generated name until the apply.
+        names.retain(|name| name.form != NameForm::Generated);
+        declared.extend(names.into_iter().map(|name| DeclaredName {
+            name,
+            row,
+            block: block.clone(),
+        }));
+    }
+    declared
+}
+
+fn to_name(id: IdHash, form: NameForm) -> OwnName {
+    OwnName {
+        id,
+        path: ArcStr::new(),
+        form,
+        parent: None,
+    }
+}

@@ -1,0 +1,149 @@
+//! Finds the names that an object gives up although its block stays.
+//!
+//! It does not matter whether the provider renames or replaces the object. So this needs no rule, and
+//! works for each provider.
+
+use std::cell::LazyCell;
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluations, Guesses};
+use crate::engine::plan::model::{Action, PlanReason, ResolvedRow, StackPlan};
+use crate::identity::mention::{NameForm, OwnName, PlainName, ReferringType};
+use crate::identity::template::split_path;
+use crate::identity::{IdHash, Mode, ResourceType, StateRow};
+use crate::inputs::config::MergedBlock;
+use crate::inputs::project::RowId;
+use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
+
+/// Sorted. A real plan has them in its changes instead.
+pub(in crate::engine::plan) fn find_ended_names(
+    evaluations: &Evaluations,
+    plan: &StackPlan,
+) -> Vec<(RowId, IdHash)> {
+    let (stack, mut ended) = (evaluations.stack, Vec::new());
+    if stack.saved_plan().is_some() {
+        return ended;
+    }
+    let guesses = LazyCell::new(|| Guesses::new(evaluations));
+    for ((id, record), row) in stack.records_enumerated().zip(&plan.rows) {
+        let (recorded, is_replaced) = (&record.row, row.change.action == Action::Replace);
+        let Some(block) = row.resource_id.map(|id| evaluations.resource(id)) else {
+            continue;
+        };
+        if recorded.address.mode == Mode::Data
+            || !may_change_names(row, recorded, stack.assumed.is_some())
+        {
+            continue;
+        }
+        let names = recorded.own_names();
+        let mut lost = Vec::new();
+        if stack.assumed.is_some() {
+            let new = evaluations.configured_names(&guesses, row.planned_address(), block);
+            let has_path = |name: &&OwnName| new.iter().any(|it| it.path == name.path);
+            lost.extend(
+                names
+                    .iter()
+                    .filter(has_path)
+                    .filter(|old| new.iter().all(|it| it.id != old.id)),
+            );
+        } else if evaluations.find_unread_block(row).is_none()
+            && let Some(resource) = evaluations
+                .without_defaults
+                .instance_at(row.planned_address(), block)
+        {
+            lost.extend(
+                names
+                    .iter()
+                    .filter(|name| is_ended(evaluations, (row, recorded), &resource, name)),
+            );
+        }
+        // The provider builds its other names from the given ones.
+        let is_renamed = lost.iter().any(|name| name.form != NameForm::Generated);
+        if is_renamed || is_replaced {
+            let follows = |name: &&OwnName| match name.form {
+                NameForm::Generated => is_replaced,
+                _ if name.path.ends_with("_id") => is_replaced && !is_argument(block, name),
+                _ => is_renamed && !is_argument(block, name),
+            };
+            lost.extend(names.iter().filter(follows));
+        }
+        ended.extend(lost.into_iter().map(|name| (id, name.id)));
+    }
+    ended.sort_unstable();
+    ended.dedup();
+    ended
+}
+
+fn is_argument(block: &MergedBlock, name: &OwnName) -> bool {
+    let (argument, _) = split_path(&name.path);
+    block.attribute(argument).is_some() || block.has_blocks(&[argument])
+}
+
+/// The planner has compared the names in the id of a row that stays, and found them equal.
+fn may_change_names(row: &ResolvedRow, recorded: &StateRow, is_assumed: bool) -> bool {
+    match row.change.action {
+        Action::Replace | Action::Rename => true,
+        Action::Keep | Action::Update | Action::Unknown => {
+            let mut names = recorded.attributes.names.iter();
+            let known = ResourceType::find(&recorded.address.resource_type);
+            let has_part =
+                |name: &OwnName| known.parts.iter().any(|part| part.argument() == name.path);
+            row.keeps_object()
+                && (names.clone().any(has_part)
+                    || names.any(|name| name.form != NameForm::Generated)
+                        && (is_assumed || known.recorded_names(recorded).is_empty()))
+        }
+        Action::Create | Action::Import | Action::Destroy | Action::Forget => false,
+    }
+}
+
+fn is_ended(
+    evaluations: &Evaluations,
+    (row, recorded): (&ResolvedRow, &StateRow),
+    resource: &BlockInstance,
+    name: &OwnName,
+) -> bool {
+    let (argument, _) = split_path(&name.path);
+    let mut parts = ResourceType::find(&row.address.resource_type).parts.iter();
+    if let Some((part, id)) = parts
+        .find(|part| part.argument() == name.path)
+        .zip(recorded.attributes.full_id())
+    {
+        let value = evaluations
+            .without_defaults
+            .argument_or_blocks(resource, argument);
+        return part.is_removed(id, name.id, &value) && !resource.block.may_ignore_path(argument);
+    }
+    if matches!(
+        row.change.reason(),
+        Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if changed == &*name.path
+    ) {
+        return true;
+    }
+    let is_replaced = row.change.action == Action::Replace;
+    if !is_argument(resource.block, name) {
+        // The provider has built it from a prefix, and gives the new object another one.
+        let rules = ReferringType::new(Mode::Managed, &row.address.resource_type);
+        return is_replaced && rules.is_usual_name(argument);
+    }
+    let value = evaluations
+        .without_defaults
+        .argument_at(resource, &name.path);
+    let new = value
+        .to_visible_text()
+        .and_then(|text| PlainName::find(&text));
+    new.is_some_and(|new| new.id != name.id) && !resource.block.may_ignore_path(&name.path)
+}
+
+impl ResourceChange {
+    /// Whether its update or replacement ends a name of its object.
+    pub(super) fn ends_name(&self, name: &OwnName) -> bool {
+        let Some(after) = &self.after else {
+            return false;
+        };
+        let mut unknown = after.unknown_attributes.iter();
+        if unknown.any(|it| **it == *split_path(&name.path).0) {
+            return self.action == ResourceAction::Replace;
+        }
+        after.row.attributes.names.iter().all(|it| it.id != name.id)
+    }
+}

@@ -1,0 +1,156 @@
+//! Finds the mentions of a block that no state has, and that hold only under a [`Guess`].
+
+use crate::engine::plan::evaluation::{
+    ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Guesses,
+};
+use crate::identity::mention::{Guess, PlainName, Pointer, find_names_in_ids, replace_accounts};
+use crate::identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
+use crate::identity::{Address, IdHash, Mention, MentionKind};
+use crate::language::eval::Value;
+
+use super::using_blocks::UsingBlock;
+
+/// The further mentions of an argument. `proven` are those that need no guess.
+pub(super) fn find_guessed_mentions(
+    guesses: &Guesses,
+    is_unknown: bool,
+    (argument, proven): (&str, &[IdHash]),
+    evaluate: impl Fn(&Evaluation) -> Value,
+    find: impl Fn(&Value) -> Vec<Mention>,
+) -> Vec<(Mention, Guess)> {
+    let mut guessed: Vec<(Mention, Guess)> = Vec::new();
+    if !is_unknown && proven.is_empty() {
+        return guessed;
+    }
+    for (guess, evaluation) in guesses.iter() {
+        let value = evaluate(evaluation);
+        let mut mentions = find(&value);
+        if guess == Guess::EqualInputs {
+            // The owner of an id may not know its own account.
+            mentions.extend(find(&value.map_all(&mut to_any_account)));
+        }
+        for mention in mentions {
+            if !proven.contains(&mention.id) && guessed.iter().all(|it| it.0.id != mention.id) {
+                guessed.push((mention, guess));
+            }
+        }
+        if guess == Guess::EqualInputs {
+            let mut ids = Vec::new();
+            collect_names_in_ids(&value, &mut ids);
+            ids.sort_unstable();
+            ids.dedup();
+            guessed.extend(ids.into_iter().map(|id| {
+                let mention = Mention {
+                    id,
+                    attribute: argument.into(),
+                    kind: MentionKind::Use,
+                    pointer: None,
+                };
+                (mention, Guess::NameInId)
+            }));
+        }
+    }
+    guessed
+}
+
+/// The object of an unread module has no predicted id, but the call shows its name.
+fn collect_names_in_ids(value: &Value, ids: &mut Vec<IdHash>) {
+    if value.is_sensitive() {
+        return;
+    }
+    ids.extend(
+        value
+            .as_text()
+            .into_iter()
+            .flat_map(find_names_in_ids)
+            .map(|name| name.id),
+    );
+    value
+        .children()
+        .for_each(|child| collect_names_in_ids(child, ids));
+}
+
+fn to_any_account(value: Value) -> Value {
+    match value
+        .as_text()
+        .and_then(|text| replace_accounts(text, ANY_ACCOUNT))
+    {
+        Some(text) => Value::text(&text).with_marks(value.marks),
+        None => value,
+    }
+}
+
+/// The tag that says most about the object of a new search: `Name`, or else the first one.
+pub(super) fn find_wanted_tag(
+    evaluations: &Evaluations,
+    guesses: &Guesses,
+    block: &UsingBlock,
+    address: &Address,
+) -> Option<(Mention, Option<Guess>)> {
+    let search = SearchType::find(&address.resource_type)?;
+    let find = |evaluation: &Evaluation| {
+        let tags = list_wanted_tags(
+            evaluation,
+            &evaluation.instance_at(address, block.block)?,
+            search,
+        );
+        tags.into_iter().min_by_key(|tag| tag.key != NAME_TAG)
+    };
+    let is_known = |tag: &Option<WantedTag>| tag.as_ref().is_some_and(|it| it.value.is_some());
+    let (mut tag, mut guess) = (evaluations.prove(is_known, find), None);
+    for (next, evaluation) in guesses.iter() {
+        if !is_known(&tag) {
+            (tag, guess) = (find(evaluation), Some(next));
+        }
+    }
+    let tag = tag?;
+    let mention = Mention {
+        id: PlainName::for_tag(TextHash::for_tag(&tag.key), tag.value?).id,
+        attribute: tag.argument.into(),
+        kind: MentionKind::Use,
+        pointer: Some(Pointer::to_types(&[search.finds])),
+    };
+    if tag.key != NAME_TAG || search.is_list {
+        guess = Some(Guess::OneTag);
+    }
+    Some((mention, guess))
+}
+
+#[derive(PartialEq)]
+struct WantedTag {
+    argument: &'static str,
+    key: String,
+    /// `None` if it is unknown.
+    value: Option<TextHash>,
+}
+
+fn list_wanted_tags(
+    evaluation: &Evaluation,
+    data: &BlockInstance,
+    search: &SearchType,
+) -> Vec<WantedTag> {
+    let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
+    let argument = search.tags_argument.unwrap_or(data.block.tag_scheme().own);
+    let mut wanted = Vec::new();
+    for tag in evaluation.argument(data, argument).entries() {
+        wanted.push(WantedTag {
+            argument,
+            key: tag.key.to_string(),
+            value: hash(&tag.value),
+        });
+    }
+    for filter in evaluation.argument_or_blocks(data, FILTER_BLOCK).elements() {
+        let name = filter.entry_value("name").and_then(Value::as_text);
+        if let Some(key) = name.and_then(|name| name.strip_prefix(TAG_FILTER)) {
+            let first = filter
+                .entry_value("values")
+                .and_then(|it| it.elements().first());
+            wanted.push(WantedTag {
+                argument: FILTER_BLOCK,
+                key: key.to_owned(),
+                value: first.and_then(hash),
+            });
+        }
+    }
+    wanted
+}

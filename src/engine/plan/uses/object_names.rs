@@ -1,0 +1,204 @@
+//! The names by which other stacks can know the objects of a state, and the places of its rows.
+
+use std::cell::LazyCell;
+
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::model::{Place, PlaceMatch, PlaceScope};
+use crate::identity::mention::{Fit, NameForm, OwnName, PlainName, TypeWords, WordHash};
+use crate::identity::search::{NAME_TAG, TextHash};
+use crate::identity::{
+    Address, IdHash, Mention, PlacementPart, ProviderRules, ResourceType, StateRow,
+};
+
+/// A name of an object, with everything that decides whether an equal text means this object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(crate) struct ObjectName {
+    pub id: IdHash,
+    /// See [`OwnName::parent`].
+    pub parent: Option<IdHash>,
+    pub form: NameForm,
+    pub words: TypeWords,
+    pub is_global: bool,
+    pub place: Place,
+}
+
+impl ObjectName {
+    pub(crate) fn new(name: &OwnName, address: &Address, place: Place) -> Self {
+        Self {
+            id: name.id,
+            parent: name.parent,
+            form: name.form,
+            words: TypeWords::new(&address.resource_type),
+            is_global: ResourceType::find(&address.resource_type).has_global_name,
+            place: place.for_own_names(address),
+        }
+    }
+
+    /// Whether a user of this name would find the object of the other one just as well.
+    pub(crate) fn is_served_by(&self, other: &Self) -> bool {
+        let has_other_parent = self.parent.zip(other.parent).is_some_and(|(a, b)| a != b);
+        self.id == other.id
+            && (self.form == NameForm::Generated
+                || self.words == other.words
+                    && !has_other_parent
+                    && self.place.compare(other.place) != PlaceMatch::Apart)
+    }
+}
+
+/// Some names of one stack, sorted by their hash.
+pub(super) struct OwnNames<'a>(Vec<&'a ObjectName>);
+
+impl<'a> OwnNames<'a> {
+    pub(super) fn new(names: impl Iterator<Item = &'a ObjectName>) -> Self {
+        let mut names = Vec::from_iter(names);
+        names.sort_unstable_by_key(|name| name.id);
+        Self(names)
+    }
+
+    fn with_id(&self, id: IdHash) -> impl Iterator<Item = &ObjectName> {
+        let rest = &self.0[self.0.partition_point(|name| name.id < id)..];
+        rest.iter().copied().take_while(move |name| name.id == id)
+    }
+
+    pub(super) fn serves(&self, lost: &ObjectName) -> bool {
+        self.with_id(lost.id).any(|name| lost.is_served_by(name))
+    }
+
+    /// Whether a mention certainly means one of them, so that no other stack needs to be compared.
+    pub(super) fn has_meant_object(&self, mention: &Mention, place: Place) -> bool {
+        let Some(pointer) = mention.pointer else {
+            return false;
+        };
+        self.with_id(mention.id).any(|name| {
+            let fits = pointer.is_empty() || pointer.fit(name.words) == Fit::Type;
+            name.form == NameForm::Generated
+                || fits && name.parent.is_none() && name.place.compare(place) != PlaceMatch::Apart
+        })
+    }
+}
+
+/// The names of a managed row. Its tag `Name` is one too, because a new search may ask for it.
+pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectName> {
+    // Only its rules know which of these objects the name means.
+    if ResourceType::find(&row.address.resource_type).shares_name {
+        return Vec::new();
+    }
+    let mut names = row.own_names().into_owned();
+    let parent = LazyCell::new(|| row.find_parent());
+    for name in &mut names {
+        if name.form != NameForm::Generated {
+            name.parent = name.parent.or_else(|| *parent);
+        }
+    }
+    let properties = row.attributes.properties.iter().flat_map(|it| it.iter());
+    let key = TextHash::for_tag(NAME_TAG);
+    for tag in properties.filter(|property| property.name == key) {
+        names.push(OwnName::given(
+            PlainName::for_name_tag(tag.value),
+            Default::default(),
+        ));
+    }
+    Vec::from_iter(
+        names
+            .iter()
+            .map(|name| ObjectName::new(name, &row.address, place)),
+    )
+}
+
+/// The places that the rows of a state show. Many rows show none, such as a bucket or an attachment.
+pub(super) struct RecordedPlaces<'a> {
+    /// For each provider block: the parts on which all its rows agree.
+    common: FxHashMap<(WordHash, WordHash), [Agreement<'a>; 2]>,
+}
+
+#[derive(Clone, Copy, Default)]
+enum Agreement<'a> {
+    #[default]
+    NoValue,
+    Value(&'a str),
+    Several,
+}
+
+impl<'a> RecordedPlaces<'a> {
+    pub(super) fn new(rows: impl Iterator<Item = &'a StateRow>) -> Self {
+        let mut common: FxHashMap<_, [Agreement; 2]> = FxHashMap::default();
+        for row in rows {
+            let place = find_unknown_place(row);
+            let agreed = common.entry((place.provider, place.alias)).or_default();
+            for (agreed, value) in agreed.iter_mut().zip(read_parts(row)) {
+                *agreed = match (*agreed, value) {
+                    (_, None) => *agreed,
+                    (Agreement::NoValue, Some(value)) => Agreement::Value(value),
+                    (Agreement::Value(known), Some(value)) if known == value => *agreed,
+                    _ => Agreement::Several,
+                };
+            }
+        }
+        Self { common }
+    }
+
+    pub(super) fn find(&self, row: &StateRow) -> Place {
+        let place = find_unknown_place(row);
+        let common = self.common.get(&(place.provider, place.alias));
+        let [scope, region] = common.copied().unwrap_or_default().map(|it| match it {
+            Agreement::Value(value) => Some(value),
+            Agreement::NoValue | Agreement::Several => None,
+        });
+        let [own_scope, own_region] = read_parts(row);
+        let in_id = || {
+            let id = row.attributes.text("id")?;
+            ProviderRules::behavior_for(&row.provider).find_own_region(id)
+        };
+        Place {
+            scope: (own_scope.or(scope)).map(|id| PlaceScope::Id(TextHash::new(id))),
+            region: WordHash::new(own_region.or(region).or_else(in_id).unwrap_or_default()),
+            ..place
+        }
+    }
+
+    /// The place of the names of a row.
+    pub(super) fn find_for_own_names(&self, row: &StateRow) -> Place {
+        let (mut place, [scope, region]) = (self.find(row), read_parts(row));
+        // An id with an account and no region belongs to all regions.
+        if row.attributes.full_id().is_some() && scope.is_some() && region.is_none() {
+            place.region = WordHash::default();
+        }
+        place
+    }
+}
+
+fn find_unknown_place(row: &StateRow) -> Place {
+    // The block of a called module has a path before it, so it equals no block of the root module.
+    let block = row.provider_block.as_deref().unwrap_or_default();
+    let alias = match block.split_once("].") {
+        Some((_, alias)) if block.starts_with("provider[") => alias,
+        _ => block,
+    };
+    Place {
+        alias: WordHash::new(alias),
+        ..Place::for_type(&row.address.resource_type)
+    }
+}
+
+/// The scope and the region that a row shows itself.
+fn read_parts(row: &StateRow) -> [Option<&str>; 2] {
+    let behavior = ProviderRules::behavior_for(&row.provider);
+    let in_attribute = || {
+        let (name, attributes) = (
+            behavior.placement_argument(PlacementPart::Account)?,
+            &row.attributes,
+        );
+        let text = attributes
+            .text(name)
+            .or(attributes.import_values.get(name))?;
+        Some(text.as_str()).filter(|text| behavior.is_scope_id(text))
+    };
+    let region = if behavior.has_regional_names() {
+        behavior.recorded_placement(row, PlacementPart::Region)
+    } else {
+        None
+    };
+    [behavior.recorded_scope(row).or_else(in_attribute), region]
+}

@@ -1,0 +1,147 @@
+//! Decides whether a data source without a rule still finds an object.
+//!
+//! Nothing is known about the meaning of its arguments. So an object fits if it has each name that the
+//! data source asks for, and that its old object had too.
+
+use rustc_hash::FxHashSet;
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, Instance};
+use crate::engine::plan::model::{Action, ResolvedRow, Stack};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::mention::ReferringType;
+use crate::identity::{IdHash, Mode, StateRow, can_mention};
+use crate::inputs::project::{ResourceId, RowId};
+
+use super::found_ids::{find_ids_in, to_mentions};
+
+/// The names in the top-level arguments of a data source.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Question(Box<[IdHash]>);
+
+/// `None` if the block is gone, or has a name that its last apply did not have.
+pub(in crate::engine::plan) fn find_unchanged_question(
+    evaluations: &Evaluations,
+    row: &ResolvedRow,
+    recorded: &StateRow,
+) -> Option<Question> {
+    let rules = ReferringType::new(Mode::Data, &row.address.resource_type);
+    let recorded = &recorded.attributes.mentions;
+    // The state shows whether a default holds, so a different one proves no edit.
+    let evaluation = evaluations.without_defaults;
+    let data = evaluation.resource_at(row.planned_address())?;
+    let mut asked = Vec::new();
+    for name in data.block.attribute_names() {
+        let known = recorded
+            .iter()
+            .filter(|it| it.attribute == *name && !it.is_id());
+        let known = Vec::from_iter(known.map(|mention| mention.id));
+        let mut found = find_ids_in(&evaluation.argument(&data, &name));
+        found.retain(|it| it.key.is_empty() && !it.is_id());
+        // Without a recorded name, the state hides the attribute, or an older release has stored it.
+        if can_mention("", &name) && !known.is_empty() {
+            let written = to_mentions(&found, &rules, &name);
+            if written.iter().any(|it| !known.contains(&it.id)) {
+                return None;
+            }
+        }
+        asked.extend(known);
+    }
+    Some(Question(asked.into()))
+}
+
+impl Question {
+    /// Whether the stack of a removed object has another one that fits, after its next apply.
+    pub(crate) fn finds_other_object(&self, owner: &Stack, removed: RowId) -> bool {
+        let owner = &owner.temporary();
+        let Some(old) = owner.record(removed).map(|record| &record.row) else {
+            return false;
+        };
+        let old_names = list_recorded_texts(old);
+        let asked = Vec::from_iter(self.0.iter().filter(|id| old_names.contains(id)));
+        let fits = |names: &FxHashSet<IdHash>| asked.iter().all(|id| names.contains(id));
+        let mut kept = owner.records_enumerated().filter(|(id, record)| {
+            let (address, row) = (&record.row.address, &owner.rows[*id]);
+            (address.mode, &address.resource_type) == (Mode::Managed, &old.address.resource_type)
+                && !row.change.action.removes_object()
+        });
+        // Without a name, the data source would have found a kept object before.
+        if !asked.is_empty() && kept.any(|(_, record)| fits(&list_recorded_texts(&record.row))) {
+            return true;
+        }
+        let new = with_evaluations(owner, |it| {
+            list_new_objects(it, owner, &old.address.resource_type)
+        });
+        new.unwrap_or_default().iter().any(fits)
+    }
+}
+
+fn list_recorded_texts(row: &StateRow) -> FxHashSet<IdHash> {
+    let mentions = row.attributes.mentions.iter().map(|mention| mention.id);
+    mentions
+        .chain(row.own_names().iter().map(|name| name.id))
+        .collect()
+}
+
+/// The names in the block of each object of a type that the next apply creates.
+fn list_new_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    wanted: &str,
+) -> Vec<FxHashSet<IdHash>> {
+    let (evaluation, mut objects) = (evaluations.with_defaults, Vec::new());
+    for (node, module_node) in evaluations.tree.current_nodes() {
+        for (position, block) in module_node.module.resources().iter().enumerate() {
+            if !matches!(block.base().resource(), Some((Mode::Managed, name, _)) if name == wanted)
+            {
+                continue;
+            }
+            let id = ResourceId::new(node, position);
+            let rows = stack
+                .rows_of_resource(id)
+                .filter(|row| stack.record(*row).is_some());
+            let kept = rows
+                .map(|row| &stack.rows[row])
+                .filter(|row| row.change.action != Action::Replace);
+            let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
+            for Instance::Known(address) | Instance::Any(address, _) in evaluations.instances(id) {
+                if !kept.contains(&address)
+                    && let Some(resource) = evaluation.instance_at(&address, block)
+                {
+                    objects.push(list_written_texts(evaluation, &resource));
+                }
+            }
+        }
+    }
+    objects
+}
+
+fn list_written_texts(evaluation: &Evaluation, resource: &BlockInstance) -> FxHashSet<IdHash> {
+    let mut texts = FxHashSet::default();
+    for name in resource.block.provider_arguments() {
+        let found = find_ids_in(&evaluation.argument_or_blocks(resource, &name));
+        texts.extend(found.iter().map(|found| found.id));
+    }
+    texts
+}
+
+/// Whether the code of a stack has a key that ends with a name, as in `local.settings["/shop/db"]` or
+/// `local.settings.db`.
+pub(crate) fn may_select_entry(stack: &Stack, name: &str) -> bool {
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut files = nodes.flat_map(|node| &node.module.files);
+    let is_in_word = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
+    !name.is_empty()
+        && files.any(|file| {
+            let text = file.source().text();
+            text.match_indices(name).any(|(at, _)| {
+                let (before, after) = (&text[..at], &text[at + name.len()..]);
+                let is_key = before.ends_with(['"', '/']) && after.starts_with('"')
+                    || before.ends_with('.') && !after.starts_with(is_in_word);
+                // A comment selects nothing.
+                is_key
+                    && file
+                        .attribute_at(at as u32)
+                        .is_some_and(|it| it.value.span.touches(at as u32))
+            })
+        })
+}

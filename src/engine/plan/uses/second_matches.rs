@@ -1,0 +1,252 @@
+//! Finds the two sides of a search that gets a second result: the data sources that need exactly one
+//! object, and the objects that an apply gives new tags.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::evaluation::{Evaluations, Instance, PlannedObject};
+use crate::engine::plan::model::{Action, IdentityAfter, Stack};
+use crate::engine::plan::predict::with_evaluations;
+use crate::identity::search::{FILTER_BLOCK, SearchType};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
+use crate::inputs::project::{ResourceId, RowId};
+
+use super::declared_names::LinkedBlock;
+use super::object_properties::ObjectProperties;
+use super::search_criteria::{Criterion, MOST_RECENT, read_search};
+use super::searchable_objects::{
+    SCOPE_PARTS, SearchScope, common_scope, configured_properties, searchable_objects,
+};
+
+/// A recorded data source that fails with a second result, and whose criteria are all known.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ExactSearch {
+    pub row: RowId,
+    pub object_type: ArcStr,
+    pub scope: SearchScope,
+    pub criteria: Vec<Criterion>,
+    /// One for each of [`SearchType::switches`].
+    switches: Vec<bool>,
+}
+
+/// An object that the next apply certainly creates, or gives other properties.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct GainedObject {
+    pub block: Arc<LinkedBlock>,
+    pub object_type: ArcStr,
+    pub scope: SearchScope,
+    /// `None` for a new object.
+    pub before: Option<ObjectProperties>,
+    pub after: ObjectProperties,
+    /// One for each of [`SearchType::switches`].
+    switches: Vec<bool>,
+}
+
+impl ExactSearch {
+    pub(crate) fn matches(&self, object: &ObjectProperties) -> bool {
+        self.criteria
+            .iter()
+            .all(|it| it.matches(object) == Some(true))
+    }
+
+    /// Whether an object certainly starts to meet the criteria.
+    pub(crate) fn gains(&self, object: &GainedObject) -> bool {
+        let fails = |old| {
+            self.criteria
+                .iter()
+                .any(|it| it.matches(old) == Some(false))
+        };
+        self.switches == object.switches
+            && self.matches(&object.after)
+            && object.before.as_ref().is_none_or(fails)
+    }
+}
+
+pub(crate) fn list_exact_searches(stack: &Stack) -> Vec<ExactSearch> {
+    let stack = &stack.temporary();
+    let find = |evaluations: &Evaluations| {
+        let rows = stack.records_enumerated();
+        rows.filter_map(|(row, _)| read_exact_search(evaluations, stack, row))
+            .collect()
+    };
+    with_evaluations(stack, find).unwrap_or_default()
+}
+
+fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Option<ExactSearch> {
+    let (row, record) = (&stack.rows[at], stack.record(at)?);
+    let search_type = SearchType::find(&row.address.resource_type)?;
+    if row.address.mode != Mode::Data
+        || search_type.is_list
+        || row.change.identity_after == IdentityAfter::Gone
+        || stack.is_ignored(row.resource_id)
+    {
+        return None;
+    }
+    let block = evaluations.resource(row.resource_id?);
+    let behavior = ProviderRules::behavior_for(&record.row.provider);
+    let tags = search_type.tags_argument.unwrap_or(block.tag_scheme().own);
+    let is_compared = |name: &str| {
+        [FILTER_BLOCK, MOST_RECENT, tags].contains(&name)
+            || search_type.attributes().any(|it| it == name)
+            || search_type.switches.contains_key(name)
+            || behavior.placement_argument(PlacementPart::Region) == Some(name)
+    };
+    // A further argument, such as `default = true`, may exclude the second object.
+    if !block
+        .provider_arguments()
+        .iter()
+        .all(|name| is_compared(name))
+    {
+        return None;
+    }
+    let search = read_search(evaluations, row, record)?;
+    if search.doubt.is_some() || search.criteria.iter().any(|it| it.values.is_none()) {
+        return None;
+    }
+    let data = evaluations
+        .without_defaults
+        .resource_at(row.planned_address())?;
+    let read_switch = |name: &&str| {
+        let value = evaluations.without_defaults.argument(&data, name);
+        value.as_bool().or(value.is_null().then_some(false))
+    };
+    let object = evaluations.with_defaults.object_at(row.planned_address())?;
+    Some(ExactSearch {
+        switches: search_type
+            .switches
+            .keys()
+            .map(read_switch)
+            .collect::<Option<_>>()?,
+        row: at,
+        object_type: search_type.finds.into(),
+        scope: SCOPE_PARTS.map(|part| object.placement(part)),
+        criteria: search.criteria,
+    })
+}
+
+/// Only for a stack whose rows are all known. Otherwise each object would look new.
+pub(crate) fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
+    let objects = searchable_objects(stack);
+    let stack = &stack.temporary();
+    let find = |evaluations: &Evaluations| {
+        let mut gained = list_new_objects(evaluations, stack);
+        for object in &objects.all {
+            let Some((row, record)) = object
+                .row
+                .and_then(|row| Some((&stack.rows[row], stack.record(row)?)))
+            else {
+                continue;
+            };
+            let before = ObjectProperties::recorded(&record.row);
+            if before.values != object.properties.values {
+                gained.push(GainedObject {
+                    block: link_block(evaluations, row.planned_address()),
+                    object_type: object.object_type.into(),
+                    scope: object.scope.clone(),
+                    before: Some(before),
+                    switches: list_switches(evaluations, row.planned_address()),
+                    after: object.properties.clone(),
+                });
+            }
+        }
+        gained
+    };
+    with_evaluations(stack, find).unwrap_or_default()
+}
+
+fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObject> {
+    let (mut objects, scope) = (Vec::new(), common_scope(stack));
+    let mut add = |address: &Address, search_type: &SearchType, scope, after| {
+        objects.push(GainedObject {
+            block: link_block(evaluations, address),
+            object_type: search_type.finds.into(),
+            scope,
+            before: None,
+            switches: list_switches(evaluations, address),
+            after,
+        });
+    };
+    if let Some(plan) = stack.saved_plan() {
+        for entry in plan.changes.iter().filter(|entry| !entry.is_import) {
+            if let Some((search_type, after)) =
+                SearchType::find(&entry.address.resource_type).zip(entry.new_properties())
+            {
+                add(&entry.address, search_type, scope.clone(), after);
+            }
+        }
+        return objects;
+    }
+    let evaluation = evaluations.with_defaults;
+    for (id, search_type) in list_searchable_blocks(evaluations) {
+        let rows = stack.rows_of_resource(id).map(|row| &stack.rows[row]);
+        let actions =
+            FxHashMap::from_iter(rows.map(|row| (row.planned_address(), row.change.action)));
+        for instance in evaluations.instances(id) {
+            if let Instance::Known(address) = instance
+                && matches!(
+                    actions.get(&address),
+                    None | Some(Action::Create | Action::Replace)
+                )
+                && let Some(resource) = evaluation.resource_at(&address)
+            {
+                let mut properties = configured_properties(evaluation, &resource, search_type);
+                properties.generate_id();
+                let object = evaluation.object(resource);
+                add(
+                    &address,
+                    search_type,
+                    SCOPE_PARTS.map(|part| object.placement(part)),
+                    properties,
+                );
+            }
+        }
+    }
+    objects
+}
+
+/// A resource such as `aws_default_vpc` takes over an object that exists already.
+fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'static SearchType)> {
+    let mut blocks = Vec::new();
+    for (node, module_node) in evaluations.tree.current_nodes() {
+        for (position, block) in module_node.module.resources().iter().enumerate() {
+            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                && let Some(search_type) = SearchType::find(resource_type)
+                && !resource_type.contains("_default_")
+                && !block.base().is_opted_out()
+            {
+                blocks.push((ResourceId::new(node, position), search_type));
+            }
+        }
+    }
+    blocks
+}
+
+/// Empty if the block was not read, or if it may lack a nested block. No search with switches meets that.
+fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
+    let (evaluation, search) = (
+        evaluations.without_defaults,
+        SearchType::find(&address.resource_type),
+    );
+    let blocks = search
+        .into_iter()
+        .flat_map(|search| search.switches.values());
+    let switches = blocks.map(|name| {
+        let blocks = evaluation.argument_or_blocks(&evaluation.resource_at(address)?, name);
+        blocks.is_known().then(|| !blocks.elements().is_empty())
+    });
+    switches.collect::<Option<_>>().unwrap_or_default()
+}
+
+fn link_block(evaluations: &Evaluations, address: &Address) -> Arc<LinkedBlock> {
+    let location = evaluations.find_resource(address).and_then(|id| {
+        let header = evaluations.resource(id).base().header_location();
+        evaluations.tree.editable_location(id.module_node, header)
+    });
+    Arc::new(LinkedBlock {
+        address: address.to_string().into(),
+        location,
+    })
+}

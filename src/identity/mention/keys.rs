@@ -1,0 +1,170 @@
+//! Reads what a key says about the texts below it. `keys.json` has the words.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use compact_str::CompactString;
+use rustc_hash::{FxHashMap, FxHashSet};
+use serde::Deserialize;
+
+use crate::base::text::secrets::holds_secret;
+
+/// A key that ends with one of these words only describes its resource.
+const DESCRIBING_WORDS: [&str; 8] = [
+    "comment",
+    "creator",
+    "description",
+    "labels",
+    "modifier",
+    "tag",
+    "tags",
+    "triggers",
+];
+
+/// A key with one of these words excludes its objects: `NotResource`, `ArnNotLike`, `anything-but`.
+const EXCLUDING_WORDS: [&str; 10] = [
+    "but",
+    "denied",
+    "deny",
+    "exception",
+    "exclude",
+    "excluded",
+    "excludes",
+    "exclusion",
+    "exclusions",
+    "not",
+];
+
+/// Users choose the keys of maps, so a long-running server must forget some.
+const MAX_REMEMBERED_KEYS: usize = 8192;
+
+pub(super) static WORDS: LazyLock<WordLists> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("keys.json")).expect("the table ships with the build")
+});
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
+pub(super) struct WordLists {
+    /// These only say that the value is a name, as in `role_name`.
+    fillers: FxHashSet<&'static str>,
+    /// A key that ends with one of these selects a setting, as in `instance_type`.
+    setting_words: FxHashSet<&'static str>,
+    /// Alone, these fit too many types: a `user` is mostly no user of the cloud.
+    pub vague_nouns: FxHashSet<&'static str>,
+    /// A key that ends with one of these has an address in a network.
+    pub address_words: FxHashSet<&'static str>,
+    /// A type with one of these only joins other objects, so its arguments name those.
+    pub linking_words: FxHashSet<&'static str>,
+    /// Unrelated objects often have these names.
+    pub common_names: FxHashSet<&'static str>,
+}
+
+/// The meaning of a key, an argument or a type.
+pub(crate) struct KeyMeaning {
+    /// In lower case and in the singular, without fillers: `security_group` for `SecurityGroupIds`.
+    pub(super) words: CompactString,
+    /// Whether the ids and names at any depth below it are no mentions.
+    pub is_ignored: bool,
+    pub is_secret: bool,
+    pub(super) is_setting: bool,
+    /// Whether it says that its value is a name or an id.
+    pub takes_name: bool,
+    /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
+    pub(super) is_free: bool,
+}
+
+impl KeyMeaning {
+    /// States repeat few keys very often, so each thread remembers them.
+    pub(crate) fn find(key: &str) -> Rc<Self> {
+        thread_local! {
+            static KNOWN: RefCell<FxHashMap<CompactString, Rc<KeyMeaning>>> = RefCell::default();
+        }
+        KNOWN.with_borrow_mut(|known| {
+            if let Some(meaning) = known.get(key) {
+                return meaning.clone();
+            }
+            if known.len() >= MAX_REMEMBERED_KEYS {
+                known.clear();
+            }
+            let meaning = Rc::new(Self::new(key));
+            known.insert(key.into(), meaning.clone());
+            meaning
+        })
+    }
+
+    fn new(key: &str) -> Self {
+        let all = split_words(key.strip_suffix("_all").unwrap_or(key));
+        let last = all.last().map_or("", CompactString::as_str);
+        let mut words = Vec::from_iter(all.iter().map(|word| to_singular(word)));
+        let is_filler = |word: &CompactString| WORDS.fillers.contains(word.as_str());
+        let takes_name = words.last().is_some_and(is_filler);
+        words.retain(|word| !is_filler(word));
+        Self {
+            is_ignored: DESCRIBING_WORDS.contains(&last)
+                || all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
+            is_secret: holds_secret(key),
+            is_setting: (words.last()).is_some_and(|it| WORDS.setting_words.contains(&**it)),
+            takes_name,
+            is_free: key.bytes().any(|byte| byte.is_ascii_uppercase()),
+            words: words.join("_").into(),
+        }
+    }
+
+    /// Whether it takes an account, as `catalog_id` does.
+    pub(super) fn is_scope(&self) -> bool {
+        matches!(&*self.words, "account" | "aws_account" | "catalog")
+    }
+
+    /// Its last word, and its last two words. The second is empty if it has only one.
+    pub(super) fn nouns(&self) -> [&str; 2] {
+        let mut separators = self.words.rmatch_indices('_').map(|(at, _)| at + 1);
+        match (separators.next(), separators.next()) {
+            (None, _) => [&self.words, ""],
+            (Some(last), second) => [&self.words[last..], &self.words[second.unwrap_or(0)..]],
+        }
+    }
+}
+
+/// Splits `snake_case`, `kebab-case` and `CamelCase` into words in lower case.
+fn split_words(key: &str) -> Vec<CompactString> {
+    let (mut words, mut previous) = (Vec::<CompactString>::new(), '_');
+    for letter in key.chars() {
+        let starts_word = !previous.is_ascii_alphanumeric()
+            || previous.is_ascii_lowercase() && letter.is_ascii_uppercase();
+        previous = letter;
+        if !letter.is_ascii_alphanumeric() {
+            continue;
+        }
+        if starts_word {
+            words.push(CompactString::default());
+        }
+        if let Some(word) = words.last_mut() {
+            word.push(letter.to_ascii_lowercase());
+        }
+    }
+    words
+}
+
+/// The generator of `references.json` has the same rule.
+fn to_singular(word: &str) -> CompactString {
+    match (word.strip_suffix("ies"), word.strip_suffix('s')) {
+        (Some(stem), _) => [stem, "y"].concat().into(),
+        (None, Some(stem)) if !stem.is_empty() && !stem.ends_with(['s', 'u', 'a']) => stem.into(),
+        _ => word.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::KeyMeaning;
+
+    #[test]
+    fn each_spelling_of_a_key_has_the_same_nouns() {
+        for key in ["vpc_security_group_ids", "SecurityGroups", "SECURITY-GROUP"] {
+            assert_eq!(KeyMeaning::find(key).nouns(), ["group", "security_group"]);
+        }
+        assert_eq!(KeyMeaning::find("policies").nouns(), ["policy", ""]);
+        assert_eq!(KeyMeaning::find("names").nouns(), ["", ""]);
+    }
+}

@@ -1,0 +1,69 @@
+//! Finds the object within which a name is unique, such as the vault of a secret.
+//!
+//! The id of a type and the keys of its slots show which argument has that parent.
+
+use smallvec::SmallVec;
+
+use super::{IdHash, KeyMeaning, PlainName, ReferringType};
+use crate::identity::naming::id_segments;
+use crate::identity::overlap::{OverlapRole, OverlapType};
+use crate::identity::{PlacementPart, ProviderRules, ResourceType, StateRow};
+
+/// Users leave a parent with this name out.
+const IMPLIED_PARENT: &str = "default";
+
+impl ReferringType<'_> {
+    /// The arguments that can have the parent. The nearest comes first.
+    pub(crate) fn list_parent_arguments(&self) -> SmallVec<[&'static str; 4]> {
+        let known = ResourceType::find(self.resource_type);
+        if known.has_global_name {
+            return SmallVec::new();
+        }
+        let mut arguments = SmallVec::<[_; 4]>::from_iter(known.used_arguments());
+        for rule in known.keys.rules.iter().map(|id| id.rule()) {
+            let key = || rule.naming_arguments();
+            // A search finds an object without its parent.
+            if rule.role == OverlapRole::Slot
+                && known.search.is_none()
+                && let Some(name) = key().position(|it| self.is_own_name(it))
+            {
+                arguments.extend(key().take(name));
+            }
+        }
+        let behavior = ProviderRules::for_type(self.resource_type).behavior;
+        let placement = PlacementPart::ALL.map(|part| behavior.placement_argument(part));
+        arguments.retain(|name| {
+            let meaning = KeyMeaning::find(name);
+            (meaning.takes_name || self.find_listed(name).is_some())
+                && !meaning.is_scope()
+                && !self.is_own_name(name)
+                && !placement.contains(&Some(name))
+        });
+        arguments.reverse();
+        arguments
+    }
+}
+
+/// The name of a parent, from its name or its id.
+pub(crate) fn read_parent(text: &str) -> Option<IdHash> {
+    let name = id_segments(text).next_back()?;
+    if name == IMPLIED_PARENT {
+        return None;
+    }
+    Some(PlainName::find(name)?.id)
+}
+
+impl StateRow {
+    /// The parent that the id or the keys of a managed row show.
+    pub(crate) fn find_parent(&self) -> Option<IdHash> {
+        let resource_type = &self.address.resource_type;
+        let arguments =
+            ReferringType::new(self.address.mode, resource_type).list_parent_arguments();
+        arguments.into_iter().find_map(|argument| {
+            let names = ResourceType::find(resource_type).recorded_names(self);
+            let in_id = names.iter().find(|name| name.argument == argument);
+            let in_key = || OverlapType::recorded_reference(&self.attributes, argument);
+            read_parent(in_id.map(|name| name.text).or_else(in_key)?)
+        })
+    }
+}

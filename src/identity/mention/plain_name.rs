@@ -1,0 +1,162 @@
+//! Recognises a text that can be the plain name of an object, such as `deploy` or `alias/data`.
+
+use std::net::Ipv4Addr;
+
+use compact_str::CompactString;
+use serde::{Deserialize, Serialize};
+
+use super::IdHash;
+use super::keys::WORDS;
+use crate::base::text::secrets::is_switch;
+use crate::identity::search::{NAME_TAG, TextHash};
+
+/// A longer text is a script, a key or a certificate.
+const MAX_LENGTH: usize = 255;
+
+/// A shorter number or run of characters is often equal by chance.
+const MIN_CODE_LENGTH: usize = 6;
+
+/// How likely it is that two unrelated objects have a name. The likeliest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum NameShape {
+    /// `main`, `default`
+    Common,
+    /// `orders`, `PAY_PER_REQUEST`
+    Word,
+    /// `PABCDEF`, `1234567`
+    Code,
+    /// `orders-api`, `/shop/db`, a private address
+    Compound,
+    /// `Z0123ABC`, a GUID, a public address
+    Random,
+}
+
+/// The hash of a name in its normal form, in which case and outer slashes do not count.
+#[derive(Clone, Copy)]
+pub(crate) struct PlainName {
+    pub id: IdHash,
+    pub shape: NameShape,
+}
+
+impl PlainName {
+    /// `None` for a sentence, a pattern, a switch, a small number or the address of a person.
+    pub(crate) fn find(text: &str) -> Option<Self> {
+        let name = normalize(text)?;
+        let shape = find_shape(name)?;
+        let mut lower = CompactString::from(name);
+        lower.make_ascii_lowercase();
+        let is_common = shape == NameShape::Word && WORDS.common_names.contains(&*lower);
+        Some(Self {
+            id: IdHash::for_name(lower.as_bytes()),
+            shape: if is_common { NameShape::Common } else { shape },
+        })
+    }
+
+    /// Stands for the tag `Name`, which AWS shows as the name of an object.
+    pub(crate) fn for_name_tag(value: TextHash) -> Self {
+        Self::for_tag(TextHash::for_tag(NAME_TAG), value)
+    }
+
+    /// Stands for a tag by which a search finds an object. A state has only the hashes of tags.
+    pub(crate) fn for_tag(key: TextHash, value: TextHash) -> Self {
+        let bytes = [key, value].map(|hash| u32::from(hash).to_le_bytes());
+        Self {
+            id: IdHash::for_name(bytes.as_flattened()),
+            shape: NameShape::Word,
+        }
+    }
+}
+
+fn normalize(text: &str) -> Option<&str> {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:+,|\"".contains(&byte);
+    if !(2..=MAX_LENGTH).contains(&text.len()) || !text.bytes().all(is_allowed) {
+        return None;
+    }
+    let mut name = text.strip_suffix("/32").unwrap_or(text);
+    if let Some((start, rest)) = name.split_once(':') {
+        // These are times, and the ids of objects that no stack manages.
+        if start == "arn" || start.starts_with(|first: char| first.is_ascii_digit()) {
+            return None;
+        }
+        if let Some(address) = rest.strip_prefix("//") {
+            name = address;
+        } else if !rest.contains(':') && !has_random_part(rest) {
+            // The rest is a version or a port, as in `api:3`.
+            name = start;
+        }
+    }
+    let name = name.trim_start_matches('/').trim_end_matches(['.', '/']);
+    (name.len() >= 2 && !is_switch(name)).then_some(name)
+}
+
+fn find_shape(name: &str) -> Option<NameShape> {
+    let has = |is_wanted: fn(&u8) -> bool| name.as_bytes().iter().any(is_wanted);
+    let has_separator = has(|byte| !byte.is_ascii_alphanumeric());
+    if has(u8::is_ascii_alphabetic) && has_random_part(name) {
+        return Some(NameShape::Random);
+    }
+    match (has(u8::is_ascii_lowercase), has_separator) {
+        (true, true) => Some(NameShape::Compound),
+        (true, false) => Some(NameShape::Word),
+        (false, false) if name.len() >= MIN_CODE_LENGTH => Some(NameShape::Code),
+        _ if has(u8::is_ascii_uppercase) => Some(NameShape::Word),
+        // Other digits are a version, a range or a small number.
+        _ => find_address_shape(name.parse().ok()?),
+    }
+}
+
+fn find_address_shape(address: Ipv4Addr) -> Option<NameShape> {
+    if address.is_unspecified() || address.is_loopback() || address.is_link_local() {
+        None
+    } else if address.is_private() {
+        Some(NameShape::Compound)
+    } else {
+        Some(NameShape::Random)
+    }
+}
+
+fn has_random_part(text: &str) -> bool {
+    let mut parts = text.split(|letter: char| !letter.is_ascii_alphanumeric());
+    parts.any(|part| part.len() >= MIN_CODE_LENGTH && part.bytes().any(|it| it.is_ascii_digit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NameShape, PlainName};
+
+    #[test]
+    fn a_name_has_a_shape() {
+        for (text, shape) in [
+            ("Default", Some(NameShape::Common)),
+            ("orders", Some(NameShape::Word)),
+            ("PAY_PER_REQUEST", Some(NameShape::Word)),
+            ("PABCDEF", Some(NameShape::Code)),
+            ("1234567", Some(NameShape::Code)),
+            ("eu-west-1", Some(NameShape::Compound)),
+            ("10.0.1.5", Some(NameShape::Compound)),
+            ("203.0.113.5/32", Some(NameShape::Random)),
+            ("eu-west-1:0a1b2c3d-0000", Some(NameShape::Random)),
+            ("443", None),
+            ("10.0.0.0/16", None),
+            ("1.2.3", None),
+            ("Enabled", None),
+            ("two words", None),
+            ("orders-*", None),
+            ("al@shop.example", None),
+            ("https://al:pw@shop.example", None),
+            ("2024-01-01T00:00:00Z", None),
+            ("arn:aws:iam::aws:policy/ReadOnlyAccess", None),
+        ] {
+            assert_eq!(PlainName::find(text).map(|it| it.shape), shape, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_stored_hash_is_stable_and_ignores_the_spelling() {
+        let hash = |text| PlainName::find(text).unwrap().id.to_string();
+        for text in ["Shop.example.", "https://shop.example/", "shop.example:443"] {
+            assert_eq!(hash(text), hash("shop.example"), "{text}");
+        }
+        assert_eq!(hash("/shop/db"), "4818ed0ed62fd57c");
+    }
+}

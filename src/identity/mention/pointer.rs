@@ -1,0 +1,205 @@
+//! Decides to which types an attribute points: `role` to a role, `TABLE_NAME` to any table.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::keys::{KeyMeaning, WORDS};
+use crate::identity::ResourceType;
+use crate::identity::search::TextHash;
+
+/// Ends a list of `references.json` that may lack some types.
+const ANY_TYPE: &str = "*";
+
+/// 16 bits of the hash of a type or a noun, or zero for none. Inventories store it, so it must never
+/// change. Keys can name people, and this shows little of them.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
+)]
+pub(crate) struct WordHash(u16);
+
+impl WordHash {
+    pub(crate) fn new(words: &str) -> Self {
+        if words.is_empty() {
+            return Self::default();
+        }
+        let hash = u32::from(TextHash::new(words));
+        Self(((hash >> 16) as u16 ^ hash as u16).max(1))
+    }
+
+    fn for_type(resource_type: &str) -> Self {
+        Self::new(&KeyMeaning::find(resource_type).words)
+    }
+
+    pub(crate) fn is_none(self) -> bool {
+        self.0 == 0
+    }
+}
+
+/// The types whose object a name in an attribute means. It can be empty.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
+)]
+pub struct Pointer {
+    targets: [WordHash; 3],
+    /// Whether the attribute takes no object of another type.
+    is_complete: bool,
+}
+
+/// The hashes by which a pointer can mean the objects of one type.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct TypeWords {
+    /// The type, and the type whose objects it has or stands for.
+    types: [WordHash; 2],
+    last_two_words: WordHash,
+    last_word: WordHash,
+}
+
+/// How well a pointer fits a type. The worst comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Fit {
+    /// The attribute points to other types only.
+    Excluded,
+    None,
+    LastWord,
+    LastTwoWords,
+    /// A table says so.
+    Type,
+}
+
+impl fmt::Display for WordHash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:x}", self.0)
+    }
+}
+
+impl Pointer {
+    /// The types of a list in `references.json`.
+    pub(crate) fn to_types(types: &[&str]) -> Self {
+        let mut pointer = Self {
+            is_complete: types.last() != Some(&ANY_TYPE),
+            ..Self::default()
+        };
+        let named = types.iter().filter(|name| **name != ANY_TYPE);
+        for (target, name) in pointer.targets.iter_mut().zip(named) {
+            *target = WordHash::for_type(name);
+        }
+        pointer
+    }
+
+    /// All types that end with the nouns of a key.
+    pub(super) fn to_nouns(key: &KeyMeaning) -> Self {
+        let [last, last_two] = key.nouns();
+        let last = if WORDS.vague_nouns.contains(last) {
+            ""
+        } else {
+            last
+        };
+        Self {
+            targets: [last_two, last, ""].map(WordHash::new),
+            is_complete: false,
+        }
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self.targets.iter().all(|target| target.is_none())
+    }
+
+    pub(crate) fn is_complete(self) -> bool {
+        self.is_complete
+    }
+
+    pub(crate) fn fit(self, words: TypeWords) -> Fit {
+        let has = |word: WordHash| !word.is_none() && self.targets.contains(&word);
+        if words.types.into_iter().any(has) {
+            Fit::Type
+        } else if has(words.last_two_words) {
+            Fit::LastTwoWords
+        } else if has(words.last_word) {
+            Fit::LastWord
+        } else if self.is_complete && words.is_known() {
+            Fit::Excluded
+        } else {
+            Fit::None
+        }
+    }
+
+    /// Reads the text that [`fmt::Display`] writes.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let mut pointer = Self {
+            is_complete: !text.ends_with(ANY_TYPE),
+            ..Self::default()
+        };
+        let mut targets = pointer.targets.iter_mut();
+        for word in text.trim_end_matches(ANY_TYPE).split_terminator(',') {
+            *targets.next()? = WordHash(u16::from_str_radix(word, 16).ok()?);
+        }
+        Some(pointer)
+    }
+}
+
+/// `1a2b,` or, if it is not complete, `1a2b,3c4d,*`.
+impl fmt::Display for Pointer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let last = self.targets.iter().rposition(|target| !target.is_none());
+        for target in &self.targets[..last.map_or(0, |last| last + 1)] {
+            write!(f, "{target},")?;
+        }
+        f.write_str(if self.is_complete { "" } else { ANY_TYPE })
+    }
+}
+
+impl TypeWords {
+    /// For an object in a module that was not read.
+    pub(crate) const UNKNOWN: Self = Self {
+        types: [WordHash(0); 2],
+        last_two_words: WordHash(0),
+        last_word: WordHash(0),
+    };
+
+    pub(crate) fn new(resource_type: &str) -> Self {
+        let (known, meaning) = (
+            ResourceType::find(resource_type),
+            KeyMeaning::find(resource_type),
+        );
+        let usual = known.alias_of.or(known.search.as_ref().map(|it| it.finds));
+        let [last_word, last_two_words] = meaning.nouns().map(WordHash::new);
+        Self {
+            types: [
+                WordHash::new(&meaning.words),
+                usual.map(WordHash::for_type).unwrap_or_default(),
+            ],
+            last_two_words,
+            last_word,
+        }
+    }
+
+    pub(crate) fn is_known(self) -> bool {
+        self != Self::UNKNOWN
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pointer_fits_by_its_types_or_by_its_nouns() {
+        let by_key = |key| Pointer::to_nouns(&KeyMeaning::find(key));
+        let key = Pointer::to_types(&["aws_kms_key"]);
+        for (pointer, resource_type, fit) in [
+            (key, "aws_kms_key", Fit::Type),
+            (key, "aws_kms_alias", Fit::Type),
+            (key, "aws_key_pair", Fit::Excluded),
+            (Pointer::to_types(&["aws_lb", "*"]), "aws_elb", Fit::None),
+            (by_key("ORDERS_TABLE"), "aws_dynamodb_table", Fit::LastWord),
+            (by_key("LogGroup"), "x_log_group_v2", Fit::LastTwoWords),
+            (by_key("LogGroup"), "aws_security_group", Fit::None),
+            (by_key("DB_USER"), "aws_iam_user", Fit::None),
+        ] {
+            assert_eq!(pointer.fit(TypeWords::new(resource_type)), fit);
+            assert_eq!(Pointer::parse(&pointer.to_string()), Some(pointer));
+        }
+        assert_eq!(key.to_string(), "2211,");
+    }
+}

@@ -1,0 +1,253 @@
+//! Decides which texts of one type are mentions, and which are its own names.
+//!
+//! `references.json` has the arguments that refer to other objects in public code, and the attributes
+//! that they refer to. `tests/provider_references` generates it. The words of a key decide the rest.
+
+use std::sync::LazyLock;
+
+use compact_str::{CompactString, format_compact};
+use rustc_hash::FxHashMap;
+use serde::Deserialize;
+
+use crate::identity::line_table::LineTable;
+use crate::identity::naming::is_name_argument;
+use crate::identity::{Mode, ProviderRules, ResourceType};
+
+use super::attributes::{can_mention_nested, has_objects, is_computed, is_hint};
+use super::document::FoundId;
+use super::keys::WORDS;
+use super::plain_name::NameShape;
+use super::{KeyMeaning, MentionKind, Pointer};
+
+/// The attributes in which a data source has the objects that it found.
+const FOUND_OBJECTS: [&str; 5] = ["id", "arn", "ids", "arns", "names"];
+
+/// Older states do not mark the value of a parameter or a variable as sensitive.
+const ANY_VALUE: &str = "value";
+
+/// Each object of Kubernetes has its name here.
+const NAME_IN_METADATA: &str = "metadata.name";
+
+static TABLE: LazyLock<LineTable<TypeReferences>> =
+    LazyLock::new(|| LineTable::split(include_str!("references.json")));
+
+/// One line of the table. A path is a top-level attribute, perhaps with the innermost key below it.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
+struct TypeReferences {
+    /// By path. In the line `PROVIDER.*`, by the words of a key.
+    arguments: FxHashMap<&'static str, ListedTypes>,
+    /// The paths of its names, beside the usual ones.
+    names: Vec<&'static str>,
+}
+
+#[derive(Deserialize)]
+#[serde(from = "Vec<&'static str>", bound(deserialize = "'de: 'static"))]
+struct ListedTypes(Pointer);
+
+impl From<Vec<&'static str>> for ListedTypes {
+    fn from(types: Vec<&'static str>) -> Self {
+        Self(Pointer::to_types(&types))
+    }
+}
+
+/// The rules for the attributes of one type.
+pub(crate) struct ReferringType<'a> {
+    pub(super) resource_type: &'a str,
+    mode: Mode,
+    own: Option<&'static TypeReferences>,
+    general: Option<&'static TypeReferences>,
+    /// Whether all its texts are below the name of a secret, as in `kubernetes_secret`.
+    is_secret: bool,
+}
+
+/// Whether an attribute of a data source has its result, and no argument.
+pub(crate) fn is_found_object(attribute: &str) -> bool {
+    FOUND_OBJECTS.contains(&attribute)
+}
+
+impl<'a> ReferringType<'a> {
+    /// For a block that is no resource, `resource_type` is the name of its provider.
+    pub(crate) fn new(mode: Mode, resource_type: &'a str) -> Self {
+        let name = resource_type.strip_suffix("_v1").unwrap_or(resource_type);
+        let (provider, _) = name.split_once('_').unwrap_or((name, ""));
+        Self {
+            resource_type,
+            mode,
+            own: match mode {
+                Mode::Managed => TABLE.find(name),
+                Mode::Data => TABLE.find(&format_compact!("data.{name}")),
+            },
+            general: TABLE.find(&format_compact!("{provider}.*")),
+            is_secret: KeyMeaning::find(resource_type).is_secret,
+        }
+    }
+
+    /// The kind of a mention, with its pointer if it is a plain name. `None` if the text is no mention
+    /// in this top-level attribute.
+    pub(crate) fn read_mention(
+        &self,
+        attribute: &str,
+        found: &FoundId,
+    ) -> Option<(MentionKind, Option<Pointer>)> {
+        let mention = match found.name_shape() {
+            Some(shape) => (MentionKind::Use, Some(self.point(attribute, found, shape)?)),
+            None => (found.kind_in(self.resource_type, attribute)?, None),
+        };
+        let is_argument = found.key.is_empty()
+            || can_mention_nested(self.resource_type, attribute, found.last_key());
+        is_argument.then_some(mention)
+    }
+
+    /// The path of an id in a nested block, if it is only [a hint](is_hint).
+    pub(crate) fn find_nested_hint(
+        &self,
+        attribute: &str,
+        found: &FoundId,
+    ) -> Option<CompactString> {
+        if self.mode == Mode::Data || found.key.is_empty() || !found.is_id() {
+            return None;
+        }
+        Some(to_path(attribute, found)).filter(|path| is_hint(self.resource_type, path))
+    }
+
+    fn point(&self, attribute: &str, found: &FoundId, shape: NameShape) -> Option<Pointer> {
+        let path = to_path(attribute, found);
+        // The provider takes a name here, so it is no secret, whatever the key is.
+        if let Some(pointer) = self.find_listed(&path) {
+            return Some(pointer);
+        }
+        let outer = KeyMeaning::find(attribute);
+        if found.is_secret || outer.is_secret || self.is_secret || attribute == ANY_VALUE {
+            return None;
+        }
+        if !has_objects(self.resource_type) {
+            // The user has chosen the keys of a trigger, and nothing shows what it does with a name.
+            return (shape >= NameShape::Compound).then(Pointer::default);
+        }
+        let last = match &*found.key {
+            "" => outer.clone(),
+            key => KeyMeaning::find(key),
+        };
+        // The address in an argument can also be that of another object, such as a reserved one.
+        let is_public_ip = shape == NameShape::Random && last.nouns()[0] == "ip";
+        if self.is_own_name(&path) && !self.is_own_address(&path) && !is_public_ip {
+            return None;
+        }
+        let key = if last.words.is_empty() { &outer } else { &last };
+        let general = self.general.and_then(|it| it.arguments.get(&*key.words));
+        if let Some(ListedTypes(pointer)) = general
+            && !key.is_free
+        {
+            return Some(*pointer);
+        }
+        let may_be_name = match shape {
+            NameShape::Common => false,
+            NameShape::Random if last.takes_name => true,
+            _ if key.is_setting => false,
+            // Most single words in arguments are the values of enumerations.
+            NameShape::Word | NameShape::Code => {
+                last.takes_name || key.is_free || self.has_no_table()
+            }
+            NameShape::Compound | NameShape::Random => true,
+        };
+        may_be_name.then(|| Pointer::to_nouns(key))
+    }
+
+    fn has_no_table(&self) -> bool {
+        self.general.is_none()
+    }
+
+    /// The pointer of a path that certainly takes the name of another object.
+    pub(crate) fn find_listed(&self, path: &str) -> Option<Pointer> {
+        let listed = self.own.and_then(|own| own.arguments.get(path));
+        if let Some(ListedTypes(pointer)) = listed {
+            return Some(*pointer);
+        }
+        let is_own = is_found_object(path) || is_name_argument(self.resource_type, path);
+        if self.mode == Mode::Managed || !is_own {
+            return None;
+        }
+        let read = ResourceType::find(self.resource_type).reads;
+        let object_type = read.map_or(self.resource_type, |(object_type, _)| object_type);
+        Some(Pointer::to_types(&[object_type]))
+    }
+
+    /// Whether a path has a name of the resource's own object, or an id of one of its parts.
+    pub(crate) fn is_own_name(&self, path: &str) -> bool {
+        self.mode == Mode::Managed
+            && (self.listed_names().contains(&path)
+                || path == NAME_IN_METADATA
+                || self.is_usual_name(path)
+                || self.is_own_address(path))
+            && has_objects(self.resource_type)
+    }
+
+    /// Whether an attribute that no table lists has the address of the object, such as `public_dns`.
+    fn is_own_address(&self, attribute: &str) -> bool {
+        let key = KeyMeaning::find(attribute);
+        let is_address =
+            || WORDS.address_words.contains(key.nouns()[0]) && !attribute.contains('.');
+        if ProviderRules::for_type(self.resource_type).has_identities() {
+            return is_address() && is_computed(self.resource_type, attribute);
+        }
+        // Without a schema, a further word may name another object, as in `source_address`.
+        is_address()
+            && key
+                .words
+                .split('_')
+                .all(|word| WORDS.address_words.contains(word))
+            && !self.joins_objects()
+            && self.find_listed(attribute).is_none()
+    }
+
+    fn joins_objects(&self) -> bool {
+        self.resource_type
+            .split('_')
+            .any(|word| WORDS.linking_words.contains(word))
+    }
+
+    /// `name`, `identifier`, or the noun of the type with such an ending.
+    pub(crate) fn is_usual_name(&self, attribute: &str) -> bool {
+        let is_noun = !KeyMeaning::find(attribute).takes_name;
+        // `policy` of `aws_iam_policy` is no name. The table has those nouns that are one.
+        !is_noun
+            && !matches!(attribute, "id" | "arn")
+            && is_name_argument(strip_version(self.resource_type), attribute)
+            && self.find_listed(attribute).is_none()
+            && (attribute == "name" || !self.has_no_table() || !self.joins_objects())
+    }
+
+    pub(crate) fn listed_names(&self) -> &'static [&'static str] {
+        self.own.map_or(&[], |own| &own.names)
+    }
+}
+
+/// `openstack_networking_port` for `openstack_networking_port_v2`.
+fn strip_version(resource_type: &str) -> &str {
+    match resource_type.rsplit_once("_v") {
+        Some((name, version)) if version.parse::<u8>().is_ok() => name,
+        _ => resource_type,
+    }
+}
+
+/// The path of a text, as the table spells it.
+pub(super) fn to_path(attribute: &str, found: &FoundId) -> CompactString {
+    match &*found.key {
+        "" => attribute.into(),
+        key => format_compact!("{attribute}.{key}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TABLE;
+
+    #[test]
+    fn each_line_of_the_table_can_be_read() {
+        assert!(TABLE.types().count() > 1000);
+        for name in TABLE.types() {
+            assert!(TABLE.find(name).is_some(), "{name}");
+        }
+    }
+}

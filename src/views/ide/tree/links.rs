@@ -1,0 +1,62 @@
+//! The lines of the tree for the links between stacks.
+
+use crate::base::text::count_noun;
+use crate::engine::analysis::{Snapshot, configured_uses};
+use crate::engine::claims::Link;
+use crate::inputs::project::StackId;
+use crate::views::report::timing_prefix;
+
+use super::{TreeLine, TreeLineKind, TreeNode};
+
+/// One line for each stack whose objects `user` uses.
+pub(super) fn lines_of_owners(snapshot: &Snapshot, user: StackId) -> Vec<TreeLine> {
+    let links = snapshot
+        .claims
+        .links_from(&[user], configured_uses(snapshot));
+    group_by_stack(links, TreeLineKind::ReadsFrom, |link| link.owner.stack())
+}
+
+/// One line for each stack that uses objects of `owner`.
+pub(super) fn lines_of_users(snapshot: &Snapshot, owner: StackId) -> Vec<TreeLine> {
+    let links = snapshot
+        .claims
+        .links_to_stack(owner, configured_uses(snapshot));
+    group_by_stack(links, TreeLineKind::ReadBy, |link| link.user.stack())
+}
+
+fn group_by_stack(
+    mut links: Vec<Link>,
+    kind: TreeLineKind,
+    other: fn(&Link) -> StackId,
+) -> Vec<TreeLine> {
+    links.sort_by_key(other);
+    let lines = links.chunk_by(|a, b| other(a) == other(b)).map(|links| {
+        let node = TreeNode::Links {
+            user: links[0].user.stack().name().to_owned(),
+            owner: links[0].owner.stack().name().to_owned(),
+        };
+        let is_possible = links.iter().all(|link| link.grade.is_possible());
+        TreeLine {
+            description: count_noun(
+                links.len(),
+                if is_possible { "possible use" } else { "use" },
+            ),
+            ..TreeLine::new(kind, other(&links[0]).name(), Some(node))
+        }
+    });
+    lines.collect()
+}
+
+pub(super) fn lines_between(snapshot: &Snapshot, user: StackId, owner: StackId) -> Vec<TreeLine> {
+    let mut links = snapshot
+        .claims
+        .links_from(&[user], configured_uses(snapshot));
+    links.retain(|link| link.owner.stack() == owner);
+    let lines = links.iter().map(|link| TreeLine {
+        description: timing_prefix(link.timing).to_owned() + &link.describe_use(snapshot),
+        tooltip: link.describe(snapshot),
+        location: link.user.location(snapshot),
+        ..TreeLine::new(TreeLineKind::Resource, &link.user.name(snapshot), None)
+    });
+    lines.collect()
+}
