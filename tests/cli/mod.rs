@@ -23,6 +23,7 @@ mod inputs;
 #[cfg(target_os = "linux")]
 mod interrupted_writes;
 mod limits;
+mod links;
 mod many_findings;
 mod mentions;
 mod names;
@@ -44,6 +45,7 @@ mod scopes;
 mod security;
 mod shown_uses;
 mod since;
+mod split_states;
 mod terragrunt;
 mod values;
 mod wrong_states;

@@ -76,6 +76,9 @@ fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     for name in ["outdated-cache", "current-cache"] {
         require(judgements, name, agrees, &workspace.check_with_cache());
     }
+    for (number, stack) in workspace.find_missing_lines() {
+        judgements[number].violations.insert("graph", stack);
+    }
     require(judgements, "editor", agrees, &workspace.ask_server());
     require(judgements, "since", is_no_worse, &workspace.check_since());
     for (name, options) in [

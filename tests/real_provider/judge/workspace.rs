@@ -196,6 +196,24 @@ impl<'a> Workspace<'a> {
         orders
     }
 
+    /// Each stack that another one breaks without a line between them in `graph`, with its case.
+    pub fn find_missing_lines(&self) -> Vec<(usize, String)> {
+        let graph = read_report(&mut self.binary(&["graph"]));
+        let mut missing = Vec::new();
+        for harm in items(&graph["harms"])
+            .iter()
+            .filter(|it| it["harm"] == "breaks")
+        {
+            for victim in items(&harm["victims"]) {
+                let mut lines = items(&graph["dependencies"]).iter();
+                if !lines.any(|it| it["reader"] == *victim && it["owner"] == harm["stack"]) {
+                    missing.push(split_name(victim));
+                }
+            }
+        }
+        missing
+    }
+
     /// The answer of the language server for each case. It has no gaps.
     pub fn ask_server(&self) -> Vec<Answer> {
         let mut client = Client::run(&mut self.binary(&[]), self.files.root());
