@@ -116,6 +116,8 @@ pub(crate) struct ResourceType {
     pub held_by: Vec<&'static str>,
     /// The arguments, beside its lists, that the provider fills from separate resources.
     pub(super) echoes: Vec<&'static str>,
+    /// The echoes that few modules set. In an unread module, they only hint at a use.
+    pub deprecated_echoes: Vec<&'static str>,
 
     /// The argument with its own tags, if that is not the usual one of the provider.
     own_tags: Option<&'static str>,

@@ -158,7 +158,7 @@ impl StackIds {
                 },
                 place: place.completed_by(&stack.provider_places),
                 is_read,
-                is_hint: is_hint(&record.row.address.resource_type, &mention.attribute),
+                is_hint: is_weak(&stack.rows[row], &mention.attribute),
             });
         }
         if !changes.is_empty() {
@@ -360,6 +360,16 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
     let rules = || ReferringType::new(Mode::Data, resource_type);
     is_set()
         || (block.is_none() || row.has_unread_block()) && rules().find_listed(attribute).is_some()
+}
+
+/// A state still lists a policy after its attachment is destroyed, until the next refresh.
+fn is_weak(row: &ResolvedRow, attribute: &str) -> bool {
+    let resource_type = &row.address.resource_type;
+    is_hint(resource_type, attribute)
+        || row.has_unread_block()
+            && ResourceType::find(resource_type)
+                .deprecated_echoes
+                .contains(&attribute)
 }
 
 fn sets_attribute(block: &MergedBlock, name: &str) -> bool {
