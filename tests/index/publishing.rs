@@ -174,7 +174,7 @@ fn no_value_of_a_state_is_published() {
     let addresses = "select string_agg(distinct address, ' ') from visible_resource";
     assert_eq!(
         index.sql(addresses),
-        "aws_s3_bucket_notification.n aws_sns_topic.a backend output.password"
+        "aws_s3_bucket_notification.n aws_s3_bucket_notification.n.bucket aws_sns_topic.a backend output.password"
     );
     assert!(
         !index

@@ -241,7 +241,9 @@ fn an_inventory_without_mentions_is_published_with_a_warning() {
     let without_checksum = web.read(path).replacen("\"checksum\"", "\"unused\"", 1);
     web.write(
         path,
-        without_checksum.replacen("\"mentions\"", "\"other\"", 1),
+        without_checksum
+            .replacen("\"mentions\"", "\"other\"", 1)
+            .replacen("\"plain-names\"", "\"other-names\"", 1),
     );
     let outcome = web.run(&index.url("publisher"), &["publish", "live/web"]);
     assert!(

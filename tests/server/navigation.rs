@@ -293,7 +293,10 @@ fn lenses_show_readers_duplicates_and_owners() {
     let storage = lenses(&mut client, &example, "live/account/storage.tf");
     assert_eq!(
         storage,
-        ["1:0-1:34: also managed by live/legacy -> live/legacy/main.tf 3:0-3:43"]
+        [
+            "1:0-1:34: also managed by live/legacy -> live/legacy/main.tf 3:0-3:43",
+            "19:0-19:31: used by live/web -> live/web/loadbalancer.tf 0:0-0:23"
+        ]
     );
     client.finish();
 }

@@ -43,8 +43,16 @@ editor.run(function()
   editor.equal(references, { DATA .. ' 1:0', 'live/web/loadbalancer.tf 23:0' }, 'the references')
 
   -- a code lens opens the reader
-  editor.becomes(lenses, { '0 read by live/web', '6 read by live/web', '6 used by live/web' }, 'the lenses of the owner')
+  editor.becomes(lenses, {
+    '0 read by live/web',
+    '0 used by live/web',
+    '6 read by live/web',
+    '6 used by live/web',
+  }, 'the lenses of the owner')
   editor.go(0, 0)
+  vim.ui.select = function(items, _, on_choice)
+    on_choice(vim.iter(items):find(function(it) return it.lens.command.title == 'read by live/web' end))
+  end
   vim.lsp.codelens.run()
   editor.becomes(here, DATA .. ' 7:0', 'the location of the reader')
   editor.becomes(lenses, {

@@ -144,6 +144,9 @@ export const views: Test[] = [
           'Reads from 1 stack',
           '  live/web 1 data source',
           '    data.aws_security_group.web reads aws_security_group.web',
+          'Uses objects of 1 stack',
+          '  live/web 1 use',
+          '    aws_vpc_security_group_ingress_rule.postgres uses aws_security_group.web in referenced_security_group_id',
           '',
         ].join('\n'),
       );
