@@ -83,7 +83,7 @@ pub(crate) struct ResourceType {
     /// only if it has a form of `mention/names.json`.
     pub(crate) names: Vec<&'static str>,
     /// The forms of those unique names that follow from its arguments and its placement.
-    name_forms: Vec<IdForm>,
+    pub(super) name_forms: Vec<IdForm>,
     pub parts: Vec<ObjectPart>,
     /// The arguments of its resource whose value its data source returns, under each of these names.
     pub passed_values: Vec<&'static str>,

@@ -79,6 +79,7 @@ pub(crate) fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     let mut ids = OwnIds::from_iter(names.map(|name| name.id));
     // Older providers lack some hosts, and an emulator has other ones than the code of their users.
     if ids.is_empty()
+        && !known.name_forms.is_empty()
         && let Some(id) = attributes.full_id().or(attributes.text("id"))
     {
         let argument = |name: &str| {

@@ -68,7 +68,8 @@ impl PlainName {
 }
 
 fn normalize(text: &str) -> Option<&str> {
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:+,|\"".contains(&byte);
+    let is_allowed =
+        |byte: u8| matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'+'..=b':' | b'_' | b'|' | b'"');
     if !(2..=MAX_LENGTH).contains(&text.len()) || !text.bytes().all(is_allowed) {
         return None;
     }
@@ -90,16 +91,25 @@ fn normalize(text: &str) -> Option<&str> {
 }
 
 fn find_shape(name: &str) -> Option<NameShape> {
-    let has = |is_wanted: fn(&u8) -> bool| name.as_bytes().iter().any(is_wanted);
-    let has_separator = has(|byte| !byte.is_ascii_alphanumeric());
-    if has(u8::is_ascii_alphabetic) && has_random_part(name) {
+    // Each text of each state comes here, so one pass finds all kinds of characters.
+    let (mut has_lower, mut has_upper, mut has_digit, mut has_separator) =
+        (false, false, false, false);
+    for byte in name.bytes() {
+        match byte {
+            b'a'..=b'z' => has_lower = true,
+            b'A'..=b'Z' => has_upper = true,
+            b'0'..=b'9' => has_digit = true,
+            _ => has_separator = true,
+        }
+    }
+    if (has_lower || has_upper) && has_digit && has_random_part(name) {
         return Some(NameShape::Random);
     }
-    match (has(u8::is_ascii_lowercase), has_separator) {
+    match (has_lower, has_separator) {
         (true, true) => Some(NameShape::Compound),
         (true, false) => Some(NameShape::Word),
         (false, false) if name.len() >= MIN_CODE_LENGTH => Some(NameShape::Code),
-        _ if has(u8::is_ascii_uppercase) => Some(NameShape::Word),
+        _ if has_upper => Some(NameShape::Word),
         // Other digits are a version, a range or a small number.
         _ => find_address_shape(name.parse().ok()?),
     }
@@ -116,8 +126,8 @@ fn find_address_shape(address: Ipv4Addr) -> Option<NameShape> {
 }
 
 fn has_random_part(text: &str) -> bool {
-    let mut parts = text.split(|letter: char| !letter.is_ascii_alphanumeric());
-    parts.any(|part| part.len() >= MIN_CODE_LENGTH && part.bytes().any(|it| it.is_ascii_digit()))
+    let mut parts = text.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
+    parts.any(|part| part.len() >= MIN_CODE_LENGTH && part.iter().any(u8::is_ascii_digit))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use compact_str::{CompactString, format_compact};
+use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
@@ -76,9 +76,9 @@ impl<'a> ReferringType<'a> {
             mode,
             own: match mode {
                 Mode::Managed => TABLE.find(name),
-                Mode::Data => TABLE.find(&format_compact!("data.{name}")),
+                Mode::Data => TABLE.find(&join("data", name)),
             },
-            general: TABLE.find(&format_compact!("{provider}.*")),
+            general: TABLE.find(&join(provider, "*")),
             is_secret: KeyMeaning::find(resource_type).is_secret,
         }
     }
@@ -235,8 +235,16 @@ fn strip_version(resource_type: &str) -> &str {
 pub(super) fn to_path(attribute: &str, found: &FoundId) -> CompactString {
     match &*found.key {
         "" => attribute.into(),
-        key => format_compact!("{attribute}.{key}"),
+        key => join(attribute, key),
     }
+}
+
+/// This is much faster than formatting.
+fn join(start: &str, end: &str) -> CompactString {
+    let mut path = CompactString::new(start);
+    path.push('.');
+    path.push_str(end);
+    path
 }
 
 #[cfg(test)]
