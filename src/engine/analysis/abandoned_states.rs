@@ -24,6 +24,13 @@ pub(crate) struct AbandonedState {
     pub(crate) is_for_workspaces: bool,
 }
 
+impl AbandonedState {
+    /// Whether its stack is still there, and has no backend any more.
+    pub(crate) fn has_lost_backend(&self, snapshot: &Snapshot) -> bool {
+        self.heirs == [self.former] && snapshot.stacks.lazy(self.former).backend.is_none()
+    }
+}
+
 /// The content of the state at the present address of a stack.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StateContent {
@@ -74,7 +81,13 @@ pub(crate) fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> 
     // After a split, one heir can get the whole state, and the others are new environments.
     states.retain(|state| {
         let mut heirs = state.heirs.iter().map(|id| snapshot.stacks.lazy(*id));
-        heirs.clone().all(|heir| may_lack_state(heir))
+        // Without its backend, a directory may look like a module. It was a stack before.
+        let is_stack = |heir: &LazyStack| {
+            heir.completeness.is_root_module() || state.has_lost_backend(snapshot)
+        };
+        heirs
+            .clone()
+            .all(|heir| is_stack(heir) && may_lack_state(heir))
             && heirs.any(|heir| !imports_everything(heir))
     });
     states
@@ -177,7 +190,6 @@ pub(crate) fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec
 fn may_lack_state(stack: &StackInput) -> bool {
     stack.find_state_address().is_some()
         && !stack.is_template()
-        && stack.completeness.is_root_module()
         && !StateContent::new(stack).has_resources()
 }
 

@@ -68,6 +68,62 @@ fn an_empty_state_at_the_new_address_is_no_move() {
 }
 
 #[test]
+fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
+    for block in ["cloud", "backend \"remote\""] {
+        let setup = format!(
+            "terraform {{\n  {block} {{\n    organization = \"acme\"\n    \
+             workspaces {{ name = \"old\" }}\n  }}\n}}\n"
+        );
+        let repository = Repository::new(&[("a", TOPIC)]);
+        repository.write("a/setup.tf", &setup);
+        repository.commit();
+        let check = || repository.run("check --since=HEAD");
+        let advice = "help: rename the workspace old to new";
+
+        repository.write("a/setup.tf", setup.replace("old", "new"));
+        let renamed = check();
+        assert!(
+            renamed.code == Some(0) && renamed.out.contains(advice),
+            "{}",
+            renamed.out
+        );
+        repository.import_state("a", &[]);
+        let empty = check();
+        assert!(
+            empty.code == Some(1) && empty.out.contains(advice),
+            "{}",
+            empty.out
+        );
+
+        repository.write("a/setup.tf", setup.replace("acme", "other"));
+        let moved = check();
+        assert!(
+            moved.code == Some(1) && moved.out.contains("help: copy the state"),
+            "{}",
+            moved.out
+        );
+    }
+}
+
+#[test]
+fn a_lost_backend_fails_only_with_recorded_resources() {
+    for has_copy in [false, true] {
+        let repository = Repository::new(&[("a", TOPIC)]);
+        if has_copy {
+            repository.import_topic("a");
+        }
+        repository.write("a/setup.tf", "");
+        let result = repository.run("check --since=HEAD");
+        assert!(
+            result.out.contains("its objects are orphaned"),
+            "{}",
+            result.out
+        );
+        assert_eq!(result.code, Some(i32::from(has_copy)), "{}", result.out);
+    }
+}
+
+#[test]
 fn a_moved_unit_is_reported_with_the_unit_that_depends_on_it() {
     let repository = Repository::new(&[]);
     let dependency = r#"dependencies { paths = ["../old"] }"#;

@@ -9,6 +9,16 @@
 //! `gantrycd-ls refresh`. If the stack should start empty, accept the finding. The old objects then
 //! stay, without a stack.
 //!
+//! Two changes are usually intended, and need no copy of the state:
+//!
+//! | change | what to do |
+//! |---|---|
+//! | a new workspace name in `cloud` or in the `remote` backend | Rename the workspace in the service, which keeps its state. |
+//! | a stack loses its backend, for example a generated file | Its objects are orphaned. To retire the stack, destroy them first, or move them to another stack. |
+//!
+//! These two are only information. They are warnings if a stored copy shows resources in the old
+//! state, or if the new state is known to be empty.
+//!
 //! The old address comes from [`check --since`](../reference/since.md), or from a copy that `refresh`
 //! has stored. The title says "may" if the content of the new address is not stored, and no plan
 //! shows it. These cases have no finding:
@@ -74,12 +84,81 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
-const HELP: &str = "restore the old address, or copy the state before the next apply: run \
-                    `state pull` at the old address and `state push` at the new one, each after \
-                    `init -reconfigure`. Then run `gantrycd-ls refresh --all`";
+const COPY_STEPS: &str = "to copy a state, run `state pull` at the old address and `state push` at the \
+                          new one, each after `init -reconfigure`. Then run `gantrycd-ls refresh --all`";
 
-const SPLIT_NOTE: &str = "divide the pulled state with `state mv -state=OLD -state-out=PART`: an \
-                          apply destroys each resource in its state that it does not declare";
+/// The start of a described address in `cloud` or in the `remote` backend.
+const SERVICE_PREFIX: &str = "remote:";
+
+/// The edit that has left a state behind. It decides the advice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum AddressChange<'a> {
+    /// Another key, bucket, server or type of backend.
+    Move,
+    /// Several stacks have the configuration now.
+    Split,
+    /// The workspace has another name in the same organization of a service such as HCP Terraform.
+    WorkspaceName { old: &'a str, new: &'a str },
+    /// The stack has no backend any more, so it is probably retired.
+    LostBackend,
+}
+
+impl<'a> AddressChange<'a> {
+    fn new(snapshot: &Snapshot, state: &'a AbandonedState, new_address: &'a str) -> Self {
+        if state.heirs.len() > 1 {
+            return Self::Split;
+        }
+        if state.has_lost_backend(snapshot) {
+            return Self::LostBackend;
+        }
+        let split = |address: &'a str| address.strip_prefix(SERVICE_PREFIX)?.rsplit_once('/');
+        match (split(&state.address), split(new_address)) {
+            (Some((organization, old)), Some((other, new)))
+                if organization == other && old != new =>
+            {
+                Self::WorkspaceName { old, new }
+            }
+            _ => Self::Move,
+        }
+    }
+
+    /// Whether users usually mean it. The code cannot show that they have done their part elsewhere.
+    fn is_usually_intended(self) -> bool {
+        matches!(self, Self::WorkspaceName { .. } | Self::LostBackend)
+    }
+
+    fn help(self) -> String {
+        match self {
+            Self::Move => {
+                "copy the state to the new address before the next apply, or restore the old address".into()
+            }
+            Self::Split => "give each stack its own part of the state before the next apply, or restore the old address".into(),
+            Self::WorkspaceName { old, new } => format!(
+                "rename the workspace {old} to {new} before the next `init`, or restore the old name"
+            ),
+            Self::LostBackend => "restore the backend. To retire the stack, destroy its objects or move them to another stack first".into(),
+        }
+    }
+
+    /// The steps behind the help, for a full report.
+    fn details(self) -> &'static [&'static str] {
+        match self {
+            Self::Move => &[
+                COPY_STEPS,
+                "read the next plan, because Terraform destroys each resource of the copied state that has no block",
+            ],
+            Self::Split => &[
+                COPY_STEPS,
+                "divide the pulled state with `state mv -state=OLD -state-out=PART`, because Terraform destroys each resource of a state that has no block",
+            ],
+            Self::WorkspaceName { .. } => &[
+                "a renamed workspace keeps its state. After the rename, run `gantrycd-ls refresh --all`",
+                "if `init` has created an empty workspace with the new name, delete that one first",
+            ],
+            Self::LostBackend => &["an apply without the backend would create the resources again"],
+        }
+    }
+}
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
@@ -118,44 +197,62 @@ fn describe(
     );
     let mut contents = stacks.map(|stack| StateContent::new(stack));
     let is_empty = !state.is_for_workspaces && contents.all(|it| it == StateContent::Empty);
-    let (verb, new_state) = if is_empty {
-        (
-            "creates",
-            format!("no resources are recorded at {addresses}"),
-        )
-    } else {
-        ("may create", format!("no state is known at {addresses}"))
-    };
     let names = join_briefly(heirs.len(), heirs);
-    let (former, address) = (state.former, &state.address);
+    let change = AddressChange::new(snapshot, state, &addresses);
+    let title = match (is_empty, change) {
+        (true, _) => format!("The next apply of {names} creates its resources again"),
+        (false, AddressChange::LostBackend) => {
+            format!("{names} has lost its backend, so its objects are orphaned")
+        }
+        (false, _) => format!("The next apply of {names} may create its resources again"),
+    };
     let mut finding = CHECK
-        .finding(
-            location,
-            format!("The next apply of {names} {verb} its resources again"),
-        )
-        .with_label(format!("{former} had the state {address}, and {new_state}"))
-        .with_help(HELP);
-    if state.is_for_workspaces {
-        finding = finding.with_note("`refresh --all-workspaces` finds the states that were moved");
-    }
-    if addresses == *address {
-        finding = finding.with_note("the backend names another server now");
+        .finding(location, title)
+        .with_label(describe_addresses(state, change, &addresses, is_empty))
+        .with_help(change.help());
+    if change.is_usually_intended() && !is_empty && state.resource_count.is_none() {
+        finding = finding.with_severity(Severity::Information);
     }
     if let Some(count) = state.resource_count {
-        finding = finding.with_detail(format!(
-            "the old state has {}",
-            count_noun(count, "resource")
-        ));
+        let resources = count_noun(count, "resource");
+        finding = finding.with_detail(format!("the old state has {resources}"));
     } else if let Some(revision) = &snapshot.revision {
-        finding = finding.with_note(format!("this holds if {} was applied", revision.name));
+        finding = finding.with_detail(format!("this assumes that {} was applied", revision.name));
     }
-    finding = if state.heirs.len() > 1 {
-        finding.with_note(SPLIT_NOTE)
-    } else {
-        finding
-            .with_note("with the old state, the apply destroys each resource whose block is gone")
-    };
+    finding = finding.with_details(change.details().iter().copied());
+    if state.is_for_workspaces {
+        finding = finding.with_detail(
+            "if you have moved the states already, run `gantrycd-ls refresh --all-workspaces`",
+        );
+    }
     finding.parties = heirs.iter().map(|&heir| heir.into()).collect();
     finding.moved_stacks = heirs.to_vec();
     finding
+}
+
+fn describe_addresses(
+    state: &AbandonedState,
+    change: AddressChange,
+    new_addresses: &str,
+    is_empty: bool,
+) -> String {
+    let (former, old) = (state.former, &state.address);
+    let new_state = if is_empty {
+        "no resources are recorded"
+    } else {
+        "no state is known"
+    };
+    match change {
+        AddressChange::LostBackend => format!("no stack uses the state {old} any more"),
+        AddressChange::WorkspaceName { old, new } => {
+            format!("{former} used the workspace {old}, and {new_state} in the workspace {new}")
+        }
+        // The text of an address leaves out its server.
+        _ if new_addresses == old => {
+            format!(
+                "{former} stored the state {old} on another server, and {new_state} on the new one"
+            )
+        }
+        _ => format!("{former} stored its state at {old}, and {new_state} at {new_addresses}"),
+    }
 }
