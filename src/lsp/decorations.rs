@@ -4,15 +4,16 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
+use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, has_new_configured_uses};
 use crate::engine::checks::{Finding, FindingsByFile};
 use crate::engine::claims::SharedKey;
 use crate::engine::plan::Stack;
+use crate::inputs::project::StackId;
 
 /// The decorations that have changed.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(super) struct StaleDecorations {
-    /// Lenses show dependencies and duplicates.
+    /// Lenses show dependencies, links and duplicates.
     pub(super) lenses: bool,
     /// Hints show identities.
     pub(super) hints: bool,
@@ -52,6 +53,8 @@ impl UnsentChanges {
         let stacks = diff.stacks.iter();
         let mut stacks = stacks.map(|id| (before.stacks.lazy(*id), after.stacks.lazy(*id)));
         let mut groups = diff.shared.iter().filter_map(SharedKey::object);
+        // Comparing many stacks would unpack all their rows. The client asks only for open files.
+        let is_large = diff.stacks.len() > MAX_ACTIVE_STACKS;
         StaleDecorations {
             lenses: diff.dependencies_changed
                 || groups.any(|group| before.duplicate(group) != after.duplicate(group))
@@ -61,9 +64,12 @@ impl UnsentChanges {
                     }
                     SharedKey::Object(_) | SharedKey::State(_) | SharedKey::LostIds(_) => false,
                 })
-                || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
-            // Comparing many stacks would unpack all their rows. The client asks only for open files.
-            hints: diff.stacks.len() > MAX_ACTIVE_STACKS
+                || is_large
+                || diff
+                    .stacks
+                    .iter()
+                    .any(|id| has_new_relations(&before, after, *id)),
+            hints: is_large
                 || stacks.any(|(a, b)| {
                     a.if_planned()
                         .is_none_or(|a| !has_same_identities(a, b.force()))
@@ -98,6 +104,24 @@ impl SentHeadlines {
         }
         has_changed
     }
+}
+
+/// Whether a lens may have changed with a stack, although all dependencies and duplicates are the same.
+fn has_new_relations(before: &Snapshot, after: &Snapshot, id: StackId) -> bool {
+    let (old, new) = (before.stacks.lazy(id), after.stacks.lazy(id));
+    let has_facts = before.claims.has_stack(id) && after.claims.has_stack(id);
+    !old.has_same_state(new)
+        || has_facts && !before.claims.facts(id).reads_same_outputs(after.claims.facts(id))
+        // A lens plans the stacks of its block.
+        || old.if_planned().is_some_and(|old| !has_same_moves(old, new.force()))
+        || has_new_configured_uses(old, after)
+}
+
+/// A `moved` block takes the lens of a row to another block or module call.
+fn has_same_moves(a: &Stack, b: &Stack) -> bool {
+    let [a, b] = [a, b].map(Stack::temporary);
+    let mut rows = a.rows.unpack_all().iter().zip(b.rows.unpack_all());
+    rows.all(|(a, b)| a.extras.moved_to == b.extras.moved_to)
 }
 
 fn has_same_identities(a: &Stack, b: &Stack) -> bool {
@@ -202,6 +226,39 @@ data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
             ..NONE_STALE
         };
         assert_eq!(stale_after_edits(&[&planned]), hints);
+    }
+
+    #[test]
+    fn links_reads_and_moves_in_another_file_refresh_lenses() {
+        let reader = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
+                      config = { path = \"../a/terraform.tfstate\" }\n}\n";
+        let fixture = Fixture::new(&format!(
+            "#- a/main.tf\nmodule \"m\" {{ source = \"../m\" }}\n\
+             #- a/terraform.tfstate\nmodule.old.aws_x.x\n#- a/more.tf\n\
+             #- m/main.tf\nresource \"aws_x\" \"x\" {{}}\n\
+             #- b/main.tf\nterraform {{\n  backend \"s3\" {{}}\n}}\n{reader}#- b/more.tf\n"
+        ));
+        let user = "resource \"aws_instance\" \"i\" { subnet_id = \"subnet-0123456789abcdef0\" }";
+        let read = "output \"o\" { value = data.terraform_remote_state.a.outputs.o }";
+        for (path, text, is_stale) in [
+            ("b/more.tf", user, true),
+            ("b/more.tf", read, true),
+            (
+                "a/more.tf",
+                "moved {\n  from = module.old\n  to = module.m\n}",
+                true,
+            ),
+            ("b/more.tf", "locals { a = 1 }", false),
+        ] {
+            let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+            let (before, _) = analyzer.update(&mut workspace);
+            crate::views::ide::lens_spans(&before, &fixture.path("a/main.tf"));
+            workspace.open_document(&fixture.path(path), Source::new(text));
+            let (after, diff) = analyzer.update(&mut workspace);
+            let mut unsent = UnsentChanges::default();
+            unsent.add(&before, &diff);
+            assert_eq!(unsent.take(&after).lenses, is_stale, "{text}");
+        }
     }
 
     #[test]

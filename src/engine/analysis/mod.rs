@@ -59,6 +59,7 @@ pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_
 pub use update::{Analyzer, analyze};
 pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};
 pub(crate) use uses::{
-    configured_uses, find_configured_losses, find_holder, find_second_matches, is_needed_by_others,
-    known_configured_losses, prepare_users, row_coverage,
+    configured_uses, find_configured_losses, find_holder, find_second_matches,
+    has_new_configured_uses, is_needed_by_others, known_configured_losses, prepare_users,
+    row_coverage,
 };

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use crate::base::files::file_name;
 use crate::engine::plan::{LazyStack, Stacks};
-use crate::inputs::config::ConfigFile;
+use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use crate::inputs::terragrunt::{
     BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitAnswer, UnitFiles, UnitQuestion,
@@ -159,6 +159,29 @@ impl Snapshot {
             .get_or_init(|| index_readers(&self.stacks));
         let stacks = readers.get(path).into_iter().flatten();
         stacks.filter_map(|&id| Some((id, self.stacks.get_lazy(id)?.unit.as_ref()?)))
+    }
+
+    /// The units that a block of a Terragrunt file stands for, sorted. That is a `unit` block, or a
+    /// `terraform` block that sets their `source`. A unit without one in its own file has the block at
+    /// its location, or else its first block.
+    pub(crate) fn units_of_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<StackId> {
+        let has_source =
+            block.keyword == "terraform" && file.body(block.id).attribute("source").is_some();
+        let settings = file.blocks().find(|it| it.keyword == "terraform");
+        let settings = settings.map(|it| it.id);
+        let is_unit = |unit: &Unit| {
+            if unit.location.path != file.path {
+                return has_source
+                    && (unit.includes.contains(&file.path) || unit.own_file() == Some(&file.path))
+                    && (self.block_at(&unit.location))
+                        .is_none_or(|own| own.block().keyword != "terraform");
+            }
+            let at_location = || file.block_at(unit.location.span.start);
+            let other = || at_location().or_else(|| file.blocks().next());
+            settings.or_else(|| Some(other()?.id)) == Some(block.id)
+        };
+        let units = self.units_reading(&file.path);
+        Vec::from_iter(units.filter_map(|(stack, unit)| is_unit(unit).then_some(stack)))
     }
 
     /// The stack files, and the blocks in them, whose units are not known.

@@ -9,7 +9,8 @@ mod second_matches;
 
 pub(super) use configured_ids::{argument_ids, find_unknown_uses, restore_argument_ids};
 pub(crate) use configured_ids::{
-    configured_uses, find_configured_losses, known_configured_losses, prepare_users,
+    configured_uses, find_configured_losses, has_new_configured_uses, known_configured_losses,
+    prepare_users,
 };
 pub(super) use harm::find_harmed_users;
 pub(super) use id_users::IdUsers;

@@ -153,6 +153,17 @@ impl ClaimIndex {
 
     /// The links from some stacks to others, sorted by user. It visits all owned ids.
     pub(crate) fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
+        self.merge(self.links_by_ids(stacks, configured, |_| true))
+    }
+
+    /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order. They
+    /// can repeat each other, or a dependency.
+    pub(crate) fn links_by_ids(
+        &self,
+        stacks: &[StackId],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(IdHash) -> bool,
+    ) -> Vec<Link> {
         let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
         let mut links = Vec::new();
         for &stack in stacks {
@@ -161,7 +172,10 @@ impl ClaimIndex {
             let arguments = configured.arguments_of(stack).iter();
             let arguments =
                 arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
-            for (used, source) in rows.chain(arguments) {
+            for (used, source) in rows
+                .chain(arguments)
+                .filter(|(used, _)| is_wanted(used.mention.id))
+            {
                 for (owner, grade) in self.find_named_objects(&used, configured, None) {
                     let evidence = (grade, owner.block.is_some());
                     links.extend(self.to_link(stack, source, to_end(&owner), evidence));
@@ -188,7 +202,7 @@ impl ClaimIndex {
                 }
             }
         }
-        self.merge(links)
+        links
     }
 
     /// `None` for one of several values that an argument may get.

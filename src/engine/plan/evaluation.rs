@@ -95,7 +95,7 @@ pub(super) use read_files::find_read_files;
 pub(super) use recorded_references::RecordedReferences;
 pub(super) use scope::EvaluationScope;
 pub(super) use servers::find_servers;
-pub(crate) use stack_values::{argument_values, instance_count};
+pub(crate) use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
 pub(super) use tag_support::shows_tags;
 pub(crate) use tag_support::{

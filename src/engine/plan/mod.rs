@@ -21,8 +21,8 @@ pub(crate) mod uses;
 pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use evaluation::{
     BlockInstances, Evaluation, Evidence, InspectedExpression, InspectedValue, InstanceId,
-    OutputSource, Repetition, argument_values, find_support, instance_count, known_resource_types,
-    missing_support, takes_tags,
+    OutputSource, Repetition, argument_or_blocks_value, argument_values, find_support,
+    instance_count, known_resource_types, missing_support, takes_tags,
 };
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{

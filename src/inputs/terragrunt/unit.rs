@@ -89,6 +89,8 @@ pub(crate) struct Unit {
     template: Arc<Path>,
     pub(super) code: UnitCode,
     pub(crate) includes: Vec<Arc<Path>>,
+    /// The `path` of the block for each of the `includes`.
+    include_locations: Box<[Location]>,
     pub(super) broken_files: Box<[TrackedFile]>,
     reads: Box<[Arc<PathEntry>]>,
 }
@@ -170,6 +172,11 @@ impl Unit {
         let includes = scope.iter().flat_map(FileScope::includes);
         let included = includes.filter_map(|include| include.scope.as_ref());
         unit.includes = included.clone().map(|it| it.file.path.clone()).collect();
+        let known = scope
+            .iter()
+            .flat_map(FileScope::includes)
+            .filter(|it| it.scope.is_some());
+        unit.include_locations = known.map(|it| it.location.clone()).collect();
         // A local that only a hook or a role needs can read a file too.
         scope
             .iter()
@@ -258,6 +265,7 @@ impl Unit {
             outside_readers: Box::default(),
             data_files: BTreeMap::new(),
             includes: Vec::new(),
+            include_locations: Box::default(),
             broken_files: Box::default(),
             reads: Box::default(),
         }
@@ -300,6 +308,20 @@ impl Unit {
     pub(crate) fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
         let files = self.reads.iter().filter(|entry| entry.is_file());
         files.map(|entry| &entry.path)
+    }
+
+    /// Its `terragrunt.hcl`. For a stack file, that is the file in the source of its block.
+    pub(crate) fn own_file(&self) -> Option<&Arc<Path>> {
+        let own = self.read_files().filter(|path| {
+            path.parent() == Some(&self.template) && UNIT_FILES.contains(&file_name(path))
+        });
+        // The JSON form wins.
+        own.max()
+    }
+
+    /// The `path` of each `include` block, and the file that it names.
+    pub(crate) fn located_includes(&self) -> impl Iterator<Item = (&Location, &Arc<Path>)> {
+        self.include_locations.iter().zip(&self.includes)
     }
 
     /// Whether its evaluation has looked at a path.

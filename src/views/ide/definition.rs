@@ -1,6 +1,7 @@
-//! Go to definition: from a data source or an ARN to the resource of another stack that owns the
-//! object.
+//! Go to definition: from a data source, an id or a name to the resource of another stack that owns the
+//! object, and from a path in a Terragrunt file to its target.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::base::text::Span;
@@ -8,10 +9,13 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{RowRef, StackDependency};
 use crate::identity::{IdOrigin, Identity, Mode};
 use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::{StackId, StateAddress};
 
 use super::links::link_at;
+use super::pasted_ids::pasted_definition;
 use super::remote_output::output_definition;
 use super::target::{NavigationTarget, targets};
+use super::unit_paths::path_definition;
 
 /// The definition of an object.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,7 +27,7 @@ pub(crate) struct Definition {
 }
 
 /// The owner of the object that is named at byte `offset` of a file: by the header of a data source,
-/// by one of its arguments, or by an ARN. For an output of a remote state, its `output` block.
+/// by one of its arguments, or by a pasted id or name. For an output of a remote state, its `output` block.
 pub(crate) fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Definition> {
     let file = snapshot.file(path)?;
     if let Some(repository) = snapshot.github().of_file(path) {
@@ -31,7 +35,12 @@ pub(crate) fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Optio
     }
     data_source_owners(snapshot, file, offset)
         .or_else(|| output_definition(snapshot, file, offset))
-        .or_else(|| declared_owners(snapshot, file, offset))
+        .or_else(|| {
+            let (span, owners) = declared_owners_at(snapshot, file, offset)?;
+            let targets = targets(snapshot, owners);
+            Some(Definition { span, targets })
+        })
+        .or_else(|| path_definition(snapshot, file, offset))
         .or_else(|| {
             let link = link_at(snapshot, file, offset)?;
             Some(Definition {
@@ -39,6 +48,7 @@ pub(crate) fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Optio
                 targets: vec![link.target],
             })
         })
+        .or_else(|| pasted_definition(snapshot, file, offset))
 }
 
 /// The owners of what a data source reads, if the cursor is at its header or at a naming argument.
@@ -55,17 +65,26 @@ fn data_source_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Op
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
-/// The units that the `dependency` block or the entry of `dependencies` at the cursor names.
-fn declared_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Definition> {
-    let readers = snapshot.units_reading(&file.path);
-    let dependencies = readers.flat_map(|(reader, _)| snapshot.dependencies_of(reader));
-    let located = dependencies.filter_map(|it| Some((snapshot.reader_location(it)?, it.owner)));
-    let at_cursor = located.filter(|(it, _)| it.span.touches(offset) && it.path == file.path);
-    let (locations, owners): (Vec<_>, Vec<_>) = at_cursor.unzip();
-    Some(Definition {
-        span: locations.first()?.span,
-        targets: targets(snapshot, owners),
-    })
+/// The header or the path of the `dependency` block at the cursor, or the entry of `dependencies`, and the
+/// sorted units that it names.
+pub(super) fn declared_owners_at(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+) -> Option<(Span, Vec<StackId>)> {
+    let (mut span, mut owners) = (None, BTreeSet::new());
+    let units = snapshot.units_reading(&file.path);
+    for dependency in units.flat_map(|(_, unit)| &unit.dependencies) {
+        let mut locations = [&dependency.location, &dependency.path_location].into_iter();
+        if let Some(location) = locations.find(|it| it.span.touches(offset) && it.path == file.path)
+        {
+            let state = StateAddress::Unit(dependency.directory.to_path_buf());
+            owners.extend(snapshot.state_owners(&state).iter().copied());
+            span = Some(location.span);
+        }
+    }
+    let span = span.filter(|_| !owners.is_empty())?;
+    Some((span, Vec::from_iter(owners)))
 }
 
 /// The resources of other stacks that own what the data sources of a block read.

@@ -9,7 +9,8 @@ use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::StackId;
 use crate::views::report::{
-    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, related_to_block, timing_prefix,
+    BlockObjects, ReadStates, RelatedRow, RowRelation, block_relations_elsewhere,
+    relations_elsewhere, timing_prefix,
 };
 
 use super::target::{NavigationTarget, related_targets, targets};
@@ -35,13 +36,13 @@ pub(crate) fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRela
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
     };
-    let resources = file.blocks().filter(|block| block.resource().is_some());
-    let spans = resources.flat_map(|block| {
-        let own = snapshot.rows_of(file, block.id);
-        let related = rows_by_relation(snapshot, file, &block).into_iter();
-        let state_owner = ReadStates::new(snapshot, &own).map(|_| RowRelation::Owner);
-        let relations = related.map(|(relation, _)| relation).chain(state_owner);
-        relations.map(move |relation| (block.header, relation))
+    let objects = Vec::from_iter(BlockObjects::list(snapshot, file));
+    let spans = objects.iter().flat_map(|(block, objects)| {
+        let related = objects.related(snapshot);
+        let relations = RowRelation::WITH_LENS.into_iter();
+        let relations = relations.filter(move |it| related.iter().any(|row| row.relation == *it));
+        let state_owner = ReadStates::new(snapshot, &objects.rows).map(|_| RowRelation::Owner);
+        (relations.chain(state_owner)).map(|relation| (block.header, relation))
     });
     let outputs = output_readers::lens_spans(snapshot, file).into_iter();
     let mut spans: Vec<_> = spans
@@ -49,9 +50,14 @@ pub(crate) fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRela
         .collect();
     if snapshot.claims_elsewhere().is_some() {
         let mut known: HashSet<_> = spans.iter().copied().collect();
-        let elsewhere = file.blocks().flat_map(|block| {
-            let related = block_relations_elsewhere(snapshot, file, &block).into_iter();
-            related.map(move |related| (block.header, related.relation))
+        let elsewhere = objects.iter().flat_map(|(block, objects)| {
+            let related = match block.keyword {
+                "output" => block_relations_elsewhere(snapshot, file, block),
+                _ => relations_elsewhere(snapshot, &objects.rows),
+            };
+            related
+                .into_iter()
+                .map(move |related| (block.header, related.relation))
         });
         spans.extend(elsewhere.filter(|lens| known.insert(*lens)));
     }
@@ -89,12 +95,12 @@ fn count_stacks(
     if let Some(name) = block.label().filter(|_| block.keyword == "output") {
         return output_readers::count_stacks(snapshot, file, name);
     }
-    let own = snapshot.rows_of(file, block.id);
-    let related = related_to_block(snapshot, file, block).into_iter();
+    let objects = BlockObjects::new(snapshot, file, block);
+    let related = objects.related(snapshot).into_iter();
     let stacks = related
         .filter(|it| it.relation == relation)
         .map(|it| it.end.stack());
-    let states = ReadStates::new(snapshot, &own)
+    let states = ReadStates::new(snapshot, &objects.rows)
         .into_iter()
         .flat_map(|it| it.0.into_keys());
     BTreeSet::from_iter(stacks.chain(states.map(|owner| owner.stack))).len()
@@ -106,16 +112,15 @@ fn lens_within_workspace(
     block: &BlockHeader,
     relation: RowRelation,
 ) -> Option<Lens> {
-    let own = snapshot.rows_of(file, block.id);
+    let objects = BlockObjects::new(snapshot, file, block);
     let (title, targets) = if block.keyword == "output" {
         output_readers::lens(snapshot, file, block)?
-    } else if let Some(states) = ReadStates::new(snapshot, &own) {
+    } else if let Some(states) = ReadStates::new(snapshot, &objects.rows) {
         let title = states.describe(|owner| owner.stack.to_string());
         (title, targets(snapshot, states.0.into_keys()))
     } else {
-        let mut related = rows_by_relation(snapshot, file, block).into_iter();
-        let (_, rows) = related.find(|lens| lens.0 == relation)?;
-        let title = title(snapshot, &own, relation, &rows);
+        let rows = find_shown_rows(snapshot, &objects, relation)?;
+        let title = title(snapshot, &objects.rows, relation, &rows);
         (title, related_targets(snapshot, &rows))
     };
     Some(Lens {
@@ -127,33 +132,24 @@ fn lens_within_workspace(
     })
 }
 
-/// The related rows of a block, for each relation that it has: readers first.
-fn rows_by_relation(
+/// The related rows that the lens for a relation lists. `None` if there are none.
+fn find_shown_rows(
     snapshot: &Snapshot,
-    file: &ConfigFile,
-    block: &BlockHeader,
-) -> Vec<(RowRelation, Vec<RelatedRow>)> {
-    let (own, related) = (
-        snapshot.rows_of(file, block.id),
-        related_to_block(snapshot, file, block),
-    );
-    let is_own = |related: &RelatedRow| related.is_among(snapshot, &own);
-    let relations = RowRelation::WITH_LENS.into_iter().map(|relation| {
-        let rows = related
-            .iter()
-            .filter(|related| related.relation == relation);
-        let mut rows: Vec<_> = rows.cloned().collect();
-        // other instances of this block matter only if nothing else claims the object
-        if relation != RowRelation::User && !rows.iter().all(is_own) {
-            rows.retain(|it| !is_own(it));
-        }
-        // One title has one grade. The hover also lists the possible users.
-        if !rows.iter().all(|it| it.grade.is_possible()) {
-            rows.retain(|it| !it.grade.is_possible());
-        }
-        (relation, rows)
-    });
-    relations.filter(|it| !it.1.is_empty()).collect()
+    objects: &BlockObjects,
+    relation: RowRelation,
+) -> Option<Vec<RelatedRow>> {
+    let mut rows = objects.related(snapshot);
+    rows.retain(|related| related.relation == relation);
+    let is_own = |related: &RelatedRow| related.is_among(snapshot, &objects.rows);
+    // other instances of this block matter only if nothing else claims the object
+    if relation != RowRelation::User && !rows.iter().all(is_own) {
+        rows.retain(|it| !is_own(it));
+    }
+    // One title has one grade. The hover also lists the possible users.
+    if !rows.iter().all(|it| it.grade.is_possible()) {
+        rows.retain(|it| !it.grade.is_possible());
+    }
+    (!rows.is_empty()).then_some(rows)
 }
 
 /// The name of the only stack, or else `3 stacks`.

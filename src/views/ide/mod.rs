@@ -2,6 +2,8 @@
 //! offset in bytes.
 
 mod action;
+#[cfg(test)]
+mod call_tests;
 mod completion;
 mod definition;
 mod elsewhere;
@@ -17,6 +19,7 @@ mod link_tests;
 mod links;
 mod namespace;
 mod output_readers;
+mod pasted_ids;
 mod references;
 mod remote_output;
 mod rename;
@@ -25,6 +28,7 @@ mod settings;
 mod symbols;
 mod target;
 pub mod tree;
+mod unit_paths;
 #[cfg(test)]
 mod use_tests;
 

@@ -1,17 +1,15 @@
-//! References of a resource: the data sources that read it, and other resources that use or claim
-//! its object.
+//! References of a resource, a module call or a unit: the blocks that read, use or claim its objects.
 
 use std::path::Path;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
-use crate::engine::claims::RowRef;
 use crate::identity::Mode;
 use crate::language::eval::Location;
-use crate::views::report::{RowRelation, related_rows, related_to_block};
+use crate::views::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
 
-use super::definition::owners_of_block;
-use super::target::{NavigationTarget, block_at_header, sorted_targets};
+use super::definition::{declared_owners_at, owners_of_block};
+use super::target::{NavigationTarget, related_targets, sorted_targets, targets};
 
 /// The references of the block whose header byte `offset` of a file touches, sorted. For a data
 /// source: all readers of the object that it reads. With `declaration` also the block itself, or the
@@ -28,33 +26,39 @@ pub fn references(
     if let Some(repository) = snapshot.github().of_file(path) {
         return super::github::references(repository, path, offset, declaration);
     }
-    let Some(block) = block_at_header(file, offset) else {
+    if let Some((_, owners)) = declared_owners_at(snapshot, file, offset) {
+        let mut found = related_targets(snapshot, &list_state_readers(snapshot, &owners));
+        found.extend(targets(
+            snapshot,
+            owners.into_iter().filter(|_| declaration),
+        ));
+        found.sort();
+        return found;
+    }
+    let block = file.block_at(offset);
+    let Some(block) = block.filter(|it| it.header.touches(offset) && it.keyword != "output") else {
         return super::output_readers::references(snapshot, file, offset, declaration)
             .unwrap_or_default();
     };
     let is_data = matches!(block.resource(), Some((Mode::Data, ..)));
-    let declared: Vec<RowRef> = if is_data {
-        owners_of_block(snapshot, file, &block)
+    let (mut related, declared) = if is_data {
+        let owners = owners_of_block(snapshot, file, &block);
+        (related_rows(snapshot, &owners), owners)
     } else {
-        snapshot.rows_of(file, block.id)
-    };
-    let mut related = if is_data {
-        related_rows(snapshot, &declared)
-    } else {
-        related_to_block(snapshot, file, &block)
+        let objects = BlockObjects::new(snapshot, file, &block);
+        (objects.related(snapshot), objects.rows)
     };
     related.retain(|it| {
         (it.relation == RowRelation::Reader || !is_data) && !it.is_among(snapshot, &declared)
     });
     let mut locations = Vec::from_iter(related.iter().filter_map(|it| it.end.location(snapshot)));
     if declaration && !related.is_empty() {
-        locations.extend(
-            declared
-                .iter()
-                .filter_map(|row| snapshot.target_location(*row)),
-        );
-        if declared.is_empty() {
+        // A call or a unit declares itself, and not each of its resources.
+        if declared.is_empty() || block.resource().is_none() {
             locations.push(Location::new(&file.path, block.header));
+        } else {
+            let rows = declared.iter();
+            locations.extend(rows.filter_map(|row| snapshot.target_location(*row)));
         }
     }
     sorted_targets(snapshot, locations.into_iter())

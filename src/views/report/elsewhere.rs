@@ -9,8 +9,8 @@ use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::NodeId;
 use crate::inputs::published::IndexRow;
 
-use super::RowRelation;
 use super::related::related_rows_in;
+use super::{BlockObjects, RowRelation};
 
 /// A resource of another repository, and its relation to a resource of the workspace.
 pub(crate) struct RelationElsewhere {
@@ -32,7 +32,7 @@ pub(crate) fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<Re
     )
 }
 
-/// The relations of a `resource`, `data` or `output` block.
+/// The relations of an `output` block, or of the [objects of a block](BlockObjects).
 pub(crate) fn block_relations_elsewhere(
     snapshot: &Snapshot,
     file: &ConfigFile,
@@ -42,7 +42,7 @@ pub(crate) fn block_relations_elsewhere(
         return Vec::new();
     };
     let Some(name) = block.label().filter(|_| block.keyword == "output") else {
-        return relations_elsewhere(snapshot, &snapshot.rows_of(file, block.id));
+        return relations_elsewhere(snapshot, &BlockObjects::new(snapshot, file, block).rows);
     };
     let roots = snapshot
         .nodes_of_file(file)

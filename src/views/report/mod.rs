@@ -5,6 +5,7 @@
 //! [`Explanation`] evaluates the configuration again, for one resource that a user asks about.
 
 mod apply_order;
+mod block_objects;
 mod elsewhere;
 mod endpoint;
 mod explanation;
@@ -25,6 +26,7 @@ mod uses;
 mod values;
 
 pub(crate) use apply_order::ApplyOrder;
+pub(crate) use block_objects::{BlockObjects, list_state_readers};
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use endpoint::EndpointReport;
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
@@ -42,7 +44,7 @@ pub(crate) use query::{
 };
 pub(crate) use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_and_used_rows,
-    related_rows, related_to_block, used_by_block,
+    related_rows, related_to_block, used_by_block, used_by_rows,
 };
 pub(crate) use stack_report::StackReport;
 pub(crate) use text::{render_stacks, render_text};

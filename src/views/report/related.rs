@@ -17,7 +17,7 @@ use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use super::{IdentityStatus, Relation, ResourceReport, timing_prefix};
+use super::{BlockObjects, IdentityStatus, Relation, ResourceReport, timing_prefix};
 
 /// A row that claims, reads, uses or owns the object of another row.
 #[derive(Clone)]
@@ -32,7 +32,7 @@ pub(crate) struct RelatedRow {
     /// For a use: the attributes of the user that have the id or the name.
     pub attributes: Vec<ArcStr>,
     /// Whether an apply ends the relation with harm.
-    ends_with_harm: bool,
+    pub(super) ends_with_harm: bool,
 }
 
 impl RelatedRow {
@@ -44,7 +44,12 @@ impl RelatedRow {
     /// Whether it has the address of one of some rows.
     pub(crate) fn is_among(&self, snapshot: &Snapshot, rows: &[RowRef]) -> bool {
         let own = self.end.row();
-        own.is_some_and(|own| rows.iter().any(|row| snapshot.is_same_address(*row, own)))
+        own.is_some_and(|own| {
+            // A call can have thousands of rows, and states are faster to compare once for each stack.
+            let stacks = rows.chunk_by(|a, b| a.stack == b.stack);
+            let in_state = stacks.filter(|rows| snapshot.is_same_state(rows[0].stack, own.stack));
+            (in_state.flatten()).any(|row| snapshot.address(*row) == snapshot.address(own))
+        })
     }
 
     /// The words before it, such as `read by`.
@@ -113,42 +118,37 @@ pub(crate) fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRo
 
 /// Like [`related_rows`], and the rows whose objects `own` uses. That search is too slow for lenses.
 pub(crate) fn related_and_used_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    let mut related = related_rows(snapshot, own);
+    related.extend(used_by_rows(snapshot, own));
+    related
+}
+
+/// The rows whose objects `own` uses.
+pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     let stacks = Vec::from_iter(BTreeSet::from_iter(own.iter().map(|row| row.stack)));
     let mut links = snapshot
         .claims
         .links_from(&stacks, configured_uses(snapshot));
-    links.retain(|link| own.iter().any(|row| is_end(snapshot, &link.user, *row)));
-    let mut related = related_rows(snapshot, own);
-    related.extend(group_links(links, RowRelation::Used));
-    related
+    let rows = BTreeSet::from_iter(own);
+    let addresses = own
+        .iter()
+        .map(|row| (row.stack, snapshot.planned_address(*row).to_text()));
+    let addresses = BTreeSet::from_iter(addresses);
+    links.retain(|link| match &link.user.block {
+        // The configuration of a data source is linked as a block, also if it has a row.
+        Some(block) => addresses.contains(&(link.user.stack(), block.address.to_string())),
+        None => link.user.row().is_some_and(|row| rows.contains(&row)),
+    });
+    group_links(links, RowRelation::Used).collect()
 }
 
-/// The configuration of a data source is linked as a block, also if it has a row.
-fn is_end(snapshot: &Snapshot, end: &LinkEnd, row: RowRef) -> bool {
-    match &end.block {
-        Some(block) => {
-            end.stack() == row.stack && *block.address == snapshot.planned_address(row).to_string()
-        }
-        None => end.row() == Some(row),
-    }
-}
-
-/// Like [`related_rows`], for all instances of a block. Without a state, most have no row.
+/// Like [`related_rows`], for all [objects of a block](BlockObjects).
 pub(crate) fn related_to_block(
     snapshot: &Snapshot,
     file: &ConfigFile,
     block: &BlockHeader,
 ) -> Vec<RelatedRow> {
-    let mut related = related_rows(snapshot, &snapshot.rows_of(file, block.id));
-    let (header, configured) = (
-        Location::new(&file.path, block.header),
-        configured_uses(snapshot),
-    );
-    let is_own = |linked: &LinkedBlock| linked.location.as_ref() == Some(&header);
-    let stacks = list_stacks(snapshot, file).into_iter();
-    let links = stacks.flat_map(|stack| snapshot.claims.links_to_blocks(stack, configured, is_own));
-    related.extend(group_links(links, RowRelation::User));
-    related
+    BlockObjects::new(snapshot, file, block).related(snapshot)
 }
 
 /// The objects that the instances of a block use, if these have no row.
@@ -186,7 +186,7 @@ pub(super) fn linked_to_address(
     )
 }
 
-fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId> {
+pub(super) fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId> {
     let mut stacks = Vec::from_iter(snapshot.nodes_of_file(file).iter().map(|node| node.stack));
     stacks.dedup();
     stacks.retain(|stack| snapshot.claims.has_stack(*stack));
@@ -194,7 +194,7 @@ fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId> {
 }
 
 /// The users or the owners of some links, sorted, each once for each grade.
-fn group_links(
+pub(super) fn group_links(
     links: impl IntoIterator<Item = Link>,
     relation: RowRelation,
 ) -> impl Iterator<Item = RelatedRow> {

@@ -12,6 +12,7 @@ use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
 use crate::engine::claims::{ConfiguredUses, SharedKey, User};
 use crate::engine::plan::LazyStack;
 use crate::engine::plan::uses::{ArgumentIds, find_argument_ids};
+use crate::identity::IdHash;
 use crate::inputs::project::StackId;
 
 /// Up to this number of losses, each is checked again after any edit.
@@ -84,6 +85,26 @@ pub(in crate::engine::analysis) fn argument_ids<'a>(
     stack
         .answers
         .get_or_init(|| snapshot.query(QUERY, stack, find))
+}
+
+/// Whether an edit of a stack has changed the ids and names that only its configuration has. If no query
+/// has needed the older ones, no result depends on them.
+pub(crate) fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool {
+    fn list_uses(ids: &ArgumentIds) -> impl Iterator<Item = (IdHash, &str)> {
+        let mentioned = ids
+            .known
+            .iter()
+            .map(|it| (it.mention.id, &*it.block.address));
+        mentioned.chain(
+            ids.declared
+                .iter()
+                .map(|it| (it.name.id, &*it.block.address)),
+        )
+    }
+    before.answers.get::<ArgumentIds>().is_some_and(|old| {
+        let new = argument_ids(snapshot, snapshot.stacks.lazy(before.id));
+        !list_uses(old).eq(list_uses(new))
+    })
 }
 
 /// Takes the ids of a stack from the cache. It would drop them if runs without a removal never did.

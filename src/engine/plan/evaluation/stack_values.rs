@@ -23,6 +23,16 @@ pub(crate) fn argument_values<'a>(
     })
 }
 
+/// The value of an argument, or of the nested blocks with this name.
+pub(crate) fn argument_or_blocks_value(
+    stack: &Stack,
+    address: &Address,
+    name: &str,
+) -> Option<Value> {
+    let evaluation = Evaluation::new(stack.tree.as_ref()?, &stack.input_variables, stack);
+    Some(evaluation.argument_or_blocks(&evaluation.resource_at(address)?, name))
+}
+
 /// The number of instances that a resource block declares. `None` if it is unknown.
 pub(crate) fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
     // The user may have overridden a default, so a remote state may have instances that were not

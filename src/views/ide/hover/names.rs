@@ -14,6 +14,7 @@ use crate::language::syntax::{Body, SyntaxPath};
 use crate::views::ide::file_syntax::{ArgumentKind, read_body};
 use crate::views::ide::namespace::Namespace;
 use crate::views::report::markdown::code;
+use crate::views::report::{BlockObjects, used_by_rows};
 
 use super::units::claiming_rows;
 use super::{Hover, HoverPrinter};
@@ -127,8 +128,25 @@ impl HoverPrinter<'_> {
         lines.extend(
             (nodes.len() > MAX_NODES).then(|| format!("and {} more", nodes.len() - MAX_NODES)),
         );
-        let objects = (!rows.is_empty()).then(|| self.list(&Vec::from_iter(rows)));
+        let objects = BlockObjects::for_call(self.snapshot, file, name);
+        let objects = self.describe_objects(&Vec::from_iter(rows), &objects);
         join_paragraphs([Some(lines.join("  \n")), objects])
+    }
+
+    /// Lists `known`, the rows of a call or a unit that have an identity. The relations of all its objects
+    /// follow, as its lenses count them.
+    pub(super) fn describe_objects(
+        &self,
+        known: &[RowRef],
+        objects: &BlockObjects,
+    ) -> Option<String> {
+        let mut related = objects.related(self.snapshot);
+        related.extend(used_by_rows(self.snapshot, &objects.rows));
+        let lines = self.describe_related(related);
+        join_paragraphs([
+            (!known.is_empty()).then(|| self.list_rows(known)),
+            (!lines.is_empty()).then(|| lines.join("  \n")),
+        ])
     }
 }
 

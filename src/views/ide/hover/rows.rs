@@ -147,8 +147,8 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// Several rows, and then the rows that are related to any of them. Neovim cannot draw a table.
-    pub(super) fn list(&self, rows: &[RowRef]) -> String {
+    /// Several rows. Neovim cannot draw a table.
+    pub(super) fn list_rows(&self, rows: &[RowRef]) -> String {
         let has_one_stack = rows.iter().all(|row| row.stack == rows[0].stack);
         let items = rows.iter().map(|row| {
             let report = ResourceReport::new(self.snapshot, *row);
@@ -163,7 +163,12 @@ impl HoverPrinter<'_> {
             lines.extend(self.missing_owner_lines(&report));
             lines.join("  \n  ")
         });
-        let list = format!("- {}", join_names(items, "\n- "));
+        format!("- {}", join_names(items, "\n- "))
+    }
+
+    /// Several rows, and then the rows that are related to any of them.
+    pub(super) fn list(&self, rows: &[RowRef]) -> String {
+        let list = self.list_rows(rows);
         match &self.related_lines(&rows[..rows.len().min(MAX_NAMES)])[..] {
             [] => list,
             related => format!("{list}\n\n{}", related.join("  \n")),

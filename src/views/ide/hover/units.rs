@@ -1,9 +1,10 @@
-//! The hover text for the `terraform` block of a Terragrunt file: the objects of its units.
+//! The hover text for the block that stands for some Terragrunt units: their objects and their readers.
 
 use crate::base::text::{count_noun, join_names};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::Stack;
 use crate::inputs::config::ConfigFile;
+use crate::views::report::BlockObjects;
 use crate::views::report::markdown::{code, prose};
 
 use super::{Hover, HoverPrinter};
@@ -11,15 +12,21 @@ use super::{Hover, HoverPrinter};
 impl HoverPrinter<'_> {
     pub(super) fn units(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
         let block = file.block_at(offset)?;
-        if block.keyword != "terraform" || !block.header.touches(offset) {
+        if !block.header.touches(offset) {
             return None;
         }
-        let units = self.snapshot.units_reading(&file.path);
-        let stacks = Vec::from_iter(units.map(|(stack, _)| &*self.snapshot.stacks[stack]));
+        let units = match block.keyword {
+            "terraform" => Vec::from_iter(self.snapshot.units_reading(&file.path).map(|it| it.0)),
+            // These have a hover of their own.
+            "dependency" => return None,
+            _ => self.snapshot.units_of_block(file, &block),
+        };
+        let stacks = Vec::from_iter(units.iter().map(|unit| &*self.snapshot.stacks[*unit]));
         let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
         let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
-        if !rows.is_empty() {
-            markdown += &format!("\n\n{}", self.list(&rows));
+        let objects = BlockObjects::for_units(self.snapshot, units);
+        if let Some(objects) = self.describe_objects(&rows, &objects) {
+            markdown += &format!("\n\n{objects}");
         }
         let span = block.header;
         (!stacks.is_empty()).then_some(Hover { markdown, span })

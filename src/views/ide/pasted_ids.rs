@@ -1,0 +1,110 @@
+//! Go to definition from a pasted id or name, such as `"sg-0123abcd"`, along the links of its stacks.
+
+use crate::base::text::Span;
+use crate::engine::analysis::{Snapshot, configured_uses};
+use crate::engine::claims::Link;
+use crate::engine::plan::argument_or_blocks_value;
+use crate::identity::Address;
+use crate::identity::mention::IdFinder;
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::SyntaxPath;
+
+use super::definition::Definition;
+use super::file_syntax::read_body;
+use super::target::sorted_targets;
+
+/// The owners of the id or the name at byte `offset`.
+pub(super) fn pasted_definition(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+) -> Option<Definition> {
+    let body = read_body(file);
+    let literal = body.path_at(offset).and_then(|path| {
+        let (text, span) = path.expression.literal()?;
+        span.touches(offset).then_some((text, span, path))
+    });
+    let by_literal = literal.and_then(|(text, span, path)| {
+        let mut links = find_links(snapshot, file, text, true);
+        let literal = Location::new(&file.path, span);
+        links.retain(|link| is_source_of_link(snapshot, &literal, &path, link));
+        to_definition(snapshot, span, &links)
+    });
+    by_literal.or_else(|| {
+        let word = find_word(file.source().text(), offset as usize)?;
+        let links = find_links(snapshot, file, file.source().slice(word), false);
+        to_definition(snapshot, word, &links)
+    })
+}
+
+/// The links through which the stacks of a file use a text: as a plain name, or else as an id.
+fn find_links(snapshot: &Snapshot, file: &ConfigFile, text: &str, is_name: bool) -> Vec<Link> {
+    let mut found = IdFinder::search_text(text);
+    // A document has several ids and names, and the cursor is at only one of them.
+    found.retain(|it| it.is_id() != is_name && it.key.is_empty());
+    if found.is_empty() {
+        return Vec::new();
+    }
+    let mut stacks = Vec::from_iter(snapshot.stacks_affected_by(&file.path));
+    stacks.retain(|stack| snapshot.claims.has_stack(*stack));
+    let is_wanted = |id| found.iter().any(|it| it.id == id);
+    (snapshot.claims).links_by_ids(&stacks, configured_uses(snapshot), is_wanted)
+}
+
+/// Whether the attribute of a link gets its name from a literal. Unlike an id, a name such as `main` can
+/// mean other things in the same stack.
+fn is_source_of_link(
+    snapshot: &Snapshot,
+    literal: &Location,
+    path: &SyntaxPath,
+    link: &Link,
+) -> bool {
+    let argument = match path.blocks.get(1) {
+        Some(nested) => nested.effective_keyword(),
+        None => &path.attribute.name.text,
+    };
+    let is_in_user = link.user.location(snapshot).is_some_and(|user| {
+        let block = path.blocks.first();
+        user.path == literal.path && block.is_some_and(|it| it.header.touches(user.span.start))
+    });
+    if is_in_user && link.attribute == argument {
+        return true;
+    }
+    let address = match link.user.row() {
+        Some(row) => Some(snapshot.planned_address(row).clone()),
+        None => Address::parse(&link.user.name(snapshot)),
+    };
+    let stack = link.user.stack();
+    let value = address
+        .and_then(|it| argument_or_blocks_value(&snapshot.stacks[stack], &it, &link.attribute));
+    value.is_some_and(|value| has_origin(&value, literal))
+}
+
+fn has_origin(value: &Value, literal: &Location) -> bool {
+    let origin = value.origin.as_ref().filter(|_| value.as_text().is_some());
+    origin.is_some_and(|it| {
+        it.location.path == literal.path && it.location.span.contains(literal.span)
+    }) || value.children().any(|child| has_origin(child, literal))
+}
+
+/// The word at a byte. An id can also stand in a policy, a script or a comment.
+fn find_word(text: &str, offset: usize) -> Option<Span> {
+    let is_end = |letter: char| letter.is_whitespace() || "\"'`\\,;=()[]{}<>".contains(letter);
+    let (before, behind) = text.split_at_checked(offset)?;
+    let start = offset - before.rsplit(is_end).next()?.len();
+    Some(Span::new(
+        start,
+        offset + behind.split(is_end).next()?.len(),
+    ))
+}
+
+fn to_definition(snapshot: &Snapshot, span: Span, links: &[Link]) -> Option<Definition> {
+    // A guess adds nothing to an owner that is known.
+    let is_known = links.iter().any(|link| !link.grade.is_possible());
+    let best = links
+        .iter()
+        .filter(|it| !(is_known && it.grade.is_possible()));
+    let targets = sorted_targets(snapshot, best.filter_map(|it| it.owner.location(snapshot)));
+    (!targets.is_empty()).then_some(Definition { span, targets })
+}

@@ -1,0 +1,197 @@
+//! The objects that a block stands for: the instances of a resource, or all resources of a module call
+//! or of a Terragrunt unit. Hovers, lenses and references show the same relations for them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::engine::analysis::{ModuleNodeRef, Snapshot, configured_uses};
+use crate::engine::claims::{Grade, Link, LinkEnd, RowRef};
+use crate::engine::plan::uses::LinkedBlock;
+use crate::identity::{Address, Mode, ModulePath};
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::{ModuleTree, NodeId, StackId};
+use crate::language::eval::Location;
+
+use super::related::{RelatedRow, RowRelation, group_links, list_stacks, related_rows};
+
+#[derive(Clone, Default)]
+pub(crate) struct BlockObjects {
+    /// Sorted. Those of a call or a unit are its managed resources.
+    pub rows: Vec<RowRef>,
+    /// The links to the instances that have no row. Without a state, these are most.
+    links: Vec<Link>,
+    /// The units that the block stands for. Other stacks can read their states.
+    units: Vec<StackId>,
+}
+
+impl BlockObjects {
+    /// Empty if the block is no resource, data source or module call, and stands for no unit.
+    pub(crate) fn new(snapshot: &Snapshot, file: &ConfigFile, block: &BlockHeader) -> Self {
+        if snapshot.is_terragrunt_file(&file.path) {
+            return Self::for_units(snapshot, snapshot.units_of_block(file, block));
+        }
+        match (block.keyword, block.label()) {
+            ("module", Some(name)) => Self::for_call(snapshot, file, name),
+            _ if block.resource().is_some() => Self::for_resource(snapshot, file, block),
+            _ => Self::default(),
+        }
+    }
+
+    /// The objects of each block of a file. All its calls share one pass over the rows of a stack.
+    pub(crate) fn list<'a>(
+        snapshot: &Snapshot,
+        file: &'a ConfigFile,
+    ) -> impl Iterator<Item = (BlockHeader<'a>, Self)> {
+        let mut calls = None;
+        file.blocks().map(move |block| {
+            let objects = match (block.keyword, block.label()) {
+                ("module", Some(name)) => {
+                    let calls = calls.get_or_insert_with(|| Self::by_call(snapshot, file, None));
+                    calls.get(name).cloned().unwrap_or_default()
+                }
+                _ => Self::new(snapshot, file, &block),
+            };
+            (block, objects)
+        })
+    }
+
+    /// The objects of a call in the module of `file`, also those of nested calls.
+    pub(crate) fn for_call(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> Self {
+        let mut calls = Self::by_call(snapshot, file, Some(name));
+        calls.remove(name).unwrap_or_default()
+    }
+
+    pub(crate) fn for_units(snapshot: &Snapshot, mut units: Vec<StackId>) -> Self {
+        units.retain(|unit| snapshot.claims.has_stack(*unit));
+        let rows = units
+            .iter()
+            .flat_map(|unit| list_managed_rows(snapshot, *unit));
+        let links = units.iter().flat_map(|unit| {
+            let configured = configured_uses(snapshot);
+            snapshot.claims.links_to_blocks(*unit, configured, |_| true)
+        });
+        Self {
+            rows: rows.collect(),
+            links: links.collect(),
+            units,
+        }
+    }
+
+    fn for_resource(snapshot: &Snapshot, file: &ConfigFile, block: &BlockHeader) -> Self {
+        let header = Location::new(&file.path, block.header);
+        let is_own = |linked: &LinkedBlock| linked.location.as_ref() == Some(&header);
+        let links = list_stacks(snapshot, file).into_iter().flat_map(|stack| {
+            let configured = configured_uses(snapshot);
+            snapshot.claims.links_to_blocks(stack, configured, is_own)
+        });
+        Self {
+            rows: snapshot.rows_of(file, block.id),
+            links: links.collect(),
+            units: Vec::new(),
+        }
+    }
+
+    /// The objects of the call `only`, or else of all calls in the module of `file`, by name.
+    fn by_call(
+        snapshot: &Snapshot,
+        file: &ConfigFile,
+        only: Option<&str>,
+    ) -> BTreeMap<String, Self> {
+        let mut calls: BTreeMap<String, Self> = BTreeMap::new();
+        for callers in snapshot
+            .nodes_of_file(file)
+            .chunk_by(|a, b| a.stack == b.stack)
+        {
+            let stack = callers[0].stack;
+            let tree = snapshot.stacks.lazy(stack).tree.as_ref();
+            let Some(tree) = tree.filter(|_| snapshot.claims.has_stack(stack)) else {
+                continue;
+            };
+            let find_call = |path: &ModulePath| {
+                let name = find_call(tree, callers, path)?;
+                only.is_none_or(|it| it == name).then(|| name.to_owned())
+            };
+            for row in list_managed_rows(snapshot, stack) {
+                if let Some(name) = find_call(&snapshot.planned_address(row).module) {
+                    calls.entry(name).or_default().rows.push(row);
+                }
+            }
+            let call_of_block = |block: &LinkedBlock| find_call(&parse_module_path(block)?);
+            let (configured, is_inside) = (configured_uses(snapshot), |block: &LinkedBlock| {
+                call_of_block(block).is_some()
+            });
+            for link in snapshot
+                .claims
+                .links_to_blocks(stack, configured, is_inside)
+            {
+                if let Some(name) = link.owner.block.as_deref().and_then(call_of_block) {
+                    calls.entry(name).or_default().links.push(link);
+                }
+            }
+        }
+        calls
+    }
+
+    /// The rows and blocks that claim, read, use or own the objects.
+    pub(crate) fn related(&self, snapshot: &Snapshot) -> Vec<RelatedRow> {
+        let mut related = related_rows(snapshot, &self.rows);
+        related.extend(group_links(self.links.iter().cloned(), RowRelation::User));
+        related.extend(list_state_readers(snapshot, &self.units));
+        related
+    }
+}
+
+/// The `dependency` blocks and the data sources that read the state of one of the sorted `owners`.
+pub(crate) fn list_state_readers(snapshot: &Snapshot, owners: &[StackId]) -> Vec<RelatedRow> {
+    // Most blocks stand for no unit, and must not visit all dependencies.
+    if owners.is_empty() {
+        return Vec::new();
+    }
+    let dependencies = snapshot.dependencies().filter(|dependency| {
+        dependency.owner.row().is_none() && owners.binary_search(&dependency.owner.stack).is_ok()
+    });
+    let readers = dependencies.map(|dependency| {
+        let block = dependency.is_declared().then(|| {
+            Arc::new(LinkedBlock {
+                address: snapshot.reader_name(dependency).into(),
+                location: snapshot.reader_location(dependency),
+            })
+        });
+        RelatedRow {
+            end: LinkEnd::new(dependency.reader, block.as_ref()),
+            grade: Grade::Proven,
+            relation: RowRelation::Reader,
+            timing: dependency.timing,
+            attributes: Vec::new(),
+            ends_with_harm: false,
+        }
+    });
+    readers.collect()
+}
+
+fn list_managed_rows(snapshot: &Snapshot, stack: StackId) -> impl Iterator<Item = RowRef> {
+    let rows = snapshot.stacks[stack].rows.indices();
+    let rows = rows.map(move |row| RowRef { stack, row });
+    rows.filter(|row| snapshot.address(*row).mode == Mode::Managed)
+}
+
+/// The name of the call through which `path` leaves one of the `callers`. The called module may be unread.
+fn find_call<'a>(
+    tree: &ModuleTree,
+    callers: &[ModuleNodeRef],
+    path: &'a ModulePath,
+) -> Option<&'a str> {
+    let mut node = NodeId::ROOT;
+    for (name, _) in path.steps() {
+        if callers.iter().any(|caller| caller.node == node) {
+            return Some(name.as_str());
+        }
+        node = tree.child(node, name)?;
+    }
+    None
+}
+
+/// The call of an unread module stands for its resources, so it is its own module.
+fn parse_module_path(block: &LinkedBlock) -> Option<ModulePath> {
+    ModulePath::parse(&block.address).or_else(|| Some(Address::parse(&block.address)?.module))
+}
