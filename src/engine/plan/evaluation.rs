@@ -32,12 +32,14 @@ mod placement;
 mod places;
 mod planned_object;
 mod read_files;
+mod recorded_ids;
 mod recorded_locations;
 mod recorded_references;
 mod references;
 mod remote_outputs;
 mod scope;
 mod scopes;
+mod secret_sources;
 mod servers;
 mod stack_limits;
 mod stack_values;
@@ -72,6 +74,8 @@ use blocks::ProviderBlocks;
 use instances::{ModuleInstance, RepetitionKey};
 use manifests::Manifests;
 use placement::PlacementCache;
+use recorded_ids::RecordedIds;
+use secret_sources::SecretSources;
 use stack_limits::StackLimits;
 
 pub(super) use addresses::AddressTime;
@@ -173,6 +177,10 @@ pub(crate) struct Evaluation<'a> {
     marked_inputs: Option<Value>,
     /// For an inspection: whether an argument of a resource stood in for its attribute.
     has_read_argument: Cell<bool>,
+    /// For an inspection: the ids from the stack's own state.
+    recorded_ids: RecordedIds,
+    /// For an inspection, by module node.
+    secret_sources: RefCell<FxHashMap<NodeId, Rc<SecretSources>>>,
     /// `Some` in a rehearsal: the inputs that a unit takes from whole outputs.
     rehearsed_inputs: Option<Value>,
 }
@@ -230,6 +238,8 @@ impl<'a> Evaluation<'a> {
             is_inspection: false,
             marked_inputs: None,
             has_read_argument: Cell::new(false),
+            recorded_ids: RecordedIds::default(),
+            secret_sources: RefCell::default(),
             rehearsed_inputs: None,
         }
     }

@@ -57,6 +57,22 @@ impl Module {
         })
     }
 
+    /// The references outside of `locals` that need `root.name`, directly or through locals.
+    pub(crate) fn find_final_uses(&self, root: &str, name: &str) -> Vec<Location> {
+        let (mut uses, mut seen) = (Vec::new(), FxHashSet::default());
+        let mut pending = self.references(root).get(name).to_vec();
+        while let Some(reference) = pending.pop() {
+            match reference.local {
+                None => uses.push(reference.location),
+                Some(local) if seen.insert(local.clone()) => {
+                    pending.extend_from_slice(self.references("local").get(&local));
+                }
+                Some(_) => {}
+            }
+        }
+        uses
+    }
+
     /// Like [`Self::uses`] for one local. Usually, the first block that names it decides.
     pub(super) fn uses_local(&self, name: &str) -> bool {
         let (reference, mut first) = (format!("local.{name}"), RootReferences::default());

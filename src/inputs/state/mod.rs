@@ -53,7 +53,9 @@ pub(crate) use inventory_writer::{
 };
 
 pub(crate) use objects::ObjectSet;
-pub(crate) use outputs::{OutputShape, OutputShapes, PlannedShape, RowReference, SequenceKind};
+pub(crate) use outputs::{
+    NAMING_ATTRIBUTES, OutputShape, OutputShapes, PlannedShape, RowReference, SequenceKind,
+};
 pub(crate) use packed_rows::StateReader;
 pub(crate) use recognise::may_be_show_output;
 pub(crate) use rows::{LostRows, RecordedRows};

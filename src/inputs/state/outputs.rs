@@ -21,8 +21,8 @@ use super::json::{Field, FromJson, Key, json_object};
 
 pub(super) use addresses::forget_addresses;
 pub(super) use raw_value::RawValue;
-pub(crate) use references::RowReference;
-use references::RowReferences;
+pub(crate) use references::{NAMING_ATTRIBUTES, RowReference};
+use references::{RowPart, RowReferences};
 pub(crate) use shape::{OutputShape, PlannedShape, SequenceKind};
 
 /// The most values that the shapes of one state have together. Further outputs are unknown.
@@ -66,21 +66,36 @@ impl OutputShapes {
 
     /// The positions of the rows whose ids or names an output has.
     pub(crate) fn named_rows(&self, output: &str) -> BTreeSet<usize> {
-        let (mut rows, mut pending) = (BTreeSet::new(), Vec::from_iter(self.get(output)));
-        while let Some(shape) = pending.pop() {
-            match shape {
-                OutputShape::Reference(reference) => _ = rows.insert(reference.row),
-                OutputShape::Sequence(_, shapes) => pending.extend(shapes),
-                OutputShape::Keyed(entries) => pending.extend(entries.iter().map(|(_, it)| it)),
-                _ => {}
-            }
-        }
-        rows
+        list_references(self.get(output)).map(|it| it.row).collect()
+    }
+
+    /// The ids of which their rows keep only a hash, each with the position of its row.
+    pub(crate) fn short_ids(&self) -> impl Iterator<Item = (usize, &ArcStr)> {
+        let references = list_references(self.iter().map(|(_, shape)| shape));
+        references.filter_map(|reference| match &reference.part {
+            RowPart::ShortId(id) => Some((reference.row, id)),
+            _ => None,
+        })
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&ArcStr, &OutputShape)> {
         self.0.iter().map(|(name, shape)| (name, shape))
     }
+}
+
+fn list_references<'a>(
+    shapes: impl IntoIterator<Item = &'a OutputShape>,
+) -> impl Iterator<Item = &'a RowReference> {
+    let (mut references, mut pending) = (Vec::new(), Vec::from_iter(shapes));
+    while let Some(shape) = pending.pop() {
+        match shape {
+            OutputShape::Reference(reference) => references.push(reference),
+            OutputShape::Sequence(_, shapes) => pending.extend(shapes),
+            OutputShape::Keyed(entries) => pending.extend(entries.iter().map(|(_, it)| it)),
+            _ => {}
+        }
+    }
+    references.into_iter()
 }
 
 impl FromIterator<(ArcStr, OutputShape)> for OutputShapes {

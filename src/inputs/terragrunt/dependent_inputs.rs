@@ -54,6 +54,17 @@ impl DependentInput {
         })
     }
 
+    /// Any expression of a Terragrunt file, with only its references to outputs. The other ones stay unknown,
+    /// because their values have no marks for secrets here.
+    pub(crate) fn for_inspection(file: &Arc<Path>, expression: &Expression) -> Self {
+        Self {
+            name: Arc::default(),
+            key: Location::new(file, expression.span),
+            expression: expression.clone(),
+            references: Vec::new(),
+        }
+    }
+
     /// The location of its expression.
     pub(crate) fn location(&self) -> Location {
         Location::new(&self.key.path, self.expression.span)

@@ -82,7 +82,7 @@ impl<'a> UnitInspection<'a> {
             .hidden_by_content(&self.secret_texts);
         let (calls, numbers) = (
             self.unknown_calls.lock(),
-            value.all_marks().reference_numbers(),
+            value.marks_of_unknown_parts().reference_numbers(),
         );
         let mut unknown_calls = Vec::from_iter(numbers.map(|number| calls[number].clone()));
         unknown_calls.sort();
@@ -98,6 +98,16 @@ impl<'a> UnitInspection<'a> {
                 .insert(unit.directory.to_path_buf(), unit.inputs.clone());
         }
     }
+}
+
+/// The texts in the sensitive parts of a value that are long enough to search for.
+pub(crate) fn list_marked_texts(value: &Value) -> Vec<String> {
+    if !value.is_sensitive() {
+        return value.children().flat_map(list_marked_texts).collect();
+    }
+    let mut texts = BTreeSet::new();
+    collect_texts(value, &mut texts);
+    Vec::from_iter(texts)
 }
 
 fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {

@@ -43,7 +43,7 @@ pub(crate) use file::{
 pub(crate) use file_cache::TrackedFile;
 pub(crate) use gap::UnitGap;
 pub(crate) use generated::GeneratedFile;
-pub(crate) use inspection::{UnitAnswer, UnitQuestion};
+pub(crate) use inspection::{UnitAnswer, UnitQuestion, list_marked_texts};
 pub(crate) use outputs::UnreadOutputs;
 pub(crate) use unit::Unit;
 pub(crate) use units::{BrokenFile, UnitChanges, UnitFiles, Units};

@@ -4,6 +4,8 @@
 //! object, so each new object is marked at once. It loses its content only in a function, so texts
 //! are marked as arguments. From there, the mark passes to all results, as that of Terraform does.
 
+use compact_str::CompactString;
+
 use crate::base::text::secrets::{NAMED_VALUES, contains_secret, holds_secret, is_switch};
 
 use super::convert::EvalResult;
@@ -129,6 +131,18 @@ impl Value {
                 .map(|piece| piece.known_text().unwrap_or("*"))
                 .collect(),
         )
+    }
+
+    /// Marks the parts to which some keys lead. `None` stands for any key or index.
+    pub(crate) fn hidden_at(self, path: &[Option<CompactString>]) -> Self {
+        let Some((wanted, rest)) = path.split_first() else {
+            return self.with_marks(Marks::SENSITIVE);
+        };
+        let mut keys = self.entries().iter().map(|entry| &*entry.key);
+        self.with_data(self.map_children(&mut |child| match (wanted, keys.next()) {
+            (Some(wanted), Some(key)) if wanted != key => child.clone(),
+            _ => child.clone().hidden_at(rest),
+        }))
     }
 
     /// Marks the parts that are sensitive in `marked`, another evaluation of the same expression.

@@ -108,6 +108,10 @@ impl Evaluator<'_> {
                 None,
             ),
         };
+        // A text from a partly known object must not explain why a later result is unknown.
+        if value.as_text().is_some() && value.marks.has_references() && self.scope.is_inspection() {
+            value.marks = value.marks.only_sensitive();
+        }
         if !value.is_known() && !value.marks.has_references() {
             value.marks |= self.scope.mark_unknown(variable, &names, expression.span);
         }

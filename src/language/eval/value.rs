@@ -439,6 +439,39 @@ impl Value {
         self.children().map(Value::all_marks).collect::<Marks>() | self.marks
     }
 
+    /// The marks of its unknown parts, and of the values around them. A known part can have the marks of an
+    /// unknown value too, for example of the object that it was selected from.
+    pub(crate) fn marks_of_unknown_parts(&self) -> Marks {
+        if self.is_wholly_known() {
+            return Marks::default();
+        }
+        let inner = self.children().map(Value::marks_of_unknown_parts);
+        inner.collect::<Marks>() | self.marks
+    }
+
+    /// Replaces its unknown parts with those of `other`, another source for the same value. Secrets stay
+    /// hidden.
+    pub(crate) fn completed_by(&self, other: &Self) -> Self {
+        if matches!(self.data, ValueData::Unknown(_)) && other.is_known() {
+            return other.clone().with_marks(self.marks);
+        }
+        let has_same_length = self.elements().len() == other.elements().len();
+        let mut elements = other.elements().iter().filter(|_| has_same_length);
+        let mut entries = self.entries().iter().map(|it| other.entry_value(&it.key));
+        self.with_data(self.map_children(&mut |child| {
+            match entries.next().unwrap_or_else(|| elements.next()) {
+                Some(other) => child.completed_by(other),
+                None => child.clone(),
+            }
+        }))
+    }
+
+    /// Its known texts, at any depth.
+    pub(crate) fn list_texts(&self) -> Vec<&str> {
+        let inner = self.children().flat_map(Value::list_texts);
+        self.as_text().into_iter().chain(inner).collect()
+    }
+
     /// The elements, or the values of the entries.
     pub fn children(&self) -> impl Iterator<Item = &Value> {
         let values = self.entries().iter().map(|entry| &entry.value);

@@ -15,7 +15,7 @@ use crate::identity::stand_in::has_stand_in;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{NodeId, StackId};
 use crate::inputs::terragrunt::UnitQuestion;
-use crate::language::eval::{Location, Marks, Value};
+use crate::language::eval::{Location, Marks, Value, ValueData};
 use crate::language::syntax::{Expression, parse_expression};
 
 use super::phrases::Markup;
@@ -120,8 +120,11 @@ impl<'a> ValueReport<'a> {
         let evaluated = &stacks[..stacks.len().min(MAX_NODES)];
         let question = UnitQuestion::Expression(&file.path, expression);
         for (stack, answer) in snapshot.inspect_units(evaluated, question) {
-            let value = hide_sensitive_inputs(snapshot.stacks.lazy(stack), subject, &answer.value);
-            let calls = answer.unknown_calls.into_iter();
+            let unit = snapshot.stacks.lazy(stack);
+            let value = unit.complete_unit_value((file, expression), &answer.value);
+            let value = hide_sensitive_inputs(unit, subject, &value);
+            let is_known = value.is_wholly_known();
+            let calls = answer.unknown_calls.into_iter().filter(|_| !is_known);
             let value = InspectedValue {
                 unknown_references: calls
                     .map(|(name, at)| UnknownReference::from_call(&name, at))
@@ -311,7 +314,9 @@ impl<'a> ValueReport<'a> {
         } else if let Some(sources) = self.describe_sources(&line.first, markup, link) {
             text += &format!(", from {sources}");
         }
-        if line.first.is_configured {
+        if line.first.is_recorded {
+            text += "; as recorded in the state";
+        } else if line.first.is_configured {
             text += "; as configured, but the provider may store another spelling";
         }
         if !line.overridable.is_empty() {
@@ -336,6 +341,10 @@ impl<'a> ValueReport<'a> {
                 &self.snapshot.written_location(location.clone()).path,
             ))
         };
+        // The variables that an evaluation has read do not explain why its result is unknown.
+        if matches!(value.value.data, ValueData::Unknown(_)) && !value.value.is_sensitive() {
+            return None;
+        }
         if value.inputs.is_empty() {
             return value.value.first_location().map(|it| link(file(it), it));
         }

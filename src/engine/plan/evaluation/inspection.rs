@@ -1,15 +1,18 @@
 //! Evaluates one expression that a user asks about, and explains its value.
 
+use std::rc::Rc;
+
 use compact_str::CompactString;
 
 use crate::identity::{InstanceKey, ModulePath};
 use crate::inputs::config::{ConfigFile, MergedBlock};
 use crate::inputs::project::NodeId;
-use crate::language::eval::{Location, Marks, Value, ValueEntry};
+use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::{Expression, NestedBlock};
 
 use super::super::model::UnknownReference;
 use super::scope::EvaluationScope;
+use super::secret_sources::SecretSources;
 use super::{BlockInstances, Evaluation, InstanceId, ModuleSymbol, Repetition};
 
 /// An expression with the blocks that repeat it.
@@ -32,6 +35,8 @@ pub(crate) struct InspectedValue {
     pub unknown_references: Vec<UnknownReference>,
     /// Whether it uses the argument of a resource. The provider may store another spelling.
     pub is_configured: bool,
+    /// Whether it has an id from the stack's own state. The next apply may replace that object.
+    pub is_recorded: bool,
 }
 
 /// A variable, and the text that sets it.
@@ -54,6 +59,7 @@ impl From<Value> for InspectedValue {
             inputs: Vec::new(),
             unknown_references: Vec::new(),
             is_configured: false,
+            is_recorded: false,
         }
     }
 }
@@ -139,16 +145,40 @@ impl Evaluation<'_> {
                 },
                 inspected.expression,
             );
+            let node = self.module_node(*instance);
+            let value = self.complete_output(node, inspected, value);
+            let location = Location::new(&inspected.file.path, inspected.expression.span);
+            let value = self
+                .secret_sources(node)
+                .hide_in_expression(&location, value);
             InspectedValue {
                 module: module.clone(),
                 key: repetition.key().cloned(),
-                inputs: self.list_read_inputs(),
-                is_configured: self.has_read_argument.get() && value.is_known(),
-                unknown_references: self.unknown_references(value.all_marks()),
-                value,
+                ..self.explain_value(value)
             }
         });
         values.collect()
+    }
+
+    /// Adds the sources of the value that was just evaluated.
+    fn explain_value(&self, value: Value) -> InspectedValue {
+        // A reference to a repeated resource reads all its arguments, also if it selects only an id.
+        let (texts, ids) = (value.list_texts(), &self.recorded_ids);
+        let has_other_text = texts.iter().any(|text| !ids.is_id(text));
+        let is_recorded = texts.iter().any(|text| ids.is_in(text));
+        InspectedValue {
+            module: ModulePath::default(),
+            key: None,
+            inputs: if is_recorded && !has_other_text {
+                Vec::new()
+            } else {
+                self.list_read_inputs()
+            },
+            is_configured: self.has_read_argument.get() && value.is_known() && has_other_text,
+            is_recorded,
+            unknown_references: self.unknown_references(value.marks_of_unknown_parts()),
+            value,
+        }
     }
 
     pub(in crate::engine::plan) fn list_read_inputs(&self) -> Vec<ReadInput> {
@@ -214,29 +244,28 @@ impl Evaluation<'_> {
             ModuleSymbol::Local(name) => (name, None),
         };
         let marks = block.map(MergedBlock::secret_mark).unwrap_or_default();
-        value
-            .hidden_by_name(name)
-            .with_marks(marks | self.find_passed_marks(self.module_node(*instance), symbol))
+        let sources = self.secret_sources(self.module_node(*instance));
+        sources.hide_in_symbol(symbol, value.hidden_by_name(name).with_marks(marks))
     }
 
-    /// The marks of the variables to which module calls pass the whole value of a symbol.
-    fn find_passed_marks(&self, node: NodeId, symbol: &ModuleSymbol) -> Marks {
-        let mut marks = Marks::default();
-        for (id, called) in self.tree.nodes().iter_enumerated() {
-            let Some((_, call)) = called.caller.as_ref().filter(|(caller, _)| *caller == node)
-            else {
-                continue;
-            };
-            for (name, variable) in called.module.variables.iter() {
-                let passed = call
-                    .attribute(name)
-                    .and_then(|it| super::patterns::named_symbol(&it.value));
-                if passed.as_ref() == Some(symbol) {
-                    let further = self.find_passed_marks(id, &ModuleSymbol::Variable(name.into()));
-                    marks |= variable.secret_mark() | further;
-                }
-            }
-        }
-        marks
+    fn secret_sources(&self, node: NodeId) -> Rc<SecretSources> {
+        self.compute_once(&self.secret_sources, node, || {
+            Rc::new(SecretSources::new(self.tree, node, &|child| {
+                self.secret_sources(child)
+            }))
+        })
+    }
+
+    /// Marks the parts of a unit's `inputs` that its module passes to a sensitive variable or output.
+    pub(in crate::engine::plan) fn hide_passed_inputs(&self, inputs: &Value) -> Value {
+        let sources = self.secret_sources(NodeId::ROOT);
+        let entries = inputs.entries().iter().map(|input| {
+            let variable = ModuleSymbol::Variable((*input.key).into());
+            ValueEntry::new(
+                &input.key,
+                sources.hide_in_symbol(&variable, input.value.clone()),
+            )
+        });
+        Value::object(entries.collect())
     }
 }

@@ -98,6 +98,14 @@ impl Evaluation<'_> {
                     .map(Into::into),
             );
         }
+        if self.is_inspection {
+            let recorded = self.list_recorded_ids(&BlockInstance {
+                block: resource,
+                module_instance: instance,
+                repetition: repetition.clone(),
+            });
+            names.extend(recorded.into_iter().map(Into::into));
+        }
         let entries = names.into_iter().map(|name| {
             let value = self.attribute_value(instance, repetition, resource, &name);
             ValueEntry::new(&name, value)
@@ -125,7 +133,8 @@ impl Evaluation<'_> {
                 repetition: repetition.clone(),
             };
             let computed = self.computed_attribute(&resource, attribute);
-            computed.unwrap_or_else(Value::unknown)
+            let known = computed.or_else(|| self.recorded_id(&resource, attribute));
+            known.unwrap_or_else(Value::unknown)
         };
         let Some(argument) = resource.attribute(attribute) else {
             return computed();

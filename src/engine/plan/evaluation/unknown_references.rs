@@ -9,9 +9,9 @@ use crate::engine::plan::model::{UnknownReason, UnknownReference};
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::{Location, Marks};
 
-use super::Evaluation;
 use super::instances::is_repeated;
 use super::scope::EvaluationScope;
+use super::{Evaluation, OutputSource};
 
 /// The maximum length of the list.
 const MAX_REFERENCES: usize = 5;
@@ -85,6 +85,11 @@ impl EvaluationScope<'_> {
             ("each" | "count", _) => UnknownReason::UnknownInstances,
             ("terraform" | "path", _) => UnknownReason::RuntimeValue,
             ("self" | "local", _) | (_, []) => return None,
+            ("data", [data_type, ..])
+                if evaluation.is_inspection && OutputSource::from_type(data_type).is_some() =>
+            {
+                UnknownReason::OtherState
+            }
             _ => UnknownReason::ProviderValue,
         };
         Some(UnknownReference {

@@ -31,6 +31,8 @@ pub enum UnknownReason {
     MayHaveValue,
     /// Only the provider knows the value.
     ProviderValue,
+    /// An output of another stack. Only the ids in a state's outputs are kept.
+    OtherState,
     /// The instances of its block are unknown.
     UnknownInstances,
     /// Its module was not read.
@@ -54,6 +56,7 @@ impl std::fmt::Display for UnknownReason {
                 "may get its value from -var-file, a workflow or an unreadable file"
             }
             UnknownReason::ProviderValue => "is known only to the provider",
+            UnknownReason::OtherState => "is known only to the state of another stack",
             UnknownReason::UnknownInstances => "depends on unknown instances",
             UnknownReason::UnreadModule => "belongs to a module that was not read",
             UnknownReason::Function => "has no result that gantrycd-ls can compute",

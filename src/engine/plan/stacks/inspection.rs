@@ -4,8 +4,11 @@ use crate::engine::plan::evaluation::{
     BlockInstances, Evaluation, InspectedExpression, InspectedValue,
 };
 use crate::identity::ModulePath;
+use crate::inputs::config::ConfigFile;
 use crate::inputs::project::NodeId;
-use crate::language::eval::Value;
+use crate::inputs::terragrunt::{DependentInput, list_marked_texts};
+use crate::language::eval::{Budget, Value};
+use crate::language::syntax::Expression;
 
 use super::lazy_stack::LazyStack;
 
@@ -25,6 +28,28 @@ impl LazyStack {
         evaluation
             .map(|it| it.inspect(node, inspected, unit_inputs, limit))
             .unwrap_or_default()
+    }
+
+    /// Makes the value of an expression of the stack's unit agree with its module: adds the outputs of its
+    /// dependencies, and hides the inputs that the module passes on as secrets.
+    pub(crate) fn complete_unit_value(
+        &self,
+        (file, expression): (&ConfigFile, &Expression),
+        value: &Value,
+    ) -> Value {
+        let (Some(unit), Some(tree)) = (&self.unit, &self.tree) else {
+            return value.clone();
+        };
+        let input = DependentInput::for_inspection(&file.path, expression);
+        let value = match self.evaluate_in_unit(&input, &Budget::default(), |it| it.outputs(false))
+        {
+            Some((Ok(with_outputs), _)) => value.completed_by(&with_outputs),
+            _ => value.clone(),
+        };
+        let context = self.evaluation_context();
+        let inputs =
+            Evaluation::new(tree, &self.input_variables, &context).hide_passed_inputs(&unit.inputs);
+        value.hidden_by_content(&list_marked_texts(&inputs))
     }
 
     /// The instances of a call in the module of `caller`, even if the called module was not read.

@@ -14,7 +14,7 @@ use crate::identity::{Mode, StateRow};
 use crate::inputs::state::{RecordedRow, RecordedRows};
 
 /// The attributes by which an output can name a row.
-pub(super) const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
+pub(crate) const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct RowReference {

@@ -23,6 +23,25 @@ fn check(text: &str, expected: &[(&str, &str)]) {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
+/// Checks that no position in any file shows `hunter2`.
+#[track_caller]
+fn assert_hides_secret(text: &str) {
+    let fixture = fixture::Fixture::new(text);
+    let snapshot = fixture.snapshot();
+    for file in snapshot.editable_files() {
+        for offset in 0..file.source().text().len() as u32 {
+            let hover = crate::views::ide::hover(
+                &snapshot,
+                &Default::default(),
+                &file.path,
+                offset,
+                &|_| String::new(),
+            );
+            assert!(!format!("{hover:?}").contains("hunter2"), "{hover:?}");
+        }
+    }
+}
+
 #[test]
 fn a_shared_module_has_a_line_for_each_value() {
     let mut text = String::from(
@@ -174,20 +193,7 @@ terraform { source = "../m" }
 locals { plain = "hunter2" }
 inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
 "#;
-    let fixture = fixture::Fixture::new(text);
-    let snapshot = fixture.snapshot();
-    for file in snapshot.editable_files() {
-        for offset in 0..file.source().text().len() as u32 {
-            let hover = crate::views::ide::hover(
-                &snapshot,
-                &Default::default(),
-                &file.path,
-                offset,
-                &|_| String::new(),
-            );
-            assert!(!format!("{hover:?}").contains("hunter2"), "{hover:?}");
-        }
-    }
+    assert_hides_secret(text);
     check(
         text,
         &[
@@ -359,6 +365,157 @@ locals { a = data.terraform_remote_state.a.outputs.role }
                 "Output [role](a/main.tf:5) of [a](a/main.tf:1): For deployments\nIt names [module.m[\"x\"].aws_iam_role.ci]",
             ),
             ("outputs.role", arn),
+        ],
+    );
+}
+
+const NETWORK: &str = r#"
+#- m/main.tf
+variable "create" { default = true }
+resource "aws_vpc" "this" {
+  count      = var.create ? 1 : 0
+  cidr_block = "10.0.0.0/16"
+}
+resource "aws_subnet" "new" {
+  vpc_id = try(aws_vpc.this[0].id, null)
+}
+resource "random_string" "word" {}
+output "id" { value = try(aws_vpc.this[0].id, null) }
+locals {
+  fresh  = aws_subnet.new.id
+  owner  = aws_vpc.this[0].owner_id
+  random = random_string.word.id
+}
+#- net/main.tf
+module "m" { source = "../m" }
+module "far" { source = "far/away/aws" }
+output "vpc" { value = module.m.id }
+output "unread" { value = module.far.role }
+output "cidr" { value = "10.0.0.0/16" }
+#- net/terragrunt.hcl
+#- net/terraform.tfstate
+module.m.aws_vpc.this[0] arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0 .id=vpc-0123456789abcdef0
+module.m.random_string.word .id=hunter2 untaggable provider=registry.terraform.io/hashicorp/random
+module.far.aws_iam_role.r arn=arn:aws:iam::111122223333:role/far
+output.vpc="vpc-0123456789abcdef0"
+output.unread="arn:aws:iam::111122223333:role/far"
+output.cidr="10.0.0.0/16"
+#- web/main.tf
+variable "unset" {}
+data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+locals {
+  outputs  = data.terraform_remote_state.net.outputs
+  selected = local.outputs.vpc
+  joined   = "${local.selected}-${var.unset}"
+  range    = data.terraform_remote_state.net.outputs.cidr
+}
+#- web/.terraform.lock.hcl
+#- app/terragrunt.hcl
+dependency "net" { config_path = "../net" }
+inputs = { network = dependency.net.outputs.vpc }
+#- app/main.tf
+variable "network" {}
+resource "aws_subnet" "s" { vpc_id = var.network }
+"#;
+
+#[test]
+fn the_owner_and_the_readers_see_one_id() {
+    let id = "\"vpc-0123456789abcdef0\"";
+    let recorded = format!("{id} in net; as recorded in the state");
+    check(
+        NETWORK,
+        &[
+            ("output \"vpc", &recorded),
+            ("output \"id", &recorded),
+            ("vpc_id = try", &recorded),
+            (
+                "output \"unread",
+                "role/far\" in net; as recorded in the state",
+            ),
+            ("network = dep", &format!("{id} in app")),
+            ("vpc_id = var", &format!("{id} in app")),
+            (
+                "fresh",
+                "unknown in net: [aws_subnet.new.id](m/main.tf:12) is known only to the provider",
+            ),
+            ("random =", "unknown in net"),
+            ("joined", "in web: [var.unset]"),
+            ("range", "is known only to the state of another stack"),
+        ],
+    );
+    assert_eq!(
+        hover(NETWORK, "selected"),
+        format!("local.selected\n{id} in web")
+    );
+    assert!(!hover(NETWORK, "owner ").contains(", from"));
+}
+
+#[test]
+fn a_secret_is_hidden_at_its_source() {
+    let text = r#"
+#- inner/main.tf
+variable "hidden" { sensitive = true }
+#- outer/main.tf
+variable "plain" {}
+module "inner" {
+  source = "../inner"
+  hidden = var.plain.word
+}
+#- a/main.tf
+variable "stage" { default = "prod" }
+variable "given" { default = "hunter2" }
+locals {
+  aliased  = "hunter2"
+  alias    = local.aliased
+  piece    = "hunter2"
+  entry    = "hunter2"
+  config   = { word = "hunter2", size = "small" }
+  by_stage = { prod = "hunter2" }
+  by_key   = { x = { word = "hunter2", size = "large" } }
+  exported = "hunter2"
+  cycle    = local.cycle.more
+  is_on    = true
+}
+resource "x_y" "a" { name = "shop-${var.stage}" }
+module "direct" {
+  source = "../inner"
+  hidden = local.is_on ? local.alias : lookup(local.by_stage, var.stage, local.cycle)
+}
+module "built" {
+  source = "../inner"
+  hidden = jsonencode({ a = local.entry, b = "${var.stage}:${local.piece}", c = var.given })
+}
+module "nested" {
+  source = "../outer"
+  plain  = local.config
+}
+module "repeated" {
+  source   = "../inner"
+  for_each = local.by_key
+  hidden   = each.value.word
+}
+output "o" {
+  sensitive = true
+  value     = local.exported
+}
+#- a/.terraform.lock.hcl
+#- unit/terragrunt.hcl
+terraform { source = "../outer" }
+locals { text = "hunter2" }
+inputs = { plain = { word = local.text, size = "medium" } }
+"#;
+    assert_hides_secret(text);
+    check(
+        text,
+        &[
+            ("name = ", "\"shop-prod\" in a"),
+            ("config ", "{ size = \"small\", word = sensitive } in a"),
+            ("by_key ", "size = \"large\""),
+            ("is_on ", "true in a"),
+            ("inputs", "size = \"medium\""),
         ],
     );
 }

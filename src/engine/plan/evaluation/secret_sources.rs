@@ -1,0 +1,254 @@
+//! Finds the locals and variables whose values go into a sensitive variable or output.
+//!
+//! Terraform marks a value only from there on. A hover must hide it at its source too.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use compact_str::CompactString;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::base::text::secrets::holds_secret;
+use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
+use crate::inputs::project::{ModuleTree, NodeId};
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+
+use super::ModuleSymbol;
+use super::patterns::named_symbol;
+
+/// A longer path is cut, which hides more. That also ends a cycle such as `a = local.a.b`.
+const MAX_KEYS: usize = 4;
+
+/// The functions whose result has the keys of their arguments.
+const PASSING_FUNCTIONS: &str =
+    "coalesce concat merge nonsensitive sensitive tolist tomap toset tostring trimspace try";
+
+/// The keys that lead to a secret in a value. `None` stands for any key or index.
+type SecretPath = Vec<Option<CompactString>>;
+
+/// The sources of the secrets in one module node.
+#[derive(Default)]
+pub(super) struct SecretSources {
+    symbols: FxHashMap<ModuleSymbol, Vec<SecretPath>>,
+    /// A user can also ask about an expression, such as one entry of a local.
+    expressions: FxHashMap<Location, Vec<SecretPath>>,
+}
+
+impl SecretSources {
+    /// `sources_of` gives the result for a called module, which can pass a variable on.
+    pub(super) fn new(
+        tree: &ModuleTree,
+        node: NodeId,
+        sources_of: &dyn Fn(NodeId) -> Rc<Self>,
+    ) -> Self {
+        let module = &*tree.nodes()[node].module;
+        let mut receivers = Vec::new();
+        for child in tree.nodes()[node].children() {
+            let (called, inner) = (&tree.nodes()[child], sources_of(child));
+            let Some((_, call)) = &called.caller else {
+                continue;
+            };
+            for (name, variable) in called.module.variables.iter() {
+                let passed_on = inner.symbols.get(&ModuleSymbol::Variable(name.into()));
+                let paths = passed_on.into_iter().flatten().cloned();
+                for path in paths.chain(is_secret(variable).then(Vec::new)) {
+                    receivers.extend(call.attribute(name).map(|it| (it, Some(call), path)));
+                }
+            }
+        }
+        for output in module.outputs.blocks().filter(|it| is_secret(it)) {
+            receivers.extend(output.attribute("value").map(|it| (it, None, Vec::new())));
+        }
+        let mut search = SourceSearch {
+            module,
+            receivers: Vec::from_iter(receivers.iter().map(|(argument, ..)| locate(argument))),
+            found: Self::default(),
+            pending: Vec::new(),
+        };
+        for (argument, call, path) in &receivers {
+            search.follow((argument.file, *call), &argument.value, path, false);
+        }
+        search.follow_symbols();
+        search.found
+    }
+
+    pub(super) fn hide_in_symbol(&self, symbol: &ModuleSymbol, value: Value) -> Value {
+        hide(value, self.symbols.get(symbol))
+    }
+
+    pub(super) fn hide_in_expression(&self, expression: &Location, value: Value) -> Value {
+        hide(value, self.expressions.get(expression))
+    }
+}
+
+fn is_secret(receiver: &MergedBlock) -> bool {
+    receiver.secret_mark().is_sensitive()
+}
+
+fn locate(argument: &Argument) -> Location {
+    Location::new(&argument.file.path, argument.value.span)
+}
+
+fn hide(value: Value, paths: Option<&Vec<SecretPath>>) -> Value {
+    let paths = paths.into_iter().flatten();
+    paths.fold(value, |value, path| value.hidden_at(path))
+}
+
+/// The file of an expression, and the module call that gives it `each`.
+type Context<'a> = (&'a ConfigFile, Option<&'a MergedBlock>);
+
+/// Its methods get an `is_piece`: whether the secret has more than this value, as a template does.
+struct SourceSearch<'a> {
+    module: &'a Module,
+    /// The arguments that get a secret.
+    receivers: Vec<Location>,
+    found: SecretSources,
+    pending: Vec<(ModuleSymbol, SecretPath, bool)>,
+}
+
+impl SourceSearch<'_> {
+    fn follow_symbols(&mut self) {
+        let mut seen = FxHashSet::default();
+        while let Some(next) = self.pending.pop() {
+            if !seen.insert(next.clone()) {
+                continue;
+            }
+            let (symbol, path, is_piece) = next;
+            // In "${var.stage}-${local.word}", the stage is no secret if it also names resources.
+            if is_piece && path.is_empty() && self.is_used_openly(&symbol) {
+                continue;
+            }
+            if let ModuleSymbol::Local(name) = &symbol
+                && let Some(local) = self.module.local(name)
+            {
+                self.follow((local.file, None), &local.value, &path, is_piece);
+            }
+            self.found.symbols.entry(symbol).or_default().push(path);
+        }
+    }
+
+    /// Whether the symbol also reaches an argument that is no secret.
+    fn is_used_openly(&self, symbol: &ModuleSymbol) -> bool {
+        let (root, name) = match symbol {
+            ModuleSymbol::Variable(name) => ("var", name),
+            ModuleSymbol::Local(name) => ("local", name),
+            ModuleSymbol::Output(_) => return false,
+        };
+        let uses = self.module.find_final_uses(root, name);
+        uses.iter().any(|used| {
+            let is_receiver = |it: &Location| it.path == used.path && it.span.contains(used.span);
+            let file = self.module.files.iter().find(|file| file.path == used.path);
+            let is_open = |file: &Arc<ConfigFile>| {
+                // The validation of a variable shows nothing.
+                file.block_at(used.span.start)
+                    .is_some_and(|it| it.keyword != "variable")
+                    && (file.attribute_at(used.span.start))
+                        .is_some_and(|it| !holds_secret(&it.name.text))
+            };
+            !self.receivers.iter().any(is_receiver) && file.is_some_and(is_open)
+        })
+    }
+
+    /// Follows the part at `path` of an expression to its sources.
+    fn follow(
+        &mut self,
+        context: Context,
+        expression: &Expression,
+        path: &[Option<CompactString>],
+        is_piece: bool,
+    ) {
+        let path = &path[..path.len().min(MAX_KEYS)];
+        if let Some(symbol) = named_symbol(expression) {
+            return self.pending.push((symbol, path.to_vec(), is_piece));
+        }
+        let location = Location::new(&context.0.path, expression.span);
+        let paths = self.found.expressions.entry(location).or_default();
+        paths.push(path.to_vec());
+
+        let below = |key: Option<&str>| [&[key.map(CompactString::new)], path].concat();
+        let literal = |key: &Expression| below(key.literal().map(|(text, _)| text));
+        match &expression.kind {
+            ExpressionKind::Attribute(source, name) if source.variable() == Some("each") => {
+                let instances = context.1.and_then(|call| call.attribute("for_each"));
+                if let Some(instances) = instances.filter(|_| name.text == "value") {
+                    self.follow(
+                        (instances.file, None),
+                        &instances.value,
+                        &below(None),
+                        is_piece,
+                    );
+                }
+            }
+            ExpressionKind::Attribute(source, name) => {
+                self.follow(context, source, &below(Some(&name.text)), is_piece);
+            }
+            ExpressionKind::Index(source, key) => {
+                self.follow(context, source, &literal(key), is_piece)
+            }
+            ExpressionKind::Parenthesis(inner) => self.follow(context, inner, path, is_piece),
+            ExpressionKind::Conditional(parts) => {
+                for choice in &parts[1..] {
+                    self.follow(context, choice, path, is_piece);
+                }
+            }
+            ExpressionKind::Object(entries) => {
+                for entry in entries {
+                    let key = entry.key.literal().map(|(text, _)| text);
+                    self.follow_child(context, (key, &entry.value), path, is_piece);
+                }
+            }
+            ExpressionKind::Tuple(elements) => {
+                for element in elements {
+                    self.follow_child(context, (None, element), path, is_piece);
+                }
+            }
+            ExpressionKind::Call(call) if call.name.text == "lookup" => {
+                if let [map, key, default @ ..] = &call.arguments[..] {
+                    self.follow(context, map, &literal(key), is_piece);
+                    for default in default {
+                        self.follow(context, default, path, is_piece);
+                    }
+                }
+            }
+            _ if passes_value(expression) => {
+                for child in expression.children() {
+                    self.follow(context, child, path, is_piece);
+                }
+            }
+            _ => {
+                for child in expression.children() {
+                    self.follow(context, child, &[], true);
+                }
+            }
+        }
+    }
+
+    /// Follows an entry or an element, unless `path` selects another one.
+    fn follow_child(
+        &mut self,
+        context: Context,
+        (key, child): (Option<&str>, &Expression),
+        path: &[Option<CompactString>],
+        is_piece: bool,
+    ) {
+        match (path, key) {
+            ([], _) => self.follow(context, child, &[], true),
+            ([Some(wanted), ..], Some(key)) if wanted != key => {}
+            ([_, rest @ ..], _) => self.follow(context, child, rest, is_piece),
+        }
+    }
+}
+
+/// Whether the value of an expression is that of its children, as in `"${local.word}"` or `try(a, b)`.
+fn passes_value(expression: &Expression) -> bool {
+    match &expression.kind {
+        ExpressionKind::Template(template) => {
+            matches!(template.parts[..], [TemplatePart::Interpolation(_)])
+        }
+        ExpressionKind::Call(call) => {
+            !call.expands_last && PASSING_FUNCTIONS.split(' ').any(|it| call.name.text == it)
+        }
+        _ => false,
+    }
+}
