@@ -436,6 +436,13 @@ pub(crate) fn check_with_syntax_errors(text: &str) {
 }
 
 /// Returns the snapshot that has the findings.
+/// The findings of a test that is not about data. Many fixtures destroy a bucket or a table.
+pub(crate) fn run_without_data_loss(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
+    let mut findings = checks::run(snapshot, editor);
+    findings.retain(|finding| finding.code != "data-loss");
+    findings
+}
+
 #[track_caller]
 fn assert_findings(
     fixture: &Fixture,
@@ -450,6 +457,14 @@ fn assert_findings(
         wording::assert_well_worded(&snapshot, finding);
     }
     findings.retain(is_counted);
+    // See `run_without_data_loss`.
+    if !fixture
+        .expected
+        .iter()
+        .any(|it| it.location.contains("data-loss"))
+    {
+        findings.retain(|finding| finding.code != "data-loss");
+    }
     let found: Vec<_> = findings
         .iter()
         .map(|it| describe_finding(&snapshot, it))

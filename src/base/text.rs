@@ -19,7 +19,10 @@ use serde::{Deserialize, Serialize};
 pub(crate) use change::TextChange;
 pub(crate) use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub(crate) use key_hash::KeyHash;
-pub(crate) use lists::{MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with};
+pub(crate) use lists::{
+    MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, name_stacks,
+    with_article,
+};
 pub(crate) use split::{find_substring, split_at_byte};
 
 /// A range of **bytes** in a text.

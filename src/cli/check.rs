@@ -34,6 +34,7 @@ Codes, which `gantrycd-ls explain CODE` describes:
                        exclusive-list, destroys-parent, breaks-reader, missing-output,
                        missing-stack, unfinished-move, abandoned-state, shared-state, apply-order,
                        unknown-scope, dependency-cycle
+  Within a stack       data-loss
   Tags and identities  malformed-realm, untaggable-type, declaration-does-not-reach,
                        identity-in-default-tags, bare-null, sensitive-declaration,
                        unknown-gantrycd-tag, ignored-tags, unsupported-provider, lonely-realm,
@@ -103,6 +104,9 @@ pub(super) struct CheckArgs {
     /// Print only the number of problems, and nothing if there are none
     #[arg(short, long, help_heading = "Output")]
     quiet: bool,
+    /// Also print each finding that a summary stands for, with all its locations
+    #[arg(long, conflicts_with = "quiet", help_heading = "Output")]
+    details: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
     #[arg(long, value_name = "WHEN", value_enum, default_value_t)]
     #[arg(help_heading = "Output")]
@@ -194,7 +198,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     }
     let change = since.map(RevisionLookup::finish).transpose()?;
     let start_of_checks = Instant::now();
-    let findings = match change {
+    let mut findings = match change {
         Some(change) => {
             let current = read.snapshot.clone();
             let new = change.review(&mut read, |it| arguments.require_order(&current, it))?;
@@ -202,6 +206,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         }
         None => findings.unwrap_or_else(|| find(&read)),
     };
+    checks::choose_causes(read.checked_snapshot(), &mut findings);
     let selection = selection.get();
     if selection.may_hide_victims {
         super::print_message(
@@ -296,13 +301,14 @@ impl CheckArgs {
         let options = self.output_options();
         output::print(report, &options)?;
         let mut files = self.report_files.iter();
-        files.try_for_each(|file| file.write(report, options.failing))
+        files.try_for_each(|file| file.write(report, &options))
     }
 
     fn output_options(&self) -> OutputOptions {
         OutputOptions {
             format: self.format,
             is_quiet: self.quiet,
+            has_details: self.details,
             is_coloured: self.is_coloured(),
             // with `--fail-on never`, a test report still shows failures
             failing: self.fail_on.severity().unwrap_or(Severity::Warning),

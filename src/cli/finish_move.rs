@@ -150,7 +150,7 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
 
 /// A block with a new name or a new address may be a move that nothing shows.
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
-    let losses = find_data_losses(snapshot, |_| true);
+    let losses = find_data_losses(snapshot);
     for row in &losses {
         let (stack, address) = (row.stack, snapshot.address(*row));
         print_message(format!(

@@ -313,10 +313,14 @@ fn load_possibly_empty_workspace(
 
 /// Prints all gaps of the coverage on standard error.
 fn print_coverage(coverage: &CoverageReport) {
+    print_gaps(coverage, coverage.messages());
+}
+
+fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a str>) {
     if !coverage.gaps.is_empty() {
         print_message(format!("Compared {}.", coverage.share()));
     }
-    for message in coverage.messages() {
+    for message in messages {
         print_message(format!("  {message}"));
     }
 }

@@ -8,8 +8,8 @@ use std::thread::{self, JoinHandle};
 
 use serde::Serialize;
 
-use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff, find_data_losses};
+use crate::base::text::count_noun;
+use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
 use crate::engine::checks::{self, Finding, Findings};
 use crate::engine::claims::Timing;
 use crate::inputs::project::WORKSPACE_FILE;
@@ -21,9 +21,6 @@ use super::git::{GitChange, GitError};
 use super::output::ProblemCounts;
 
 use unversioned_files::UnversionedFiles;
-
-/// The list of destroyed data ends after this many stacks.
-const MAX_LISTED_STACKS: usize = 20;
 
 /// A question to git, which runs while the command reads the workspace.
 pub(super) struct RevisionLookup {
@@ -104,7 +101,6 @@ impl ChangeSince {
         let known = self.find_older_findings(&all, &older);
 
         let (snapshot, diff) = (loaded.analyzer).assume_applied(&mut loaded.workspace, &older);
-        list_data_losses(&snapshot, &older);
         let mut findings = update_findings(all, &snapshot, &diff);
         let mut is_proven = proven.find_known(&snapshot, &findings).into_iter();
         findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
@@ -175,24 +171,6 @@ impl ChangeSince {
         let parties = conflict.chain(finding.parties.iter().copied());
         let mut rows = parties.filter_map(|party| party.row());
         older.diff.stacks.is_empty() || !rows.any(|row| older.is_applied_later(row))
-    }
-}
-
-/// A deletion of data harms no other stack, so it is no finding. But it may be half of a move.
-fn list_data_losses(snapshot: &Snapshot, older: &OlderSnapshot) {
-    let losses = find_data_losses(snapshot, |stack| older.diff.stacks.contains(&stack.id));
-    let mut by_stack = losses.chunk_by(|a, b| a.stack == b.stack);
-    for rows in by_stack.by_ref().take(MAX_LISTED_STACKS) {
-        let addresses = join_briefly(rows.len(), rows.iter().map(|row| snapshot.address(*row)));
-        super::print_message(format!(
-            "note: the next apply of {} destroys {addresses}, and no other stack imports the data",
-            rows[0].stack
-        ));
-    }
-    let count = by_stack.count();
-    if count > 0 {
-        let stacks = count_noun(count, "more stack");
-        super::print_message(format!("note: the applies of {stacks} destroy data too"));
     }
 }
 

@@ -360,6 +360,11 @@ impl ResourceType {
         self.holds_data || self.is_key
     }
 
+    /// Whether its objects have something that a new object lacks.
+    pub(crate) fn has_content(&self) -> bool {
+        self.is_irreplaceable() || self.loses.is_some()
+    }
+
     /// Whether all regions have the same objects of this type.
     pub(crate) fn is_global(&self) -> bool {
         self.id_lacks.contains(&PlacementPart::Region)

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::checks::Severity;
+use crate::engine::checks::{Severity, joined_harms};
 use crate::engine::claims::Harm;
-use crate::views::report::{harmful_findings, summarise_harms};
+use crate::views::report::summarise_harms;
 
 use super::open_workspaces::AnalysisResult;
 use super::view::AnalysisView;
@@ -73,12 +73,8 @@ impl FindingTotals {
                 messages.extend(findings.map(|it| it.message()));
             }
         }
-        let findings = view
-            .workspaces
-            .iter()
-            .flat_map(|it| it.findings.with_relocated(path))
-            .filter(|it| !it.is_repeated_at_cause());
-        let harms = harmful_findings(findings).into_iter();
+        let workspaces = view.workspaces.iter();
+        let harms = workspaces.flat_map(|it| joined_harms(&it.snapshot, &it.findings, path));
         let harms = Vec::from_iter(harms.filter_map(|it| Some((it.harm()?, it.title.clone()))));
         self.has_new_harm |= self.harms.remove(path).unwrap_or_default() != harms;
         if !harms.is_empty() {

@@ -17,11 +17,7 @@ fn a_copied_module_call_gets_the_annotation() {
         "{github}"
     );
     assert!(
-        github.contains("because a has this bucket (and 1 more resource)"),
-        "{github}"
-    );
-    assert!(
-        github.contains("a/store.tf:1: the module call of a"),
+        github.contains("creates 2 buckets that a already has"),
         "{github}"
     );
     assert_eq!(json(&check("gitlab"))[0]["location"]["path"], "b/store.tf");

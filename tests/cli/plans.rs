@@ -100,7 +100,7 @@ fn check_and_explain_name_the_cause() {
     let explain = "explain live/b/aws_dynamodb_table.sales";
     for command in ["check", explain] {
         let output = run_with_plan(&example, command).out;
-        assert!(output.contains("because hash_key changes"), "{output}");
+        assert!(output.contains("because `hash_key` changes"), "{output}");
     }
     let explained = json(&run_with_plan(
         &example,

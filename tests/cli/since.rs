@@ -9,6 +9,7 @@ mod moves;
 mod new_findings;
 mod renamed_moves;
 mod replacements;
+mod reports;
 mod used_files;
 
 use std::fs;

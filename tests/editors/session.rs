@@ -83,7 +83,7 @@ fn edit_and_undo_a_range(model: &Example) -> Vec<Value> {
     model.write(file, &saved);
     let warning = format!(
         "{file}:0 The next apply fails because of a resource in c\n\
-         a replaces aws_subnet.jobs, because cidr_block changes"
+         a replaces aws_subnet.jobs, because `cidr_block` changes"
     );
     assert!(
         edited.iter().any(|it| it.starts_with(&warning)),

@@ -10,7 +10,26 @@ pub(crate) fn count_noun(count: usize, noun: &str) -> String {
     match noun.strip_suffix('y') {
         _ if count == 1 => format!("1 {noun}"),
         Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{count} {stem}ies"),
+        _ if noun.ends_with(['s', 'x']) || noun.ends_with("ch") => format!("{count} {noun}es"),
         _ => format!("{count} {noun}s"),
+    }
+}
+
+/// `a bucket`, `an alias`, `a user`.
+pub(crate) fn with_article(noun: &str) -> String {
+    let article = if noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) {
+        "an"
+    } else {
+        "a"
+    };
+    format!("{article} {noun}")
+}
+
+/// All stacks within an advice, which must leave none out: `a and b`, or `these 4 stacks`.
+pub(crate) fn name_stacks(stacks: &[impl Display]) -> String {
+    match stacks.len() {
+        0..=3 => join_with("and", stacks),
+        count => format!("these {count} stacks"),
     }
 }
 

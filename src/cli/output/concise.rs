@@ -2,7 +2,7 @@
 
 use crate::base::text::{Encoding, escape_control_characters};
 
-use super::finding_group::group_for_reading;
+use super::finding_group::{ProblemCounts, group_for_reading};
 use super::report::CheckReport;
 use super::summary;
 
@@ -25,5 +25,8 @@ pub(super) fn render(report: &CheckReport) -> String {
         escape_control_characters(&line) + "\n"
     });
     String::from_iter(lines)
-        + &summary::render(report, &group_for_reading(report.snapshot, report.findings))
+        + &summary::render(
+            report,
+            ProblemCounts::from_groups(&group_for_reading(report.snapshot, report.findings)),
+        )
 }

@@ -1,6 +1,6 @@
 //! Joins the findings about one object, so that the output reports and counts the object once.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::hash::Hash;
 
@@ -22,7 +22,11 @@ pub(super) struct FindingGroup<'a> {
     pub(super) others: Vec<&'a Finding>,
 }
 
-impl FindingGroup<'_> {
+impl<'a> FindingGroup<'a> {
+    pub(super) fn findings(&self) -> impl Iterator<Item = &'a Finding> {
+        std::iter::once(self.main).chain(self.others.iter().copied())
+    }
+
     /// A note with the further stacks that have the module of a missing output.
     pub(super) fn describe_further_owners(&self) -> Option<String> {
         let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
@@ -50,13 +54,19 @@ enum ProblemKey<'a> {
     Object((&'a ObjectKey, bool)),
     /// The first stack and the severity. A cycle that the next apply resolves stays apart.
     Cycle(StackId, &'static str),
-    Output(OutputBlockKey<'a>),
+    /// With the cause in its owner, because each owner may have its own edit.
+    Output(OutputBlockKey<'a>, Option<usize>),
     /// The first of the stacks that write the state.
     State(StackId),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
-    (finding.severity, finding.harm(), finding.is_cause())
+    (
+        finding.severity,
+        finding.harm(),
+        finding.is_cause(),
+        finding.has_edited_cause(),
+    )
 }
 
 /// The duplicate of an object in another repository is a problem of its own.
@@ -81,6 +91,14 @@ pub(super) fn group_for_reading<'a>(
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
 ) -> Vec<FindingGroup<'a>> {
+    let output = |finding: &'a Finding| {
+        let output = finding.conflict.as_ref()?.missing_output()?;
+        Some((output.owner, &output.name))
+    };
+    let causes = findings
+        .iter()
+        .filter_map(|it| output(it).zip(it.cause_id()));
+    let causes: HashMap<_, _> = causes.collect();
     group_by(findings, |finding| {
         if let Some(cycle) = &finding.cycle {
             return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
@@ -89,7 +107,10 @@ pub(super) fn group_for_reading<'a>(
             return Some(ProblemKey::State(stack));
         }
         match finding.output_block(snapshot) {
-            Some(output) => Some(ProblemKey::Output(output)),
+            Some(block) => Some(ProblemKey::Output(
+                block,
+                causes.get(&output(finding)?).copied(),
+            )),
             None => object_key(finding).map(ProblemKey::Object),
         }
     })
@@ -141,15 +162,10 @@ impl ProblemCounts {
     }
 
     pub(super) fn from_groups(problems: &[FindingGroup]) -> Self {
-        let mut counts = Self::default();
-        for problem in problems {
-            *match problem.main.severity {
-                Severity::Error => &mut counts.errors,
-                Severity::Warning => &mut counts.warnings,
-                Severity::Information | Severity::Hint => &mut counts.notes,
-            } += 1;
-        }
-        counts
+        problems
+            .iter()
+            .map(|problem| problem.main.severity)
+            .collect()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -158,6 +174,20 @@ impl ProblemCounts {
 
     pub(in crate::cli) fn total(self) -> usize {
         self.errors + self.warnings + self.notes
+    }
+}
+
+impl FromIterator<Severity> for ProblemCounts {
+    fn from_iter<T: IntoIterator<Item = Severity>>(severities: T) -> Self {
+        let mut counts = Self::default();
+        for severity in severities {
+            *match severity {
+                Severity::Error => &mut counts.errors,
+                Severity::Warning => &mut counts.warnings,
+                Severity::Information | Severity::Hint => &mut counts.notes,
+            } += 1;
+        }
+        counts
     }
 }
 

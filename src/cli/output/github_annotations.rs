@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::engine::checks::{Severity, join_at_causes};
+use crate::engine::checks::Severity;
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
@@ -15,10 +15,13 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let paths = RepositoryPaths::new(checked.snapshot);
     let mut out = String::new();
     // GitHub shows only the first 10 annotations of a step, so each problem gets one of those
-    let first = checked.problems.iter().map(|problem| problem.main);
-    let others = checked.problems.iter().flat_map(|problem| &problem.others);
-    let findings = Vec::from_iter(first.chain(others.copied()));
-    for finding in &join_at_causes(checked.snapshot, &findings) {
+    let first = checked.problems.iter().map(|problem| &*problem.shown);
+    let without_cause = checked
+        .problems
+        .iter()
+        .filter(|it| it.shown.cause_id().is_none());
+    let others = without_cause.flat_map(|problem| problem.findings().skip(1));
+    for finding in first.chain(others) {
         let command = match finding.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",

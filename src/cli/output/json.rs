@@ -4,6 +4,7 @@
 //! sorted, as in all other documents.
 
 use rayon::prelude::*;
+use rustc_hash::FxHashMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -12,8 +13,8 @@ use crate::engine::checks::{Finding, Fix};
 use crate::engine::claims::Harm;
 use crate::views::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 
-use super::Writer;
 use super::report::CheckReport;
+use super::{Writer, touched};
 
 /// One thread renders this many findings at once.
 const PIECE_LENGTH: usize = 8;
@@ -27,6 +28,7 @@ struct JsonFinding<'a> {
     code: &'a str,
     elsewhere: Vec<Value>,
     fixes: Vec<JsonFix<'a>>,
+    group: JsonGroup<'a>,
     harm: Option<Harm>,
     message: String,
     #[serde(flatten)]
@@ -36,6 +38,18 @@ struct JsonFinding<'a> {
     stack: Option<&'a str>,
     title: &'a str,
 }
+
+/// The problem as which the text shows a finding.
+#[derive(Serialize)]
+struct JsonGroup<'a> {
+    id: usize,
+    #[serde(flatten)]
+    location: JsonLocation,
+    title: &'a str,
+}
+
+/// A finding, its fixes, and the position of its problem.
+type Entry<'a> = (&'a Finding, &'a Vec<Fix>, usize);
 
 #[derive(Serialize)]
 struct JsonRelated<'a> {
@@ -67,19 +81,29 @@ pub(super) fn render(
         "version": FORMAT_VERSION,
         "findings": [],
         "summary": report.summary,
+        "touched": Vec::from_iter(report.touched.iter().map(|it| touched::to_json(report.snapshot, it))),
     }));
     let parts = frame.split_once("[]");
     let Some((start, end)) = parts.filter(|_| !report.findings.is_empty()) else {
         return write(&clean(frame));
     };
-    let (snapshot, fixes) = (report.snapshot, report.list_fixes());
-    let findings = Vec::from_iter(report.findings.iter().zip(&fixes));
+    let (fixes, mut problems) = (report.list_fixes(), FxHashMap::default());
+    for (position, problem) in report.problems.iter().enumerate() {
+        problems.extend(
+            problem
+                .findings()
+                .map(|it| (std::ptr::from_ref(it), position)),
+        );
+    }
+    let findings = report.findings.iter().zip(&fixes);
+    let findings =
+        Vec::from_iter(findings.map(|(it, fixes)| (it, fixes, problems[&std::ptr::from_ref(it)])));
     write(&clean(format!("{start}[")))?;
     let render_batch = |number: usize, batch: &[_]| {
         let pieces = batch.par_chunks(PIECE_LENGTH).enumerate();
         let pieces = pieces.map(|(position, findings)| {
             let separator = if number + position == 0 { "" } else { "," };
-            render_piece(snapshot, separator, findings).map(clean)
+            render_piece(report, separator, findings).map(clean)
         });
         pieces
             .collect::<serde_json::Result<Vec<_>>>()
@@ -97,12 +121,12 @@ pub(super) fn render(
 
 /// Some elements of the list, after a separator and a line break.
 fn render_piece(
-    snapshot: &Snapshot,
+    report: &CheckReport,
     separator: &str,
-    findings: &[(&Finding, &Vec<Fix>)],
+    findings: &[Entry],
 ) -> serde_json::Result<String> {
     let findings = findings.iter();
-    let findings = findings.map(|(finding, fixes)| JsonFinding::new(snapshot, finding, fixes));
+    let findings = findings.map(|entry| JsonFinding::new(report, *entry));
     // Two lists give the elements the indentation that they have in the document.
     let text = serde_json::to_string_pretty(&[Vec::from_iter(findings)])?;
     Ok([
@@ -113,7 +137,8 @@ fn render_piece(
 }
 
 impl<'a> JsonFinding<'a> {
-    fn new(snapshot: &Snapshot, finding: &'a Finding, fixes: &'a [Fix]) -> Self {
+    fn new(report: &'a CheckReport, (finding, fixes, id): Entry<'a>) -> Self {
+        let (snapshot, shown) = (report.snapshot, &report.problems[id].shown);
         let related = finding.related.iter().map(|related| JsonRelated {
             message: &related.message,
             location: JsonLocation::new(snapshot, &related.location),
@@ -123,6 +148,11 @@ impl<'a> JsonFinding<'a> {
             code: finding.code,
             elsewhere: finding.elsewhere.iter().map(|row| row.to_json()).collect(),
             fixes: fixes.iter().map(|it| JsonFix::new(snapshot, it)).collect(),
+            group: JsonGroup {
+                id,
+                location: JsonLocation::new(snapshot, &shown.location),
+                title: &shown.title,
+            },
             harm: finding.harm(),
             message: finding.message(),
             location: JsonLocation::new(snapshot, &finding.location),

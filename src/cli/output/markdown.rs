@@ -1,29 +1,30 @@
-//! A summary for a pull request: the harmed stacks, the order of applies, the problems with the
-//! worst first, and what was not compared.
+//! A summary for a pull request: the problems with the worst first, the touched objects, the order of
+//! applies, and what was not compared.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use crate::base::text::{MAX_NAMES, count_noun, join_names, shorten};
 use crate::cli::plans::{Redaction, find_notes};
+use crate::engine::analysis::TouchedObject;
 use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
-use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 
-use super::finding_group::{FindingGroup, group_for_reading};
+use super::finding_group::FindingGroup;
+use super::problem::Problem;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 use super::source_links::SourceLinks;
 use super::summary::{describe_omitted, summary_line};
+use super::touched::{self, MAX_UNFOLDED};
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
 const MAX_BYTES: usize = 60_000;
 
 /// The limit for each section but the problems, which get the remaining space.
-const MAX_SECTION_BYTES: usize = 12_000;
+const MAX_SECTION_BYTES: usize = 9_000;
 
 /// A longer name or sentence is cut, so that it cannot displace the other problems.
 const MAX_TEXT_CHARACTERS: usize = 500;
@@ -35,54 +36,37 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         links: SourceLinks::find(report.snapshot),
         paths: RepositoryPaths::new(report.snapshot),
     };
-    let mut problems = group_for_reading(report.snapshot, report.findings);
-    problems.sort_by_key(|problem| Reverse((problem.main.harm(), problem.main.severity)));
-    let harms = find_harms(report.findings);
+    let mut problems = Vec::from_iter(&report.problems);
+    problems.sort_by_key(|problem| Reverse((problem.shown.severity, problem.shown.harm())));
+    let touched = touched::list_unreported(report);
+    let summary = summary_line(report, Problem::count(&report.problems));
     let start = format!(
-        "## gantrycd-ls: {}\n\n{}{}{}",
-        headline(report, &harms, &problems),
-        summary_line(report, &problems),
-        page.harm_table(&harms),
-        page.order()
+        "## gantrycd-ls: {}\n\n{summary}",
+        headline(report, touched.len())
     );
-    let end = page.not_compared();
+    let end = page.touched(&touched) + &page.order() + &page.not_compared();
     let items = problems.iter().map(|problem| page.problem(problem));
     let space = MAX_BYTES - start.len() - end.len();
-    let problems = section("### Problems\n\n", items, space);
-    start + &problems + &end
+    start + &section("### Problems\n\n", items, space) + &end
 }
 
-/// Each harm of each stack, the worst first, with the stacks that cause it.
-type Harms = BTreeMap<(Reverse<Harm>, StackId), BTreeSet<StackId>>;
-
-fn find_harms(findings: &[Finding]) -> Harms {
-    let mut harms = Harms::new();
-    for finding in findings {
-        let Some((harm, conflict)) = finding.harm().zip(finding.conflict.as_ref()) else {
-            continue;
-        };
-        // Each cause has a finding. That of a victim names only the first.
-        let causes = match &finding.parties[..] {
-            _ if conflict.is_mutual() => &[],
-            _ if !finding.is_cause() => &conflict.causes[..1],
-            [only] => std::slice::from_ref(only),
-            _ => &conflict.causes[..],
-        };
-        for victim in conflict.victim_stacks() {
-            let known = harms.entry((Reverse(harm), victim)).or_default();
-            known.extend(causes.iter().map(|cause| cause.stack));
-        }
-    }
-    harms
-}
-
-fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> String {
-    let stacks: BTreeSet<_> = harms.keys().map(|(_, stack)| stack).collect();
-    let coverage = &report.summary.coverage;
-    match (stacks.len(), problems.len()) {
+fn headline(report: &CheckReport, touched: usize) -> String {
+    let harmful = report
+        .findings
+        .iter()
+        .filter(|finding| finding.harm().is_some());
+    let conflicts = harmful.filter_map(|finding| finding.conflict.as_ref());
+    let stacks = BTreeSet::from_iter(conflicts.flat_map(|conflict| conflict.victim_stacks()));
+    match (stacks.len(), report.problems.len()) {
         (0, 0) if report.summary.stacks == 0 => "no stack was found".to_owned(),
-        (0, 0) if !coverage.gaps.is_empty() || report.summary.index.has_failed() => {
+        (0, 0) if report.has_gaps || report.summary.index.has_failed() => {
             "no findings, but not everything was compared".to_owned()
+        }
+        (0, 0) if touched > 0 => {
+            format!(
+                "no findings, but other stacks use {}",
+                count_noun(touched, "changed object")
+            )
         }
         (0, 0) if !report.summary.outside_paths.is_empty() => {
             "no problems in the checked paths".to_owned()
@@ -92,6 +76,20 @@ fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> S
         (0, count) => count_noun(count, "problem"),
         (count, _) => format!("the next apply harms {}", count_noun(count, "stack")),
     }
+}
+
+/// Hides a list behind a summary, which has no text of a user. `indent` puts it into a list item.
+fn fold(summary: &str, items: impl ExactSizeIterator<Item = String>, indent: &str) -> String {
+    let list = section("", items, MAX_SECTION_BYTES);
+    let text = format!("<details><summary>{summary}</summary>\n{list}\n</details>\n");
+    let lines = text.lines().map(|line| {
+        if line.is_empty() {
+            "\n".to_owned()
+        } else {
+            format!("{indent}{line}\n")
+        }
+    });
+    format!("\n{}\n", String::from_iter(lines))
 }
 
 /// A heading and as many items as fit into `max_bytes`. Without items, it is empty.
@@ -126,18 +124,28 @@ struct SummaryPage<'a> {
 }
 
 impl SummaryPage<'_> {
-    fn harm_table(&self, harms: &Harms) -> String {
-        let rows = harms.iter().map(|((Reverse(harm), stack), causes)| {
-            let causes = match join_names(causes.iter().map(|it| self.code(it.name())), ", ") {
-                names if names.is_empty() => "another stack".to_owned(),
-                names => names,
-            };
-            let [stack, causes] =
-                [self.code(stack.name()), causes].map(|cell| markdown::table_cell(&cell));
-            format!("| {stack} | {} | {causes} |\n", describe_harm(*harm))
-        });
-        let heading = "| harmed stack | harm | by the apply of |\n|---|---|---|\n";
-        section(heading, rows, MAX_SECTION_BYTES)
+    fn touched(&self, objects: &[&TouchedObject]) -> String {
+        let to_item = |object: &&TouchedObject| {
+            let location = object
+                .location
+                .as_ref()
+                .map(|it| format!(" ({})", self.location(it)));
+            format!(
+                "- {}{}\n",
+                self.prose(&touched::describe(object)),
+                location.unwrap_or_default()
+            )
+        };
+        let (first, others) = objects.split_at(objects.len().min(MAX_UNFOLDED));
+        let list = section(
+            "### Changed, and used by other stacks\n\n",
+            first.iter().map(to_item),
+            MAX_SECTION_BYTES,
+        );
+        match others.len() {
+            0 => list,
+            count => list + &fold(&format!("{count} more"), others.iter().map(to_item), ""),
+        }
     }
 
     /// Empty unless a stack must wait.
@@ -159,8 +167,21 @@ impl SummaryPage<'_> {
         section(heading, lines.into_iter(), MAX_SECTION_BYTES)
     }
 
-    fn problem(&self, problem: &FindingGroup) -> String {
-        let finding = problem.main;
+    fn problem(&self, problem: &Problem) -> String {
+        let shown = &problem.shown;
+        let mut item = self.finding(shown, (!shown.is_story).then_some(&problem.parts[0]));
+        if problem.has_details() {
+            let parts = problem
+                .parts
+                .iter()
+                .map(|part| self.finding(part.main, Some(part)));
+            item += &fold(&count_noun(problem.parts.len(), "finding"), parts, "  ");
+        }
+        item
+    }
+
+    /// `group` is `None` for a story, whose notes name its victims.
+    fn finding(&self, finding: &Finding, group: Option<&FindingGroup>) -> String {
         let mut item = format!(
             "- **{}** `{}`: {}\n",
             finding.severity.as_str(),
@@ -174,15 +195,17 @@ impl SummaryPage<'_> {
             };
         };
         add_detail(&self.location(&finding.location), finding.label.as_deref());
-        for related in finding.related.iter().take(MAX_NAMES) {
-            add_detail(&self.location(&related.location), Some(&related.message));
-        }
-        let mut reads = problem.further_reads();
-        for read in reads.by_ref().take(MAX_NAMES) {
-            add_detail(&self.location(&read.location), read.label.as_deref());
-        }
-        if finding.related.len() > MAX_NAMES || reads.next().is_some() {
-            add_detail("and more locations", None);
+        if let Some(group) = group {
+            for related in finding.related.iter().take(MAX_NAMES) {
+                add_detail(&self.location(&related.location), Some(&related.message));
+            }
+            let mut reads = group.further_reads();
+            for read in reads.by_ref().take(MAX_NAMES) {
+                add_detail(&self.location(&read.location), read.label.as_deref());
+            }
+            if finding.related.len() > MAX_NAMES || reads.next().is_some() {
+                add_detail("and more locations", None);
+            }
         }
         for row in finding.elsewhere.iter().take(MAX_NAMES) {
             if let Some((position, url)) = row.position().zip(row.url()) {
@@ -192,19 +215,19 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        let owners = problem.describe_further_owners();
+        let owners = group.and_then(FindingGroup::describe_further_owners);
         for note in finding.notes().chain(owners.as_deref()) {
-            add_detail("note", Some(note));
+            add_detail(&self.prose(note), None);
         }
         if let Some(help) = &finding.help {
-            add_detail("help", Some(help));
+            add_detail("**help**", Some(help));
         }
         item
     }
 
     fn not_compared(&self) -> String {
         let snapshot = self.report.snapshot;
-        let gaps = self.report.summary.coverage.summary_lines();
+        let gaps = &self.report.gap_lines;
         let mut lines = Vec::from_iter(gaps.iter().map(|line| self.prose(line)));
         if self.report.summary.index.has_failed() {
             lines.push("Other repositories: the organization index did not answer.".to_owned());
@@ -241,16 +264,5 @@ impl SummaryPage<'_> {
     fn printable(&self, text: &str) -> String {
         let text = self.redaction.apply(text.to_owned());
         shorten(&text, MAX_TEXT_CHARACTERS)
-    }
-}
-
-fn describe_harm(harm: Harm) -> &'static str {
-    match harm {
-        Harm::Destroys => "its object is **destroyed**",
-        Harm::Renames => "its object is **renamed**",
-        Harm::Breaks => "an object or output that it reads is **removed**",
-        Harm::TakesOver => "its object is **taken over**",
-        Harm::Fails => "its object is created again, which **fails**",
-        Harm::Overwrites => "its changes are overwritten",
     }
 }

@@ -8,6 +8,7 @@ mod gitlab;
 mod json;
 mod junit;
 mod markdown;
+mod problem;
 mod report;
 mod report_file;
 mod repository_paths;
@@ -15,6 +16,7 @@ mod sarif;
 mod source_links;
 mod summary;
 mod text;
+mod touched;
 
 use clap::ValueEnum;
 
@@ -62,6 +64,8 @@ impl CheckFormat {
 pub(super) struct OutputOptions {
     pub(super) format: CheckFormat,
     pub(super) is_quiet: bool,
+    /// Whether the text also has each finding of a story, and each touched object.
+    pub(super) has_details: bool,
     pub(super) is_coloured: bool,
     /// Findings of this severity or worse are failures in a test report.
     pub(super) failing: Severity,
@@ -72,7 +76,11 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     render(report, options, &mut super::print_verbatim)?;
     // These formats have no place for the coverage.
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
-        super::print_coverage(&report.summary.coverage);
+        let coverage = &report.summary.coverage;
+        match report.summary.since {
+            Some(_) => super::print_gaps(coverage, report.gap_lines.iter().map(String::as_str)),
+            None => super::print_coverage(coverage),
+        }
     }
     Ok(())
 }
@@ -87,7 +95,7 @@ fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Resul
     let clean = |text: String| escape(redaction.apply(text));
     let output = match options.format {
         CheckFormat::Text if options.is_quiet => text::render_summary(report),
-        CheckFormat::Text => text::render(report, options.is_coloured),
+        CheckFormat::Text => text::render(report, options),
         CheckFormat::Concise => concise::render(report),
         CheckFormat::Json => return json::render(report, &clean, write),
         CheckFormat::Sarif => format_json(&sarif::log(report)),

@@ -6,19 +6,25 @@ use crate::cli::LoadedWorkspace;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
 use crate::cli::since::SinceSummary;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{ChangeReach, Snapshot, TouchedObject};
 use crate::engine::checks::{Finding, Fix, list_fixes};
 use crate::views::setup::{Advisor, CoverageReport};
 
-use super::finding_group::{FindingGroup, ProblemCounts, group_findings};
+use super::finding_group::ProblemCounts;
+use super::problem::Problem;
 
 /// The result of a check.
 pub(in crate::cli) struct CheckReport<'a> {
     workspace: &'a LoadedWorkspace,
     pub(super) snapshot: &'a Snapshot,
     pub(super) findings: &'a [Finding],
-    /// The same findings, joined by object.
-    pub(super) problems: Vec<FindingGroup<'a>>,
+    /// The same findings, joined by cause.
+    pub(super) problems: Vec<Problem<'a>>,
+    /// The gaps for people. With `--since`, only those that concern the change have a line.
+    pub(super) gap_lines: Vec<String>,
+    /// Whether one of these gaps can hide a problem.
+    pub(super) has_gaps: bool,
+    pub(super) touched: Vec<TouchedObject>,
     pub(super) summary: CheckSummary,
 }
 
@@ -28,17 +34,36 @@ impl<'a> CheckReport<'a> {
         findings: &'a [Finding],
         outside_paths: ProblemCounts,
     ) -> Self {
-        let problems = group_findings(findings);
+        let (snapshot, advisor) = (
+            workspace.checked_snapshot(),
+            Advisor::new(&workspace.snapshot),
+        );
+        let change = ChangeReach::find(snapshot);
+        let coverage = CoverageReport::for_review(&advisor, snapshot, None);
+        let (gap_lines, has_gaps) = match &change {
+            Some(change) if workspace.review.is_some() => {
+                let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
+                (
+                    concerning.lines_for_change(&coverage),
+                    !concerning.gaps.is_empty(),
+                )
+            }
+            _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
+        };
         Self {
             workspace,
-            snapshot: workspace.checked_snapshot(),
+            snapshot,
             findings,
+            problems: Problem::list(snapshot, findings),
+            gap_lines,
+            has_gaps,
+            touched: change.map_or_else(Vec::new, |change| change.touched),
             summary: CheckSummary::new(
                 workspace,
-                ProblemCounts::from_groups(&problems),
+                coverage,
+                ProblemCounts::new(findings),
                 outside_paths,
             ),
-            problems,
         }
     }
 
@@ -51,7 +76,7 @@ impl<'a> CheckReport<'a> {
     }
 }
 
-/// The numbers of a check. Each finding of a cycle counts here, unlike in the text.
+/// The numbers of a check. Each finding of a cycle or of one cause counts here, unlike in the text.
 #[derive(Serialize)]
 pub(super) struct CheckSummary {
     pub(super) stacks: usize,
@@ -74,7 +99,12 @@ pub(super) struct CheckSummary {
 }
 
 impl CheckSummary {
-    fn new(read: &LoadedWorkspace, problems: ProblemCounts, outside_paths: ProblemCounts) -> Self {
+    fn new(
+        read: &LoadedWorkspace,
+        coverage: CoverageReport,
+        problems: ProblemCounts,
+        outside_paths: ProblemCounts,
+    ) -> Self {
         let stacks = || read.snapshot.stacks.iter_lazy();
         let never_applied = stacks().filter(|stack| stack.is_never_applied()).count();
         let predicted = stacks().filter(|stack| stack.plan.is_none());
@@ -96,10 +126,7 @@ impl CheckSummary {
             warnings: problems.warnings,
             outside_paths,
             since: read.review.as_ref().map(|review| review.summary.clone()),
-            coverage: CoverageReport::for_review(
-                &Advisor::new(&read.snapshot),
-                read.checked_snapshot(),
-            ),
+            coverage,
             index: read.index,
         }
     }

@@ -5,8 +5,6 @@ use std::str::FromStr;
 
 use clap::ValueEnum;
 
-use crate::engine::checks::Severity;
-
 use super::{CheckFormat, CheckReport, OutputOptions};
 
 #[derive(Clone)]
@@ -40,13 +38,13 @@ impl ReportFile {
     pub(in crate::cli) fn write(
         &self,
         report: &CheckReport,
-        failing: Severity,
+        options: &OutputOptions,
     ) -> Result<(), String> {
         let options = OutputOptions {
             format: self.format,
             is_quiet: false,
             is_coloured: false,
-            failing,
+            ..*options
         };
         let mut text = String::new();
         super::render(report, &options, &mut |piece| {

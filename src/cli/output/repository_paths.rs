@@ -62,7 +62,13 @@ impl<'a> RepositoryPaths<'a> {
     /// A line `path:line: text` for each related location, each after a line break.
     pub(super) fn related_lines(&self, finding: &Finding) -> String {
         let mut lines = String::new();
-        for related in &finding.related {
+        // The notes of a story name its victims.
+        let listed = if finding.is_story {
+            &[]
+        } else {
+            &finding.related[..]
+        };
+        for related in listed {
             let path = self.path(&related.location);
             let line = self.region(&related.location).start_line;
             lines += &format!("\n{path}:{line}: {}", related.message);

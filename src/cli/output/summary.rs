@@ -2,18 +2,20 @@
 
 use crate::base::text::{count_noun, escape_control_characters};
 
-use super::finding_group::{FindingGroup, ProblemCounts};
+use super::finding_group::ProblemCounts;
 use super::report::CheckReport;
 
 /// The summary line, and its notes below it.
-pub(super) fn render(report: &CheckReport, problems: &[FindingGroup]) -> String {
-    let lines = report.summary.coverage.summary_lines().into_iter();
-    let gaps = lines.map(|line| format!("  {}\n", escape_control_characters(&line)));
+pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
+    let gaps = report
+        .gap_lines
+        .iter()
+        .map(|line| format!("  {}\n", escape_control_characters(line)));
     let omitted = describe_omitted(report).map(|note| note + "\n");
     summary_line(report, problems) + &String::from_iter(gaps.chain(omitted))
 }
 
-pub(super) fn summary_line(report: &CheckReport, problems: &[FindingGroup]) -> String {
+pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {
     let summary = &report.summary;
     let counts = [
         (summary.coverage.stacks_without_state(), "without a state"),
@@ -23,7 +25,7 @@ pub(super) fn summary_line(report: &CheckReport, problems: &[FindingGroup]) -> S
     let counts = counts.map(|(count, words)| format!(", {count} {words}"));
     format!(
         "{} in {}{}. Compared {}.\n",
-        ProblemCounts::from_groups(problems),
+        problems,
         count_noun(summary.stacks, "stack"),
         String::from_iter(counts),
         summary.coverage.share()

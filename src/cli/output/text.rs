@@ -6,54 +6,114 @@ use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer,
 use rayon::prelude::*;
 
 use crate::base::text::{Encoding, count_noun, escape_control_characters, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Severity;
+use crate::engine::analysis::{Snapshot, TouchedObject};
+use crate::engine::checks::{Finding, Severity};
 use crate::language::eval::Location;
 
 use super::excerpt::Excerpt;
-use super::finding_group::{FindingGroup, group_for_reading};
+use super::finding_group::FindingGroup;
+use super::problem::Problem;
 use super::report::CheckReport;
-use super::summary;
+use super::touched::{self, MAX_UNFOLDED};
+use super::{OutputOptions, summary};
 
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
 
 type StacksByLocation<'a> = BTreeMap<Location, BTreeSet<&'a str>>;
 
-/// Renders all problems, and a summary with their number.
-pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
-    let renderer = if coloured {
+/// Renders all problems, the touched objects, and a summary.
+pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
+    let renderer = if options.is_coloured {
         Renderer::styled()
     } else {
         Renderer::plain()
     };
-    let problems = group_for_reading(checked.snapshot, checked.findings);
-    let rendered = problems
-        .par_iter()
-        .map(|problem| renderer.render(&snippet_groups(checked.snapshot, problem)) + "\n\n");
-    rendered.collect::<String>() + &summary::render(checked, &problems)
+    let render_one = |finding: &Finding, group: &FindingGroup| {
+        renderer.render(&snippet_groups(report.snapshot, finding, group)) + "\n\n"
+    };
+    let rendered = report.problems.par_iter().map(|problem| {
+        let alone = FindingGroup {
+            main: &problem.shown,
+            others: Vec::new(),
+        };
+        let group = if problem.shown.is_story {
+            &alone
+        } else {
+            &problem.parts[0]
+        };
+        let mut text = render_one(&problem.shown, group);
+        if options.has_details && problem.has_details() {
+            let parts = problem
+                .parts
+                .iter()
+                .skip(usize::from(!problem.shown.is_story));
+            text.extend(parts.map(|part| render_one(part.main, part)));
+        }
+        text
+    });
+    let touched = touched::list_unreported(report);
+    let has_more =
+        report.problems.iter().any(|it| it.shown.is_story) || touched.len() > MAX_UNFOLDED;
+    let hint = if has_more && !options.has_details {
+        "To see each finding and each location, add --details.\n"
+    } else {
+        ""
+    };
+    rendered.collect::<String>()
+        + &render_touched(&touched, options.has_details)
+        + &summary::render(report, Problem::count(&report.problems))
+        + hint
+}
+
+fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
+    if objects.is_empty() {
+        return String::new();
+    }
+    let count = if has_details {
+        objects.len()
+    } else {
+        MAX_UNFOLDED
+    };
+    let mut text = "The change touches what other stacks use:\n".to_owned();
+    for object in objects.iter().take(count) {
+        text += &format!(
+            "  {}\n",
+            escape_control_characters(&touched::describe(object))
+        );
+    }
+    if objects.len() > count {
+        text += &format!("  and {} more\n", objects.len() - count);
+    }
+    text + "\n"
 }
 
 /// Renders only the last line; without findings, the text is empty.
-pub(super) fn render_summary(checked: &CheckReport) -> String {
-    if checked.findings.is_empty() {
+pub(super) fn render_summary(report: &CheckReport) -> String {
+    if report.findings.is_empty() {
         return String::new();
     }
-    summary::summary_line(
-        checked,
-        &group_for_reading(checked.snapshot, checked.findings),
-    )
+    summary::summary_line(report, Problem::count(&report.problems))
 }
 
-fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec<Group<'a>> {
-    let finding = problem.main;
+/// `finding` stands for the main finding of `problem`.
+fn snippet_groups<'a>(
+    snapshot: &'a Snapshot,
+    finding: &'a Finding,
+    problem: &FindingGroup,
+) -> Vec<Group<'a>> {
     let level = match finding.severity {
         Severity::Error => Level::ERROR,
         Severity::Warning => Level::WARNING,
         Severity::Information => Level::INFO.with_name("information"),
         Severity::Hint => Level::HELP.with_name("hint"),
     };
-    let locations = problem_locations(snapshot, problem);
+    // The notes of a story name its victims.
+    let locations = if finding.is_story {
+        StacksByLocation::new()
+    } else {
+        problem_locations(snapshot, finding, problem)
+    };
     let title = escape_control_characters(&finding.title);
     let title = level.clone().primary_title(title).id(finding.code);
     let label = finding.label.as_deref();
@@ -66,7 +126,7 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
             label,
         ))
         .elements(stacks_note(locations.get(&finding.location)));
-    for (location, label) in secondary_labels(problem, &locations) {
+    for (location, label) in secondary_labels(finding, &locations) {
         groups.push(last);
         last = Group::with_level(level.clone())
             .elements(snippet(snapshot, location, AnnotationKind::Context, label))
@@ -117,29 +177,39 @@ fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
 
 /// The locations after the main one, with their labels: other blocks of the object, then the rest.
 fn secondary_labels<'a>(
-    problem: &'a FindingGroup,
+    finding: &'a Finding,
     locations: &'a StacksByLocation,
 ) -> impl Iterator<Item = (&'a Location, Option<&'a str>)> {
-    let related = &problem.main.related;
+    let related = if finding.is_story {
+        &[]
+    } else {
+        &finding.related[..]
+    };
     let blocks = locations
         .keys()
-        .filter(|location| **location != problem.main.location)
+        .filter(|location| **location != finding.location)
         .take(MAX_LOCATIONS - 1)
         .map(|location| {
             let label = related.iter().find(|related| related.location == *location);
             (location, label.map(|related| &*related.message))
         });
+    // The instances of one block have one location.
+    let mut seen = BTreeSet::new();
     let rest = related
         .iter()
-        .filter(|related| !locations.contains_key(&related.location))
+        .filter(move |it| !locations.contains_key(&it.location) && seen.insert(&it.location))
         .map(|related| (&related.location, Some(&*related.message)));
     blocks.chain(rest)
 }
 
 /// All locations of a problem. Those of claims have the names of their stacks.
-fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> StacksByLocation<'a> {
+fn problem_locations<'a>(
+    snapshot: &'a Snapshot,
+    shown: &Finding,
+    problem: &FindingGroup,
+) -> StacksByLocation<'a> {
     let others = problem.others.iter().filter(|it| it.cycle.is_none());
-    let findings = others.chain([&problem.main]);
+    let findings = others.copied().chain([shown]);
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();
     // a claim has no finding if it has no block, or is outside of the reported paths
@@ -161,6 +231,10 @@ fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> Stac
                 .insert(&*snapshot.stack(*row).name);
         }
     }
+    if shown.location != problem.main.location && !shown.is_relocated() {
+        // The shown line is in the same block.
+        locations.remove(&problem.main.location);
+    }
     locations
 }
 
@@ -173,6 +247,15 @@ fn snippet<'a>(
 ) -> Vec<Element<'a>> {
     let path = escape_control_characters(&snapshot.relative(&location.path));
     match snapshot.source(&location.path) {
+        // The line of a deleted block has other code now.
+        Some(source) if location.span.is_empty() && snapshot.revision_name().is_some() => {
+            let line = source.position(location.span.start, Encoding::Utf32).line as usize + 1;
+            let label = label.map(|label| footer(Level::NOTE, label));
+            [Origin::path(path).line(line).into()]
+                .into_iter()
+                .chain(label)
+                .collect()
+        }
         Some(source) => {
             // the renderer is slow with long files: give it only the shown lines
             let excerpt = Excerpt::around(source.text(), location.span);

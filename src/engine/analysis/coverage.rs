@@ -17,7 +17,7 @@ use crate::inputs::state::InventoryFact;
 use super::outputs::find_unknown_reads;
 use super::state_gap::find_state_gap;
 use super::uses::{find_unknown_uses, is_needed_by_others};
-use super::{Snapshot, StateGap};
+use super::{ChangeReach, Snapshot, StateGap};
 
 /// Each managed resource is compared, or belongs to one gap.
 #[derive(Clone, PartialEq, Default, Debug)]
@@ -52,18 +52,23 @@ pub(crate) fn count_coverage(
     settings: &StateSettings,
     now: SystemTime,
 ) -> Coverage {
-    count_reviewed_coverage(snapshot, snapshot, settings, now)
+    count_reviewed_coverage(snapshot, snapshot, None, settings, now)
 }
 
 /// `review` has the same stacks after the comparison with a revision. Its assumed states count
-/// for nothing, but it knows more removals and edits, and so more uses that are in doubt.
+/// for nothing, but it knows more removals and edits, and so more uses that are in doubt. With a
+/// `change`, only the gaps count that can hide one of its effects.
 pub(crate) fn count_reviewed_coverage(
     snapshot: &Snapshot,
     review: &Snapshot,
+    change: Option<&ChangeReach>,
     settings: &StateSettings,
     now: SystemTime,
 ) -> Coverage {
-    let mut sum = CoverageSum::default();
+    let mut sum = CoverageSum {
+        change,
+        ..CoverageSum::default()
+    };
     for stack in snapshot.stacks.iter_lazy() {
         sum.add_stack(
             snapshot,
@@ -114,13 +119,16 @@ fn state_gap_reason(
 }
 
 #[derive(Default)]
-struct CoverageSum {
+struct CoverageSum<'a> {
+    change: Option<&'a ChangeReach>,
+    /// Takes the gaps that do not concern the change.
+    unrelated: GapExtent,
     compared: usize,
     gaps: BTreeMap<GapReason, (GapExtent, Vec<StackId>)>,
     removed_parents: Option<Vec<(StackId, RuleId)>>,
 }
 
-impl CoverageSum {
+impl CoverageSum<'_> {
     fn add_stack(&mut self, snapshot: &Snapshot, stack: &LazyStack, state_gap: Option<GapReason>) {
         if state_gap.is_none() && stack.state.is_none() && !stack.is_never_applied() {
             // The stack stands for a Terraform workspace that does not exist.
@@ -221,6 +229,12 @@ impl CoverageSum {
     }
 
     fn gap(&mut self, reason: GapReason, stack: Option<StackId>) -> &mut GapExtent {
+        if self
+            .change
+            .is_some_and(|change| !change.is_hidden_by(reason, stack))
+        {
+            return &mut self.unrelated;
+        }
         let (extent, stacks) = self.gaps.entry(reason).or_default();
         stacks.extend(stack.filter(|stack| stacks.last() != Some(stack)));
         extent

@@ -2,6 +2,7 @@
 //! edit, and the difference between two of them.
 
 mod abandoned_states;
+mod address_arguments;
 mod configuration_digest;
 mod conflicts;
 mod coverage;
@@ -26,6 +27,7 @@ mod stack_moves;
 mod state_conflicts;
 mod state_gap;
 mod tag_destination;
+mod touched;
 mod units;
 mod unplanned;
 mod unread_paths;
@@ -37,6 +39,7 @@ pub(crate) use abandoned_states::{
     AbandonedState, StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy,
     is_state_written,
 };
+pub(crate) use address_arguments::locate_new_address;
 pub(crate) use conflicts::find_conflicts;
 pub(crate) use coverage::{
     Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
@@ -49,13 +52,16 @@ pub(crate) use output_values::{OutputLoss, find_output_losses};
 pub(crate) use outputs::{output_owners_digest, unstable_output_owners};
 pub(crate) use passed_values::{ValueEffect, ValueHarm, find_value_harms};
 pub(crate) use preview::{Preview, build_preview, is_widely_shared};
-pub(crate) use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
+pub(crate) use revision::{
+    MergedStack, OlderSnapshot, find_merged_stacks, locate_deletion, locate_edit,
+};
 pub(crate) use skipped_files::is_skipped;
 pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
 pub(crate) use stack_moves::{StackMove, UNFINISHED_MOVE, declaration_locations};
 pub(crate) use state_gap::{StateGap, find_state_gap};
 pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_block};
+pub(crate) use touched::{ChangeReach, TouchedObject};
 pub use update::{Analyzer, analyze};
 pub(crate) use update::{EditedFiles, MAX_ACTIVE_STACKS};
 pub(crate) use uses::{

@@ -18,7 +18,6 @@ use crate::inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
 use crate::language::eval::{Value, ValueEntry};
 
 use super::Snapshot;
-use super::data_losses::has_content;
 use super::outputs::{find_applied_owner, find_output_changes};
 use super::uses::is_needed_by_others;
 
@@ -118,7 +117,7 @@ fn may_get_other_values(snapshot: &Snapshot, reader: StackId, depth: usize) -> b
 
 /// Whether the object of a row holds data, or further stacks need it.
 pub(super) fn is_great_loss(snapshot: &Snapshot, row: RowRef) -> bool {
-    has_content(ResourceType::find(&snapshot.address(row).resource_type))
+    ResourceType::find(&snapshot.address(row).resource_type).has_content()
         || is_needed_by_others(snapshot, row)
 }
 
@@ -130,7 +129,7 @@ pub(super) fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
         .filter_map(|it| it.base().resource());
     stack.state.is_some()
         && (blocks
-            .any(|(mode, name, _)| mode == Mode::Managed && has_content(ResourceType::find(name)))
+            .any(|(mode, name, _)| mode == Mode::Managed && ResourceType::find(name).has_content())
             || snapshot.claims.is_linked_by_state(stack.id)
             || snapshot
                 .dependencies_on_stack(stack.id)

@@ -5,6 +5,7 @@
 
 mod assumptions;
 mod collisions;
+mod edited_text;
 mod equal_blocks;
 mod heirs;
 mod imports;
@@ -28,12 +29,14 @@ use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 use super::outputs::{find_reviewed_reads, review_reads};
 use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 
+use edited_text::EditedTexts;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
+pub(crate) use edited_text::{locate_deletion, locate_edit};
 pub(crate) use merges::{MergedStack, find_merged_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
@@ -44,6 +47,9 @@ pub(crate) struct Revision {
     successors: BTreeMap<StackId, Option<StackId>>,
     /// The older version of each stack whose configuration or variables have changed, by today's id.
     pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
+    /// The stacks that the revision lacks.
+    pub(super) added_stacks: Vec<StackId>,
+    edited_files: EditedTexts,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
@@ -138,8 +144,12 @@ impl Revision {
             let address = old.find_state_address().filter(is_given_up);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
+        let mut added_stacks = Vec::from_iter(current.stacks.ids());
+        added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
         let mut revision = Self {
             name: name.into(),
+            added_stacks,
+            edited_files: EditedTexts::new(older, overlay),
             added: find_added_signs([older, current], &diff.stacks, &successors),
             pasted: find_pasted_blocks([older, current], &diff.stacks, &successors),
             successors,
@@ -159,6 +169,11 @@ impl Revision {
     /// Today's id of an older stack. `None` if it was deleted.
     pub(crate) fn successor(&self, older: StackId) -> Option<StackId> {
         self.successors.get(&older).copied().unwrap_or(Some(older))
+    }
+
+    /// Whether the change edits the configuration or the variables of a stack, or adds it.
+    pub(crate) fn edits(&self, stack: StackId) -> bool {
+        self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
     }
 
     /// The older stacks that have no successor.

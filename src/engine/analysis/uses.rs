@@ -14,6 +14,7 @@ pub(crate) use configured_ids::{
 };
 pub(super) use harm::find_harmed_users;
 pub(super) use id_users::IdUsers;
+pub(super) use needed_rows::users_of;
 pub(crate) use needed_rows::{find_holder, is_needed_by_others, row_coverage};
 pub(super) use searches::update_searched_stacks;
 pub(crate) use second_matches::find_second_matches;

@@ -21,12 +21,13 @@ impl Finding {
             return false;
         }
         self.is_allowed_at(snapshot, &self.location)
+            || self.is_allowed_at_cause(|site| self.is_allowed_at(snapshot, site))
             || self.victim_locations().is_some_and(|mut victims| {
                 victims.all(|victim| self.is_allowed_at(snapshot, victim))
             })
     }
 
-    fn is_loss_of_shared_object(&self) -> bool {
+    pub(super) fn is_loss_of_shared_object(&self) -> bool {
         let conflict = self.conflict.as_ref();
         conflict
             .is_some_and(|it| it.is_about_managed_object() && it.harm.is_some_and(Harm::is_loss))
@@ -34,7 +35,7 @@ impl Finding {
 
     /// Whether comments in other files can hide the finding.
     pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
-        self.is_relocated() || self.victim_locations().is_some()
+        self.is_relocated() || !self.cause_sites.is_empty() || self.victim_locations().is_some()
     }
 
     fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {

@@ -10,7 +10,7 @@ use super::rules::stacks::missing_stack;
 use super::{Finding, Severity};
 
 pub(super) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
-                                        unknown; set `scopes` in gantrycd.hcl to be sure";
+                                        unknown. To be sure, set `scopes` in gantrycd.hcl";
 
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
@@ -26,10 +26,12 @@ impl Finding {
         let Some(revision) = revision.filter(|_| !assumed.is_empty()) else {
             return true;
         };
-        let Some(conflict) = &self.conflict else {
+        if self.conflict.is_none() && !self.is_data_loss() {
             return self.code == missing_stack::CHECK.code || self.cycle.is_some();
-        };
-        if needs_second_creation(snapshot, conflict) {
+        }
+        if let Some(conflict) = &self.conflict
+            && needs_second_creation(snapshot, conflict)
+        {
             if conflict.is_mutual() {
                 // Only the assumption gives both states this object.
                 return false;
@@ -40,6 +42,8 @@ impl Finding {
                 revision.name
             );
             (self.label, self.notes) = (None, Vec::new());
+            // No story may state the destruction as a fact.
+            (self.impact, self.cause_sites) = (None, Vec::new());
             self.add_note(
                 "this change destroys the object only if the stack that drops it has created it"
                     .to_owned(),

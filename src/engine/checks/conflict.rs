@@ -15,6 +15,7 @@ use crate::inputs::project::StackId;
 use crate::inputs::published::IndexRow;
 use crate::language::eval::Location;
 
+use super::finding::Audience;
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
 /// The maximum number of doubts, or of resources in other repositories, that get their own note.
@@ -35,8 +36,8 @@ impl Finding {
         };
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
-        self.with_notes(describe_ignore_comment(snapshot, conflict))
-            .with_doubts(conflict)
+        self.with_caveats(describe_ignore_comment(snapshot, conflict))
+            .with_doubts(snapshot, conflict)
             .with_table_evidence(snapshot, conflict)
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict)
@@ -44,7 +45,7 @@ impl Finding {
     }
 
     /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
-    fn with_doubts(mut self, conflict: &Conflict) -> Self {
+    fn with_doubts(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if conflict.victims.iter().all(|victim| victim.doubt.is_none()) {
             return self;
         }
@@ -56,15 +57,31 @@ impl Finding {
             Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_)) => Severity::Warning,
             Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)) => Severity::Information,
         });
-        self.severity = self.severity.min(limits.max().unwrap_or(Severity::Error));
+        let limit = limits.max().unwrap_or(Severity::Error);
+        let is_lowered = limit < self.severity;
+        self.severity = self.severity.min(limit);
         let cause = conflict.causes[0].stack;
         // A weak use says nothing about a stack that is harmed in another way.
         let harmed = victims.clone().filter(|victim| victim.is_harmed());
         let harmed = BTreeSet::from_iter(harmed.map(|victim| victim.party.stack));
         let victims = victims.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
-        let notes = victims.filter_map(|victim| describe_doubt(victim, cause));
-        let notes = BTreeSet::from_iter(notes);
-        self.with_notes(notes.into_iter().take(MAX_NOTES))
+        let (mut caveats, mut needless) = (BTreeSet::new(), BTreeSet::new());
+        for victim in victims {
+            let is_needless = match &snapshot.revision {
+                _ if !has_recorded_use(snapshot, victim) => false,
+                Some(revision) => !revision.edits(victim.party.stack),
+                // The stack may have changed, which only matters if it decides the severity.
+                None => !is_lowered,
+            };
+            let notes = if is_needless {
+                &mut needless
+            } else {
+                &mut caveats
+            };
+            notes.extend(describe_doubt(victim, cause));
+        }
+        self.with_caveats(caveats.into_iter().take(MAX_NOTES))
+            .with_notes_for(Audience::Messages, needless.into_iter().take(MAX_NOTES))
     }
 
     /// A finding is no error if only a replacement from the table of a provider leads to it.
@@ -115,7 +132,7 @@ impl Finding {
         if note.is_some() {
             self.severity = Severity::Warning;
         }
-        self.with_notes(note)
+        self.with_caveats(note)
     }
 
     /// Adds the victims as related locations.
@@ -159,8 +176,8 @@ impl Finding {
         let notes = self.elsewhere.iter().take(MAX_NOTES);
         let sources = Vec::from_iter(notes.map(|row| describe_source(row)));
         let outdated = snapshot.index_outdated_by();
-        self.with_notes(sources).with_notes(
-            outdated.map(|age| format!("the index does not answer; its last answer is {age} old")),
+        self.with_caveats(sources).with_caveats(
+            outdated.map(|age| format!("the index does not answer. Its last answer is {age} old")),
         )
     }
 
@@ -196,7 +213,8 @@ impl Finding {
 
     /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
     pub(crate) fn headline(&self) -> Option<&str> {
-        (self.is_cause() || self.harm() > Some(Harm::Overwrites)).then_some(&self.title)
+        let is_harmful = self.is_cause() || self.harm() > Some(Harm::Overwrites);
+        (is_harmful || self.is_data_loss()).then_some(&self.title)
     }
 
     /// The stacks that bring the problem about. A stack that adds an entry to another stack's list is
@@ -254,6 +272,15 @@ impl Finding {
     }
 }
 
+/// Whether the state of a victim proves its use, and only its configuration leaves a doubt.
+fn has_recorded_use(snapshot: &Snapshot, victim: &Victim) -> bool {
+    let stack = snapshot.stacks.get_lazy(victim.party.stack);
+    matches!(victim.doubt, Some(HarmDoubt::Use(_)))
+        && victim.party.row().is_some()
+        && !victim.is_new
+        && stack.is_some_and(|stack| stack.state.is_some() && stack.assumed.is_none())
+}
+
 /// The note for a cause with an ignore comment, which then has no effect.
 fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let cause = conflict.causing_row()?;
@@ -287,7 +314,7 @@ fn describe_doubt(victim: &Victim, cause: StackId) -> Option<String> {
         HarmDoubt::Weak(weak) => (describe_weak_use(*weak, stack)?, None),
     };
     Some(match remedy {
-        Some(remedy) => format!("{note}; {remedy} to be sure"),
+        Some(remedy) => format!("{note}. To be sure, {remedy}"),
         None => note,
     })
 }
@@ -309,7 +336,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         }
         WeakUse::InList => format!("{stack} reads it as one entry of a list, and may not need it"),
         WeakUse::Possible(Uncertainty::UnknownScope) => format!(
-            "the name may mean another object, because the account or server of {stack} or of the owner is unknown: set `scopes` in gantrycd.hcl to be sure"
+            "the name may mean another object, because the account or server of {stack} or of the owner is unknown. To be sure, set `scopes` in gantrycd.hcl"
         ),
         WeakUse::Possible(Uncertainty::OtherParent) => {
             format!("the name may mean another object, because {stack} does not name its parent")

@@ -1,5 +1,6 @@
 //! A finding, its builder and its texts.
 
+use std::fmt::Display;
 use std::iter::once;
 use std::path::Path;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::inputs::project::StackId;
 use crate::inputs::published::IndexRow;
 use crate::language::eval::Location;
 
-use super::cause_sites::{CauseSite, ChangingParty};
+use super::causes::{Cause, CauseSite, ChangingParty, Impact};
 use super::{Check, Fix};
 
 /// How serious a finding is.
@@ -86,9 +87,17 @@ pub struct Finding {
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(super) link: Option<Arc<Path>>,
     pub(super) changing_parties: Vec<ChangingParty>,
-    /// The texts outside of its module that cause the harm. Empty unless the output shows them.
+    /// The changes of the first of these parties.
+    #[serde(skip)]
+    pub(super) impact: Option<Arc<Impact>>,
+    /// Whether it sums up the findings of one cause. Its notes then name the victims.
+    pub(crate) is_story: bool,
+    /// The texts outside of its block that may cause the harm.
     #[serde(skip)]
     pub(super) cause_sites: Vec<CauseSite>,
+    /// The edit that a report blames. See [`choose_causes`](super::choose_causes).
+    #[serde(skip)]
+    pub(super) cause: Option<Box<Cause>>,
     /// For a copy at a cause site: the finding at the resource.
     #[serde(skip)]
     pub(super) original: Option<Arc<Finding>>,
@@ -126,15 +135,37 @@ pub(super) struct FindingNote {
     pub(super) audience: Audience,
 }
 
-/// Selects where a note appears: in reports, in editors, or in both.
+impl FindingNote {
+    pub(super) fn is_caveat(&self) -> bool {
+        self.audience == Audience::Caveat
+    }
+
+    pub(super) fn is_shown_in(&self, output: Audience) -> bool {
+        match self.audience {
+            Audience::All | Audience::Caveat => true,
+            Audience::Reports => output != Audience::Editors,
+            Audience::OnlyReports => output == Audience::Reports,
+            Audience::Editors | Audience::Messages => output == self.audience,
+        }
+    }
+}
+
+/// Selects where a note appears.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) enum Audience {
-    /// For a cause, and for each reason to doubt the finding.
+    /// For a consequence.
     All,
+    /// For a reason to doubt the finding. A story keeps these notes too.
+    Caveat,
     /// For a detail. An editor has it in a related location, the hover or the help page.
     Reports,
+    /// For the part of a summary that the related locations of a report lack.
+    OnlyReports,
     /// For the short form of a detail.
     Editors,
+    /// For a fact that reports show in a related location, or that people do not need. Only
+    /// [`Finding::message`] has it.
+    Messages,
 }
 
 /// A location that explains a finding.
@@ -146,10 +177,21 @@ pub(crate) struct RelatedLocation {
     pub location: Location,
 }
 
+const DECLARATION: &str = " is declared here";
+
 impl RelatedLocation {
     pub(super) fn new(message: impl Into<String>, location: Location) -> Self {
         let message = message.into();
         Self { message, location }
+    }
+
+    /// The block of a resource whose finding is shown elsewhere.
+    pub(super) fn declaration(address: impl Display, location: Location) -> Self {
+        Self::new(format!("{address}{DECLARATION}"), location)
+    }
+
+    pub(super) fn is_declaration(&self) -> bool {
+        self.message.ends_with(DECLARATION)
     }
 }
 
@@ -178,7 +220,10 @@ impl Check {
             fix_data: FixData::None,
             link: None,
             changing_parties: Vec::new(),
+            impact: None,
+            is_story: false,
             cause_sites: Vec::new(),
+            cause: None,
             original: None,
         }
     }
@@ -191,7 +236,9 @@ impl Finding {
             Some(label) => format!("{}: {label}", self.title),
             None => self.title.clone(),
         };
-        let notes = self.notes().map(|note| format!("Note: {note}"));
+        let notes = self
+            .notes_for(Audience::Messages)
+            .map(|note| format!("Note: {note}"));
         let help = self.help.iter().map(|help| format!("Help: {help}"));
         let parts = once(start).chain(notes).chain(help);
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
@@ -206,11 +253,12 @@ impl Finding {
         lines.join("\n")
     }
 
-    /// The title, the cause and the help: at most three lines.
+    /// The title, the label, the notes that an editor needs, and the help.
     pub(crate) fn editor_lines(&self) -> impl Iterator<Item = String> {
         let label = self.label.as_deref().into_iter();
-        let cause = Vec::from_iter(label.chain(self.notes_for(Audience::Editors)));
-        let cause = (!cause.is_empty()).then(|| cause.join("; "));
+        let cause = label
+            .chain(self.notes_for(Audience::Editors))
+            .map(str::to_owned);
         let help = self.help.as_ref().map(|help| format!("help: {help}"));
         once(self.title.clone()).chain(cause).chain(help)
     }
@@ -222,7 +270,7 @@ impl Finding {
 
     fn notes_for(&self, audience: Audience) -> impl Iterator<Item = &str> {
         let notes = self.notes.iter();
-        let shown = notes.filter(move |note| [Audience::All, audience].contains(&note.audience));
+        let shown = notes.filter(move |note| note.is_shown_in(audience));
         shown.map(|note| &*note.text)
     }
 
@@ -239,6 +287,9 @@ impl Finding {
         finding
             .related
             .retain_mut(|it| move_location(&mut it.location).is_some());
+        finding
+            .cause_sites
+            .retain_mut(|site| move_location(site.location_mut()).is_some());
         if let Some(original) = &mut finding.original {
             *original = Arc::new(original.moved(path, change)?);
         }
@@ -341,8 +392,18 @@ impl Finding {
         self
     }
 
+    /// Adds a note that related locations make needless.
+    pub(super) fn with_summary(self, summary: impl Into<String>) -> Self {
+        self.with_notes_for(Audience::Messages, [summary])
+    }
+
+    pub(super) fn with_caveats(self, caveats: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_notes_for(Audience::Caveat, caveats)
+    }
+
+    /// Adds a caveat after the check has run.
     pub(crate) fn add_note(&mut self, text: String) {
-        let audience = Audience::All;
+        let audience = Audience::Caveat;
         self.notes.push(FindingNote { text, audience });
     }
 

@@ -52,7 +52,10 @@ impl FindingsByFile {
     }
 
     /// The same, with the copies of the findings that this file causes elsewhere.
-    pub(crate) fn with_relocated(&self, path: &Path) -> impl Iterator<Item = &Finding> {
+    pub(crate) fn with_relocated<'a>(
+        &'a self,
+        path: &Path,
+    ) -> impl Iterator<Item = &'a Finding> + use<'a> {
         self.list(path).iter().map(Arc::as_ref)
     }
 
@@ -68,12 +71,6 @@ impl FindingsByFile {
     /// All findings, sorted by file and location.
     pub fn all(&self) -> impl Iterator<Item = &Finding> {
         self.all_with_relocated().filter(|it| !it.is_relocated())
-    }
-
-    /// All findings. A relocated copy takes the place of its original.
-    pub(crate) fn all_at_causes(&self) -> impl Iterator<Item = &Finding> {
-        self.all_with_relocated()
-            .filter(|it| !it.is_repeated_at_cause())
     }
 
     fn all_with_relocated(&self) -> impl Iterator<Item = &Finding> {

@@ -40,8 +40,6 @@ pub(crate) struct Findings {
     settings: Settings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,
-    /// Whether each finding gets its copies at the cause. Only editors need all of them.
-    has_cause_sites: bool,
     store: FindingStore,
     merged: MergedFindings,
     /// Objects and states that changed since the last [`Self::update_cross_stack`].
@@ -64,12 +62,12 @@ impl Findings {
         editor: &Settings,
         cache: Option<&FindingCache>,
     ) -> Self {
-        Self::empty(snapshot, editor, true).check_all(snapshot, cache)
+        Self::empty(snapshot, editor).check_all(snapshot, cache)
     }
 
-    /// Runs all checks for a command. The findings lack their cause sites.
+    /// Runs all checks for a command.
     pub(crate) fn for_command(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
-        Self::empty(snapshot, &Settings::default(), false).check_all(snapshot, cache)
+        Self::empty(snapshot, &Settings::default()).check_all(snapshot, cache)
     }
 
     fn check_all(mut self, snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
@@ -84,7 +82,7 @@ impl Findings {
 
     /// Checks only the objects, keys, states and moves for which a stack is to blame.
     pub(crate) fn for_caused_harm(snapshot: &Snapshot) -> Self {
-        let mut findings = Self::empty(snapshot, &Settings::default(), false);
+        let mut findings = Self::empty(snapshot, &Settings::default());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
         keys.retain(|key| {
@@ -103,19 +101,18 @@ impl Findings {
     /// Checks only the edited file and the planned stack.
     pub(super) fn for_preview(preview: &Preview, editor: &Settings) -> Self {
         let snapshot = &preview.snapshot;
-        let mut findings = Self::empty(snapshot, editor, false);
+        let mut findings = Self::empty(snapshot, editor);
         findings.check_files(snapshot, std::iter::once(preview.path.clone()));
         findings.check_stacks(snapshot, vec![preview.stack], None);
         findings.store.commit(snapshot);
         findings
     }
 
-    fn empty(snapshot: &Snapshot, editor: &Settings, has_cause_sites: bool) -> Self {
+    fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
         let settings = Settings::merged(snapshot, editor);
         Self {
             checks: enabled_checks(&settings).collect(),
             settings,
-            has_cause_sites,
             store: FindingStore::default(),
             merged: MergedFindings::default(),
             pending_keys: BTreeSet::new(),
@@ -150,7 +147,7 @@ impl Findings {
     ) {
         let settings = Settings::merged(snapshot, editor);
         if !settings.has_same_checks(&self.settings, CHECK_CODES) {
-            let empty = Self::empty(snapshot, editor, self.has_cause_sites);
+            let empty = Self::empty(snapshot, editor);
             let before = std::mem::replace(self, empty.check_all(snapshot, None));
             self.store.mark_differences(before.store);
         } else {
@@ -406,9 +403,7 @@ impl Findings {
             if let Some(generator) = snapshot.generator(&finding.location.path) {
                 finding.add_note(generator.describe());
             }
-            if self.has_cause_sites {
-                finding.add_cause_sites(snapshot);
-            }
+            finding.add_cause_sites(snapshot);
         }
         findings
     }

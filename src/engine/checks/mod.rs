@@ -5,7 +5,7 @@
 
 mod allow;
 mod assumptions;
-mod cause_sites;
+mod causes;
 mod conflict;
 mod finding;
 mod finding_cache;
@@ -13,7 +13,6 @@ mod finding_store;
 mod findings;
 mod fixes;
 mod generated_code;
-mod joined;
 mod outdated_copies;
 mod preview;
 mod rules;
@@ -29,6 +28,9 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+pub(crate) use causes::{
+    OutputBlockKey, choose_causes, group_by_key, join_findings, joined_harms, tell_at_cause,
+};
 pub(crate) use conflict::published_age;
 pub use finding::Severity;
 pub(crate) use finding::{Finding, RelatedLocation};
@@ -43,7 +45,6 @@ pub(crate) use fixes::trial::Trial;
 pub(crate) use fixes::trial::try_edits;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use fixes::{UnsoundState, align_edits, describe_old_state};
-pub(crate) use joined::{OutputBlockKey, group_by_key, join_at_causes, join_findings};
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;
 pub(crate) use rules::stacks::apply_order::SPLIT_THE_CHANGE;

@@ -272,6 +272,15 @@ impl Conflict {
         }
     }
 
+    /// The output that the cause removes or changes.
+    pub(crate) fn output_name(&self) -> Option<&str> {
+        match &self.subject {
+            ConflictSubject::Output(output) => Some(&output.name),
+            ConflictSubject::OutputValue(name) => Some(name),
+            _ => None,
+        }
+    }
+
     /// Whether all parties manage one object. Until their states record its id, the conflict is
     /// found as an overlap in one slot.
     pub(crate) fn is_about_managed_object(&self) -> bool {

@@ -1,11 +1,19 @@
 //! Which text causes the change of a resource, and which edit would undo it?
 
+mod argument_digests;
+mod block_sources;
 mod change_sources;
+mod leaders;
 mod literals;
+mod output_sources;
+mod source_locator;
+mod stack_edits;
 mod suspects;
 
-pub(crate) use change_sources::Likelihood;
-pub(crate) use change_sources::changes_object;
-pub(crate) use change_sources::edited_arguments;
-pub(crate) use change_sources::find_change_sources;
+pub(crate) use block_sources::find_change_sources;
+pub(crate) use change_sources::{changes_object, edited_arguments, locate_replacing_argument};
+pub(crate) use leaders::find_leader;
 pub(crate) use literals::{LiteralEdit, literal_edits};
+pub(crate) use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
+pub(crate) use source_locator::{ChangeSource, Likelihood};
+pub(crate) use stack_edits::{ResourceEdit, StackEdits, find_output_resources};

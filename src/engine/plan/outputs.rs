@@ -17,6 +17,7 @@ mod tracer;
 pub(crate) use addresses::with_address_outputs;
 pub(crate) use blocks::find_output_reads_in_block;
 pub(crate) use changes::{OutputChanges, ShapeChange};
+pub(super) use changes::{ShapeDifference, compare_with_recorded_shape};
 pub(crate) use passed_values::{PassedValues, find_value_failure};
 pub(crate) use read_targets::read_targets;
 pub(crate) use rehearsal::{

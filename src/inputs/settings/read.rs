@@ -265,7 +265,7 @@ stack "a\\[\u00e9" { tool = "tofu" }
             "`syntax` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", or an \
              object with `severity` and `exclude`, not \"warn\": did you mean \"warning\"? It is \
              ignored.",
-            "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs count.",
+            "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs still apply.",
             "`severity` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", not \
              `4`. It is ignored.",
             "`stack` can only be set in gantrycd.hcl. It is ignored.",

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::inputs::config::{BackendConfig, Module};
-use crate::language::eval::{Value, value_to_json};
+use crate::language::eval::{Location, Value, value_to_json};
 
 use super::arguments::{CommandOption, find_options, read_passed_file};
 use super::context::UnitContext;
@@ -37,6 +37,18 @@ pub(super) fn find_backend(
         forget_relative_paths(Arc::make_mut(&mut backend));
     }
     Some(backend)
+}
+
+/// The location of each key in the `config` of `remote_state`.
+pub(super) fn locate_backend_arguments(sections: &Sections) -> BTreeMap<Box<str>, Location> {
+    let config = sections
+        .remote_state
+        .as_ref()
+        .and_then(|it| field(&it.value, "config"));
+    let entries = config.iter().flat_map(Value::entries);
+    entries
+        .filter_map(|entry| Some((Box::from(&*entry.key), entry.key_location.clone()?)))
+        .collect()
 }
 
 /// Without `generate`, Terragrunt passes `config` to `init`, where it completes the `block`.

@@ -13,7 +13,7 @@ use crate::inputs::packages::RemoteSource;
 use crate::language::eval::{Location, Value};
 
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
-use super::backend::find_backend;
+use super::backend::{find_backend, locate_backend_arguments};
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, DependencyRead, IndirectRead, UnitDependencies};
 use super::dependent_inputs::{DependentInput, take_dependent_pieces, take_effective_inputs};
@@ -38,6 +38,8 @@ pub(crate) struct Unit {
     pub(crate) location: Location,
     /// Its `remote_state` block, or the `include` that has it.
     pub(crate) backend_location: Option<Location>,
+    /// The keys in the `config` of its `remote_state`.
+    pub(crate) backend_arguments: BTreeMap<Box<str>, Location>,
     pub(crate) module: Arc<Module>,
     pub(crate) generated: Vec<Arc<GeneratedFile>>,
     pub(crate) gap: Option<UnitGap>,
@@ -227,6 +229,7 @@ impl Unit {
             directory: context.directory.into(),
             location: source.map_or(fallback, |it| it.location.clone()),
             backend_location: sections.remote_state.as_ref().map(|it| it.location.clone()),
+            backend_arguments: locate_backend_arguments(&sections),
             gap: context.gap(),
             source: source.and_then(|it| it.value.to_visible_text()),
             has_unknown_source: source.is_some_and(|it| !it.value.is_known()),

@@ -9,18 +9,19 @@ mod stacks;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::FindingsByFile;
+use crate::engine::checks::{Finding, FindingsByFile, joined_harms};
 use crate::engine::claims::{Duplicate, ObjectKey, RowRef};
 use crate::engine::plan::ResolvedRow;
 use crate::identity::{Mode, Realm};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
-use crate::views::report::harmful_findings;
 use crate::views::setup::{Advisor, CoverageReport, RefreshScope};
 
 use item::{
@@ -182,11 +183,19 @@ fn top_lines(snapshot: &Snapshot, findings: &FindingsByFile) -> Vec<TreeLine> {
         // Large gaps come first, because they explain why the other lists are short.
         lines.insert(if gaps.is_open { 0 } else { lines.len() }, gaps);
     }
-    lines.splice(
-        ..0,
-        line_of_harms(&harmful_findings(findings.all_at_causes())),
-    );
+    lines.splice(..0, line_of_harms(&list_harms(snapshot, findings)));
     lines
+}
+
+/// One finding for each cause, the worst first.
+fn list_harms<'a>(snapshot: &'a Snapshot, findings: &'a FindingsByFile) -> Vec<Cow<'a, Finding>> {
+    let mut harms = Vec::from_iter(
+        findings
+            .files()
+            .flat_map(|(path, _)| joined_harms(snapshot, findings, path)),
+    );
+    harms.sort_by_key(|finding| Reverse(finding.harm()));
+    harms
 }
 
 /// All lines below a node. `None` if the node does not exist any more.
@@ -200,10 +209,10 @@ fn lines_below(
         Some(rows.map(|row| line_of_row(snapshot, row)).collect())
     };
     Some(match node {
-        TreeNode::Harms => {
-            let harmful = harmful_findings(findings.all_at_causes());
-            harmful.into_iter().map(line_of_harm).collect()
-        }
+        TreeNode::Harms => list_harms(snapshot, findings)
+            .iter()
+            .map(|it| line_of_harm(it))
+            .collect(),
         TreeNode::Gaps => coverage_report(snapshot)
             .gaps
             .iter()

@@ -86,12 +86,6 @@ pub fn link(label: &str, uri: &str) -> String {
     }
 }
 
-/// Markdown from this module as a cell of a table. A `|` ends a cell even within code.
-pub(crate) fn table_cell(markdown: &str) -> String {
-    // Parsers disagree about an escaped `|` behind a backslash.
-    markdown.replace(r"\|", r"\\u{7c}").replace('|', r"\|")
-}
-
 #[cfg(test)]
 mod tests {
     use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};

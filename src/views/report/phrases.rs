@@ -74,7 +74,7 @@ impl ResourceReport<'_> {
         }
     }
 
-    /// `the next apply replaces it, because cidr_block changes`; `None` without a sign of that.
+    /// `the next apply replaces it, because `cidr_block` changes`; `None` without a sign of that.
     pub(crate) fn describe_replacement(&self, markup: Markup) -> Option<String> {
         let change = &self.snapshot.row(self.row).change;
         let (verb, cause) = match change.action {

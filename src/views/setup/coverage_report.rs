@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::base::text::{count_noun, join_briefly, join_first};
 use crate::engine::analysis::{
-    Coverage, Gap, Snapshot, count_reviewed_coverage, count_stack_coverage,
+    ChangeReach, Coverage, Gap, Snapshot, count_reviewed_coverage, count_stack_coverage,
 };
 use crate::engine::plan::GapReason;
 use crate::inputs::project::StackId;
@@ -51,14 +51,20 @@ fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<
 impl CoverageReport {
     /// The report for the whole workspace.
     pub(crate) fn new(advisor: &Advisor) -> Self {
-        Self::for_review(advisor, advisor.snapshot)
+        Self::for_review(advisor, advisor.snapshot, None)
     }
 
-    /// The same with the doubts of the snapshot from `--since`.
-    pub(crate) fn for_review(advisor: &Advisor, review: &Snapshot) -> Self {
+    /// The same with the doubts of the snapshot from `--since`. With a `change`, it has only the
+    /// gaps that can hide one of its effects.
+    pub(crate) fn for_review(
+        advisor: &Advisor,
+        review: &Snapshot,
+        change: Option<&ChangeReach>,
+    ) -> Self {
         let coverage = count_reviewed_coverage(
             advisor.snapshot,
             review,
+            change,
             &advisor.settings,
             SystemTime::now(),
         );
@@ -128,6 +134,24 @@ impl CoverageReport {
         if let omitted @ 1.. = self.gaps.len() - lines.len() {
             let reasons = count_noun(omitted, "more reason");
             lines.push(format!("`gantrycd-ls status` lists {reasons}"));
+        }
+        lines
+    }
+
+    /// The messages of all gaps that concern a change, and one line for the other gaps of `whole`.
+    pub(crate) fn lines_for_change(&self, whole: &Self) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.messages().map(str::to_owned));
+        let others = whole
+            .messages()
+            .filter(|message| self.messages().all(|it| it != *message));
+        match others.count() {
+            0 => {}
+            1 => lines.push(
+                "1 gap does not concern this change: `gantrycd-ls status` shows it".to_owned(),
+            ),
+            count => lines.push(format!(
+                "{count} gaps do not concern this change: `gantrycd-ls status` lists them"
+            )),
         }
         lines
     }

@@ -1,7 +1,7 @@
 //! Chooses the rows that stand in for missing states, and the defaults that count.
 //!
 //! A stack gets only the rows that the change concerns: those whose object or key it removes while
-//! another stack uses that, and the rows of these users. All other stacks keep their plans.
+//! another stack uses that, the rows of these users, and removed objects with contents. All other stacks keep their plans.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -135,9 +135,11 @@ impl<'a> ConcernSearch<'a> {
         let kept = BTreeSet::from_iter(facts.managed_ids().map(|it| (it.address, it.id)));
         let mut used = Vec::new();
         for object in OlderObject::list(old) {
-            if !kept.contains(&(object.address, object.key.id.as_str()))
-                && self.add_users_of_object(id, &object)
-            {
+            if kept.contains(&(object.address, object.key.id.as_str())) {
+                continue;
+            }
+            let has_content = ResourceType::find(&object.address.resource_type).has_content();
+            if self.add_users_of_object(id, &object) || has_content {
                 used.push(object.address);
             }
         }

@@ -46,7 +46,7 @@ pub(crate) fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> 
 }
 
 /// The users within the workspace, then those in other repositories.
-fn users_of(snapshot: &Snapshot, owner: RowRef) -> Vec<User<'_>> {
+pub(in crate::engine::analysis) fn users_of(snapshot: &Snapshot, owner: RowRef) -> Vec<User<'_>> {
     let mut users = Vec::new();
     for claims in snapshot
         .claim_indexes()

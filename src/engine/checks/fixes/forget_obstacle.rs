@@ -8,24 +8,24 @@ use crate::inputs::project::StackId;
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum ForgetObstacle {
     #[error(
-        "{0} asks for a version of its tool without these `removed` blocks; allow Terraform 1.7 or OpenTofu 1.10"
+        "{0} asks for a version of its tool without these `removed` blocks. Allow Terraform 1.7 or OpenTofu 1.10"
     )]
     OldTool(StackId),
     /// Terraform refuses a `moved` block from an instance that is still declared.
     #[error(
-        "another element of the `count` list takes its position in {0}, and no `moved` block can free a position; change that block to `for_each`, and write a `moved` block for each element that stays"
+        "another element of the `count` list takes its position in {0}, and no `moved` block can free a position. Change that block to `for_each`, and write a `moved` block for each element that stays"
     )]
     ShiftedPosition(StackId),
     #[error(
-        "{0} still declares its address, and a `removed` block cannot name that; give the block or the key that stays another name"
+        "{0} still declares its address, and a `removed` block cannot name that. Give the block or the key that stays another name"
     )]
     StillDeclared(StackId),
     #[error(
-        "its block stays in {0}, so no `removed` block can name it; if no other stack or workspace needs that block, delete it and the references to it. Or write the `import` block yourself, apply it, and then run `state rm` in {0}"
+        "its block stays in {0}, so no `removed` block can name it. If no other stack or workspace needs that block, delete it and the references to it. Or write the `import` block yourself, apply it, and then run `state rm` in {0}"
     )]
     BlockInUse(StackId),
     #[error(
-        "a new module call of {0} is not installed, and may be the old one under another name; run `gantrycd-ls refresh --modules {0}`"
+        "a new module call of {0} is not installed, and may be the old one under another name. Run `gantrycd-ls refresh --modules {0}`"
     )]
     UnreadCall(StackId),
     /// Holds the path, and the edit that it needs.

@@ -22,7 +22,7 @@ pub(in crate::engine::checks) enum IgnoreRefusal {
     )]
     NotEditable(String),
     #[error(
-        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module; add it yourself, or move the resource with `state mv`"
+        "an import cannot read {0}, and `ignore_changes` would also freeze that value in {1}, which has the same module. Add it yourself, or move the resource with `state mv`"
     )]
     SharedSecret(String, StackId),
 }

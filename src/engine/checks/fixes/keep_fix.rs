@@ -32,7 +32,7 @@ pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
 pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
     const FORGET: &str = "a `removed` block with `destroy = false`";
     let Some(stack) = snapshot.stacks.get(at.stack) else {
-        return format!("undo the change, or first apply {FORGET} for the resource");
+        return format!("undo the edit, or first apply {FORGET} for the resource");
     };
     if let Some(help) = describe_keep_fix(snapshot, at) {
         return help.to_owned();
@@ -52,7 +52,7 @@ pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
     } else {
         format!("first apply {FORGET} for the resource")
     };
-    format!("undo the change, or {remedy}")
+    format!("undo the edit, or {remedy}")
 }
 
 /// The help for a finding that [`keep_fix`] resolves.

@@ -27,6 +27,7 @@ pub const ALL: &[Check] = &[
     stacks::abandoned_state::CHECK,
     stacks::shared_state::CHECK,
     stacks::unfinished_move::CHECK,
+    stacks::data_loss::CHECK,
     stacks::apply_order::CHECK,
     stacks::unknown_scope::CHECK,
     tags::untaggable_type::CHECK,

@@ -2,7 +2,7 @@
 
 use crate::base::text::Source;
 use crate::engine::analysis::{Analyzer, Snapshot};
-use crate::engine::checks::{Findings, Severity, join_findings};
+use crate::engine::checks::{Findings, Severity, join_findings, joined_harms};
 use crate::fixture::Fixture;
 use crate::inputs::settings::Settings;
 use crate::views::ide;
@@ -88,7 +88,7 @@ fn problems(text: &str) -> Vec<String> {
 fn a_copied_call_has_one_finding_that_names_the_other_stack() {
     // The words of the module's finding depend on the order of the stacks.
     for copy in ["0", "b"] {
-        let title = "The next apply fails, because a has this bucket (and 1 more resource)";
+        let title = "The next apply creates 2 buckets that a already has";
         assert_eq!(
             problems(&(applied(SHOP) + &call(copy, SHOP))),
             [format!(r#"{copy}/main.tf <module "m"> {title}"#)]
@@ -116,15 +116,19 @@ fn two_new_calls_name_each_other() {
 #- m/main.tf
 resource "aws_s3_bucket_notification" "n" { bucket = "x" }
 "#;
+    let names = |line: &str, stack| {
+        line.contains(&format!("also in {stack}"))
+            || line.ends_with(&format!("that {stack} also creates"))
+    };
     for module in [SHARED, slot] {
         let found = problems(&[module, &call("a", MARKET), &call("b", MARKET)].concat());
         assert_eq!(found.len(), 2, "{found:#?}");
         assert!(
-            found[0].starts_with("a/main.tf") && found[0].contains("also in b"),
+            found[0].starts_with("a/main.tf") && names(&found[0], "b"),
             "{found:#?}"
         );
         assert!(
-            found[1].starts_with("b/main.tf") && found[1].contains("also in a"),
+            found[1].starts_with("b/main.tf") && names(&found[1], "a"),
             "{found:#?}"
         );
     }
@@ -386,7 +390,7 @@ keys = ["web", "shop"]
 #- b/terraform.tfstate
 module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-files
 "#;
-    let title = "The next apply fails, because a has this bucket (and 1 more resource)";
+    let title = "The next apply creates 2 buckets that a already has";
     assert_eq!(
         problems(&[&applied(SHOP), &copy, files].concat()),
         [format!("b/terraform.tfvars <shop> {title}")]
@@ -418,20 +422,12 @@ fn a_call_has_a_hint_if_its_module_gives_another_name() {
         describe_if(&snapshot, &findings, |severity| severity == Severity::Hint),
         [format!("a/{HEADER} {DESTROYS}")]
     );
-    let counted = findings.by_file().all_at_causes();
+    let files = findings.by_file().files();
+    let counted = files.flat_map(|(path, _)| joined_harms(&snapshot, findings.by_file(), path));
     assert_eq!(
         Vec::from_iter(counted.map(|it| it.severity)),
         [Severity::Error]
     );
-}
-
-#[test]
-fn a_command_looks_for_causes_only_when_its_format_asks() {
-    let snapshot = Fixture::new(&applied(MARKET)).snapshot();
-    let findings = Findings::for_command(&snapshot, None).into_vec();
-    assert!(findings[0].relocate().is_empty());
-    let copy = findings[0].at_cause(&snapshot);
-    assert_eq!(&*snapshot.relative(&copy.location.path), "a/main.tf");
 }
 
 #[test]

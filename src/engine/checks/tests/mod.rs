@@ -7,5 +7,6 @@ mod help_pages;
 mod incremental;
 mod many_stacks;
 mod provider_tests;
+mod stories;
 mod user_reports;
 mod ways_out;

@@ -1,7 +1,7 @@
 //! If no fix can keep an object, the help has advice that works for its stack.
 
-use crate::engine::checks::{self, Finding};
-use crate::fixture::Fixture;
+use crate::engine::checks::Finding;
+use crate::fixture::{Fixture, run_without_data_loss};
 
 const AWS: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n  \
                    allowed_account_ids = [\"111122223333\"]\n}\n";
@@ -26,7 +26,7 @@ fn tables(arguments: &str) -> String {
 fn describe(text: &str) -> String {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
-    let findings = checks::run(&snapshot, &Default::default());
+    let findings = run_without_data_loss(&snapshot, &Default::default());
     let finding: &Finding = &findings[0];
     let titles = finding.fixes(&snapshot).into_iter().map(|fix| fix.title);
     format!("{} {:?}", finding.message(), Vec::from_iter(titles))

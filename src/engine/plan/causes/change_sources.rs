@@ -1,39 +1,22 @@
-//! Finds the text outside of a resource's module that decides its change: a module call, a variable
-//! file or an input of a unit.
+//! Finds the text outside of a resource's block that decides its change: a module call, a variable
+//! file, an input of a unit, a local or a default.
 
 use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated,
 };
-use crate::engine::plan::model::{Action, OriginEvent, PlanReason, Stack, overlap_uses_of_row};
+use crate::engine::plan::model::{Action, PlanReason, Stack, overlap_uses_of_row};
 use crate::identity::replacement::ArgumentChange;
 use crate::identity::{Address, InstanceKey, ModulePath, ResourceType, StateRow};
-use crate::inputs::project::{RowId, is_editable, is_module_file};
+use crate::inputs::project::RowId;
 use crate::language::eval::{Location, Value};
 
 use super::literals::{LiteralEdit, find_literal_edits};
-use super::suspects::{
-    FileLookup, RecordedFact, Suspect, SuspectSearch, SuspectText, keep_strongest,
-};
-
-/// A text that may decide a change.
-pub(crate) struct ChangeSource {
-    pub location: Location,
-    pub likelihood: Likelihood,
-}
-
-/// How strongly the state points at a text.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Likelihood {
-    /// It points elsewhere. But no state shows that a call has a new `source`.
-    Unlikely,
-    /// An edit of the resource block is just as likely.
-    Possible,
-    Confirmed,
-}
+use super::source_locator::{ChangeSource, Likelihood, SourceLocator};
+use super::suspects::{FileLookup, RecordedFact, SuspectSearch, SuspectText, keep_strongest};
 
 /// The arguments whose new value may remove the object of a row that stays declared.
 pub(crate) fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
-    let change = &stack.rows[row].change;
+    let change = stack.rows.change(row);
     match (change.action, change.reason()) {
         (_, Some(PlanReason::Replaced(argument) | PlanReason::Renamed(argument))) => {
             vec![argument]
@@ -51,43 +34,38 @@ pub(crate) fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
 
 /// Whether the next apply adds, removes or renames the object of a row.
 pub(crate) fn changes_object(stack: &Stack, row: RowId) -> bool {
-    let action = stack.rows[row].change.action;
+    let action = stack.rows.change(row).action;
     matches!(action, Action::Create | Action::Destroy | Action::Replace)
         || !edited_arguments(stack, row).is_empty()
 }
 
-/// The likeliest is first. The row must [change its object](Stack::changes_object).
-pub(crate) fn find_change_sources(
-    stack: &Stack,
-    row: RowId,
-    files: FileLookup,
-) -> Vec<ChangeSource> {
-    let replacement = stack.rows[row].change.replacement();
-    let origin = replacement.and_then(|it| it.origin.as_ref());
-    let Some(OriginEvent::Edited(first, argument)) = origin.map(|it| it.event) else {
-        return find_own_sources(stack, row, &edited_arguments(stack, row), files);
-    };
-    // The user has edited the first resource of the cascade, or a value that it gets.
-    let mut sources = find_own_sources(stack, first, &[argument], files);
-    let block = stack.rows[first].resource_id.map(|id| stack.resource(id));
-    let written = block.and_then(|block| block.locate_argument(argument));
-    if sources
-        .iter()
-        .all(|it| it.likelihood != Likelihood::Confirmed)
-    {
-        let position = sources.partition_point(|it| it.likelihood == Likelihood::Possible);
-        sources.splice(position..position, written.map(possible));
-    }
-    sources
+/// The arguments for which a real plan replaces the object of a row.
+fn replacing_arguments(stack: &Stack, row: RowId) -> impl Iterator<Item = &str> {
+    let changes = stack
+        .saved_plan()
+        .into_iter()
+        .flat_map(|plan| &plan.changes);
+    let own = changes.filter(move |entry| entry.row == Some(row.index()));
+    own.flat_map(|entry| &entry.replacing_arguments)
+        .map(|name| name.as_str())
 }
 
-/// `edited` are the arguments of the row that change.
-fn find_own_sources(
-    stack: &Stack,
-    row: RowId,
-    edited: &[&str],
-    files: FileLookup,
-) -> Vec<ChangeSource> {
+/// The first argument in the block of a row whose new value removes its object.
+pub(crate) fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> {
+    let block = stack.resource(stack.rows.resource_id(row)?);
+    let mut arguments: Vec<&str> = edited_arguments(stack, row);
+    if arguments.len() > 1 {
+        // They make one key, and only one of them may be new.
+        return None;
+    }
+    arguments.extend(replacing_arguments(stack, row));
+    arguments
+        .into_iter()
+        .find_map(|name| block.locate_argument(name))
+}
+
+/// The likeliest is first. The row must [change its object](changes_object).
+pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Vec<ChangeSource> {
     let (address, change) = (stack.rows[row].planned_address(), &stack.rows[row].change);
     let Some(tree) = &stack.tree else {
         return Vec::new();
@@ -102,14 +80,17 @@ fn find_own_sources(
                 files,
                 resource: &resource,
                 address,
-                headers: &headers,
+                locator: SourceLocator {
+                    block: resource.block,
+                    headers: &headers,
+                },
             };
-            search.explain(row, edited)
+            search.explain(row)
         }
         // The `removed` block has the finding.
         None if change.reason() == Some(PlanReason::Removed) => Vec::new(),
         // The call has a new `source`, or its module has lost the block.
-        None => Vec::from_iter(headers.last().cloned().map(confirmed)),
+        None => Vec::from_iter(headers.last().cloned().map(ChangeSource::confirmed)),
     };
     for location in headers {
         if sources.iter().all(|it| it.location.path != location.path) {
@@ -122,27 +103,12 @@ fn find_own_sources(
     sources
 }
 
-/// The texts that name the modules on the way to an address: the `source` of the unit, then the
-/// headers of the calls.
+/// See [`SourceLocator::headers`].
 fn list_headers(stack: &Stack, address: &Address) -> Vec<Location> {
     let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
     let mut headers = Vec::from_iter(unit.map(|unit| unit.location.clone()));
     headers.extend(stack.module_call_locations(address));
     headers
-}
-
-fn possible(location: Location) -> ChangeSource {
-    ChangeSource {
-        location,
-        likelihood: Likelihood::Possible,
-    }
-}
-
-fn confirmed(location: Location) -> ChangeSource {
-    ChangeSource {
-        location,
-        likelihood: Likelihood::Confirmed,
-    }
 }
 
 struct ChangeSearch<'a> {
@@ -151,21 +117,23 @@ struct ChangeSearch<'a> {
     files: FileLookup<'a>,
     resource: &'a BlockInstance<'a>,
     address: &'a Address,
-    /// See [`list_headers`].
-    headers: &'a [Location],
+    locator: SourceLocator<'a>,
 }
 
 impl<'a> ChangeSearch<'a> {
-    fn explain(&self, row: RowId, edited: &[&str]) -> Vec<ChangeSource> {
+    fn explain(&self, row: RowId) -> Vec<ChangeSource> {
         let change = &self.stack.rows[row].change;
         let source = match (change.action, change.reason()) {
             (Action::Create, _) => return self.explain_creation(),
             (Action::Destroy, None | Some(PlanReason::InstanceExcluded(_))) => {
                 self.explain_exclusion()
             }
-            // A real plan names no argument.
-            (Action::Replace, None) => self.explain_new_name(row, &self.naming_arguments()),
-            _ => self.explain_new_name(row, edited),
+            (Action::Replace, None) => {
+                let mut arguments = Vec::from_iter(replacing_arguments(self.stack, row));
+                arguments.extend(self.naming_arguments());
+                self.explain_new_name(row, &arguments)
+            }
+            _ => self.explain_new_name(row, &edited_arguments(self.stack, row)),
         };
         Vec::from_iter(source)
     }
@@ -174,7 +142,7 @@ impl<'a> ChangeSearch<'a> {
         let recorded = || self.stack.records().map(|record| &record.row.address);
         let is_new_stack = recorded().next().is_none();
         if is_new_stack && let Some(unit) = &self.stack.unit {
-            return vec![confirmed(unit.location.clone())];
+            return vec![ChangeSource::confirmed(unit.location.clone())];
         }
         let steps = self.address.module.steps();
         for (depth, call) in self.calls().iter().enumerate() {
@@ -186,17 +154,20 @@ impl<'a> ChangeSearch<'a> {
             }
             let header = call.block.base().header_location();
             if is_new_stack {
-                return vec![confirmed(header)];
+                return vec![ChangeSource::confirmed(header)];
             }
             let has_siblings = below_caller().any(|(name, _)| *name == steps[depth].0);
             let input = self.explain_new_instance(call, depth, has_siblings);
             return match input {
-                Some(input) if has_siblings => vec![confirmed(input)],
+                Some(input) if has_siblings => vec![ChangeSource::confirmed(input)],
                 // The call may be new, or a value in another file may have turned it on.
                 Some(input) if input.path != header.path => {
-                    vec![confirmed(header), confirmed(input)]
+                    vec![
+                        ChangeSource::confirmed(header),
+                        ChangeSource::confirmed(input),
+                    ]
                 }
-                _ => vec![confirmed(header)],
+                _ => vec![ChangeSource::confirmed(header)],
             };
         }
         let input = if is_repeated(self.resource.block) {
@@ -209,13 +180,13 @@ impl<'a> ChangeSearch<'a> {
         } else if is_new_stack {
             self.naming_arguments().into_iter().find_map(|name| {
                 let origin = self.evaluation.argument(self.resource, name).origin?;
-                Some(origin.location).filter(|it| self.is_outside(it))
+                Some(origin.location).filter(|it| self.locator.is_outside(it))
             })
         } else {
             // In an applied module, only a new block adds a single resource.
             None
         };
-        Vec::from_iter(input.map(possible))
+        Vec::from_iter(input.map(ChangeSource::possible))
     }
 
     /// `has_siblings` says that the state has other instances of the block, so that only the key is new.
@@ -229,7 +200,7 @@ impl<'a> ChangeSearch<'a> {
             && let Repetition::Keyed(_, Some(each)) = &block.repetition
             && let Some(key) = each.key_origin.as_ref().filter(|it| !it.is_computed)
         {
-            return Some(key.location.clone()).filter(|it| self.is_outside(it));
+            return Some(key.location.clone()).filter(|it| self.locator.is_outside(it));
         }
         self.explain_presence(block, depth, false)
     }
@@ -239,13 +210,14 @@ impl<'a> ChangeSearch<'a> {
         for (depth, call) in self.calls().iter().enumerate() {
             if self.evaluate_presence(self.evaluation, call, depth) == Some(false) {
                 let input = self.explain_presence(call, depth, true);
-                return Some(confirmed(
+                return Some(ChangeSource::confirmed(
                     input.unwrap_or_else(|| call.block.base().header_location()),
                 ));
             }
         }
-        self.explain_presence(self.resource, steps.len(), true)
-            .map(possible)
+        let location = self.explain_presence(self.resource, steps.len(), true)?;
+        let is_confirmed = self.locator.is_passed_on("for_each", &location);
+        Some(ChangeSource::confirmed_if(is_confirmed, location))
     }
 
     /// Whether a block has the instance of the address. `depth` is the number of calls above it.
@@ -285,7 +257,7 @@ impl<'a> ChangeSearch<'a> {
         let search = SuspectSearch::new(self.evaluation, self.files, recorded, &evaluate);
         let mut suspects = search.find_suspects(&arguments);
         keep_strongest(&mut suspects);
-        self.locate(&suspects)
+        self.locator.locate(&suspects)
     }
 
     fn explain_new_name(&self, row: RowId, arguments: &[&str]) -> Option<ChangeSource> {
@@ -301,10 +273,10 @@ impl<'a> ChangeSearch<'a> {
 
     /// For an argument whose recorded text is not stored.
     fn compare_digests(&self, path: &str, record: &StateRow) -> Option<ChangeSource> {
+        let mut arguments = record.compared_arguments();
+        let (argument, recorded) = arguments.find(|(argument, _)| argument.path == path)?;
         let is_recorded = |evaluation: &Evaluation| {
             let resource = evaluation.resource_at(self.address)?;
-            let mut arguments = record.compared_arguments();
-            let (argument, recorded) = arguments.find(|(argument, _)| argument.path == path)?;
             let reading = evaluation.read_argument(&resource, argument);
             let change = argument.compare(&recorded, &reading.configured);
             (reading.unknown.is_none() || change == ArgumentChange::Replaces)
@@ -321,8 +293,28 @@ impl<'a> ChangeSearch<'a> {
             &evaluate,
         );
         let mut suspects = search.find_suspects(self.resource.block.attribute(path).as_slice());
+        // A switch that leaves the argument unset also fits the digests, so the literal that the
+        // argument gets is the better guess.
+        let origin = self.evaluation.argument_at(self.resource, path).origin;
+        let literal = origin
+            .filter(|it| !it.is_computed)
+            .map(|it| it.location.clone());
+        let is_literal = |text: &SuspectText| matches!(text, SuspectText::Written(location) if Some(location) == literal.as_ref());
+        let has_literal = suspects.iter().any(|suspect| is_literal(&suspect.text));
+        let has_old_value = |value: &Value| {
+            let reading = self.evaluation.read_argument_in(value, argument);
+            let mut digests = reading.configured.digests.iter();
+            digests.any(|digest| recorded.iter().any(|it| it.matches(*digest)))
+        };
+        let is_confirmed = has_literal && !self.has_symbol_with(has_old_value);
+        if is_confirmed {
+            suspects.retain(|suspect| is_literal(&suspect.text));
+        }
         keep_strongest(&mut suspects);
-        self.locate(&suspects).map(possible)
+        Some(ChangeSource::confirmed_if(
+            is_confirmed,
+            self.locator.locate(&suspects)?,
+        ))
     }
 
     fn compare_name(&self, argument: &str, old_name: &str) -> Option<ChangeSource> {
@@ -347,66 +339,39 @@ impl<'a> ChangeSearch<'a> {
         if suspects.is_empty() {
             // A hash or the like hides the cause.
             let header = self
+                .locator
                 .headers
                 .first()
                 .filter(|_| search.has_new_input(old_name));
-            return header.cloned().map(possible);
+            return header.cloned().map(ChangeSource::possible);
         }
         keep_strongest(&mut suspects);
-        let location = self.locate(&suspects)?;
-        let may_be_in_module = suspects.iter().any(|it| match &it.text {
-            SuspectText::Written(text) => !self.is_outside(text),
+        let location = self.locator.locate(&suspects)?;
+        let has_rival = suspects.iter().any(|it| match &it.text {
+            SuspectText::Written(text) => *text != location && !self.locator.is_outside(text),
             // The default may be new.
             SuspectText::Omitted(_) => true,
             SuspectText::Computed(_) => false,
         });
         let is_passed = |it: &LiteralEdit| {
-            self.is_outside(&it.location) && !self.has_variable_with(&it.new_text)
+            (self.locator.is_outside(&it.location) || it.location == location)
+                && !self.has_symbol_with(|value| value.as_text() == Some(&it.new_text))
         };
-        if !may_be_in_module && !literals.is_empty() && literals.iter().all(is_passed) {
-            return Some(confirmed(location));
-        }
-        Some(possible(location))
+        let is_confirmed = !has_rival && !literals.is_empty() && literals.iter().all(is_passed);
+        Some(ChangeSource::confirmed_if(is_confirmed, location))
     }
 
-    /// The text of the only suspect outside of the module, or else the header of a call.
-    fn locate(&self, suspects: &[Suspect]) -> Option<Location> {
-        let (mut written, mut headers) = (Vec::new(), Vec::new());
-        let mut is_in_module = false;
-        for Suspect { text, .. } in suspects {
-            match text {
-                SuspectText::Omitted(header) if is_editable(&header.path) => {
-                    return Some(header.clone());
-                }
-                SuspectText::Written(text) if !self.is_outside(text) => is_in_module = true,
-                SuspectText::Written(text) if !written.contains(&text) => written.push(text),
-                SuspectText::Computed(header) => headers.push(header.as_ref()),
-                SuspectText::Omitted(_) | SuspectText::Written(_) => {}
-            }
-        }
-        written.retain(|text| is_editable(&text.path));
-        match written[..] {
-            [only] => Some(only.clone()),
-            [] if is_in_module => None,
-            [] => {
-                let own = headers.first()?.filter(|it| is_editable(&it.path));
-                own.or(self.headers.first()).cloned()
-            }
-            _ => self.headers.first().cloned(),
-        }
-    }
-
-    /// If a variable still has the recorded text, the block may have switched to another variable.
-    fn has_variable_with(&self, text: &str) -> bool {
-        let instance = self.resource.module_instance;
-        let module = self
-            .stack
-            .node_module(self.evaluation.module_node(instance));
-        let mut values = module
-            .variables
-            .names()
-            .filter_map(|name| self.evaluation.variable_value(instance, name));
-        values.any(|value| value.as_text() == Some(text))
+    /// If a variable or a local still has the recorded value, the block may have switched to another.
+    fn has_symbol_with(&self, is_recorded: impl Fn(&Value) -> bool) -> bool {
+        let (evaluation, instance) = (self.evaluation, self.resource.module_instance);
+        let module = self.stack.node_module(evaluation.module_node(instance));
+        let variables = module.variables.names();
+        let variables = variables.filter_map(|name| evaluation.variable_value(instance, name));
+        let bodies = Vec::from_iter(module.locals_blocks().iter().map(|block| block.body()));
+        let names = bodies.iter().flat_map(|body| &body.attributes);
+        let locals = names.filter_map(|attribute| module.local(&attribute.name.text));
+        let locals = locals.map(|local| evaluation.evaluate(instance, &Repetition::Single, local));
+        variables.chain(locals).any(|value| is_recorded(&value))
     }
 
     /// The `module` blocks on the way to the resource, starting in the root module.
@@ -424,10 +389,5 @@ impl<'a> ChangeSearch<'a> {
         ResourceType::find(&self.address.resource_type)
             .used_arguments()
             .collect()
-    }
-
-    fn is_outside(&self, location: &Location) -> bool {
-        !is_module_file(&location.path)
-            || location.path.parent() != self.resource.block.base().file.path.parent()
     }
 }

@@ -3,6 +3,10 @@
 //! The result is complete: an expression that is not followed counts as another source. The search
 //! goes on beside it, so that it lists all known parts.
 
+use std::hash::Hasher;
+
+use rustc_hash::FxHasher;
+
 use crate::identity::mention::is_ignored_start;
 use crate::identity::naming::is_name_argument;
 use crate::identity::overlap::OverlapType;
@@ -29,6 +33,8 @@ pub(in crate::engine::plan) struct ValueSources {
     pub has_other_source: bool,
     /// Whether a template or a function may build new texts from these parts.
     pub is_transformed: bool,
+    /// A hash of the code that does so, without its spaces.
+    pub transforming_code: u64,
 }
 
 /// A part of a resource or a data source that only its provider knows.
@@ -273,7 +279,14 @@ impl SourceSearch<'_> {
                     .split(' ')
                     .any(|name| name == call.name.text) => {}
             ExpressionKind::Template(template) if keeps_ids(&template.parts) => {}
-            _ => self.found.is_transformed = true,
+            _ => {
+                let mut hasher = FxHasher::with_seed(self.found.transforming_code as usize);
+                let code = context.file.source().slice(expression.span);
+                code.split_ascii_whitespace()
+                    .for_each(|word| hasher.write(word.as_bytes()));
+                self.found.transforming_code = hasher.finish();
+                self.found.is_transformed = true;
+            }
         }
         // The keys now select from a result, and no longer from a source.
         self.found.is_transformed |= matches!(path, [InstanceKey::Name(_), ..]);

@@ -90,6 +90,21 @@ impl Action {
         }
     }
 
+    /// The verb after the name of a stack.
+    pub(crate) fn third_person(self) -> &'static str {
+        match self {
+            Action::Keep => "keeps",
+            Action::Update => "updates",
+            Action::Rename => "renames",
+            Action::Create => "creates",
+            Action::Import => "imports",
+            Action::Replace => "replaces",
+            Action::Destroy => "destroys",
+            Action::Forget => "forgets",
+            Action::Unknown => "may change",
+        }
+    }
+
     /// Whether the recorded object no longer exists under its name afterwards.
     pub(crate) fn removes_object(self) -> bool {
         match self {

@@ -80,6 +80,20 @@ impl GapReason {
         )
     }
 
+    /// Whether blocks were not read, which may be edited, or use an object of another stack.
+    pub(crate) fn hides_code(self) -> bool {
+        matches!(
+            self,
+            Self::NoConfiguration
+                | Self::ModuleNotInstalled
+                | Self::ModuleNotFound
+                | Self::ModuleInDownload
+                | Self::UnreadableFile
+                | Self::EncryptedFile
+                | Self::UnitFiles(_)
+        )
+    }
+
     /// The name in JSON output. It must never change.
     pub(crate) fn name(self) -> &'static str {
         match self {

@@ -108,7 +108,7 @@ impl PlanReason {
             PlanReason::Undeclared => "its block is gone",
             PlanReason::Tainted => "it is tainted",
             PlanReason::Replaced(argument) | PlanReason::Renamed(argument) => {
-                return Some(format!("{argument} changes"));
+                return Some(format!("`{argument}` changes"));
             }
             _ => return None,
         };
@@ -206,7 +206,7 @@ impl Exclusion {
         match self {
             Exclusion::ZeroCount => "count is 0",
             Exclusion::Count => "count excludes it",
-            Exclusion::ForEach => "for_each lacks its key",
+            Exclusion::ForEach => "`for_each` no longer has its key",
             Exclusion::Disabled => "enabled is false",
             Exclusion::NoRepetition => "its block has no count or for_each",
             Exclusion::ModuleCall => "its module instance is gone",

@@ -44,16 +44,16 @@ impl Replacement {
     pub(crate) fn describe(&self) -> String {
         let argument = self.argument;
         let Some(CascadeOrigin { address, event }) = &self.origin else {
-            return format!("{argument} changes");
+            return format!("`{argument}` changes");
         };
         let first = match event {
-            OriginEvent::Edited(_, edited) => format!("{edited} of {address} changes"),
+            OriginEvent::Edited(_, edited) => format!("`{edited}` of {address} changes"),
             OriginEvent::Tainted => format!("{address} is tainted"),
             OriginEvent::Created => format!("{address} is new"),
         };
         match argument {
             TRIGGER => format!("{first}, which sets off {TRIGGER}"),
-            _ => format!("{first}, which leads to a new {argument}"),
+            _ => format!("{first}, which leads to a new `{argument}`"),
         }
     }
 }

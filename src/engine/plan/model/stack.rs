@@ -6,7 +6,9 @@ use std::sync::{Arc, OnceLock};
 
 use index_vec::IndexVec;
 
-use crate::identity::{Address, IdHash, IdentityRegistry, ProviderRules, Realm, TagScheme};
+use crate::identity::{
+    Address, IdHash, IdentityRegistry, Mode, ProviderRules, Realm, ResourceType, TagScheme,
+};
 use crate::inputs::project::{ResourceId, RowId, StateAddress};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
@@ -121,6 +123,21 @@ impl Stack {
     /// Whether the next apply adds resources that have no row, because their identity is unknown.
     pub(crate) fn has_unidentified_resources(&self) -> bool {
         !self.unidentified.is_empty()
+    }
+
+    /// The rows whose object the next apply destroys, although it has contents. A deposed object was
+    /// replaced by an earlier apply.
+    pub(crate) fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
+        self.rows.indices().filter(|row| {
+            matches!(
+                self.rows.change(*row).action,
+                Action::Destroy | Action::Replace
+            ) && self.record(*row).is_some_and(|RecordedRow { row, .. }| {
+                row.deposed.is_none()
+                    && row.address.mode == Mode::Managed
+                    && ResourceType::find(&row.address.resource_type).has_content()
+            })
+        })
     }
 
     /// The rows of the resources that the next apply adds. A new resource can also lack a row.

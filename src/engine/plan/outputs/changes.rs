@@ -227,10 +227,7 @@ impl OutputPrediction {
                 continue;
             };
             let examine = |value: &Value, needs_default| {
-                let mut comparison = ShapeComparison {
-                    rows: &state.rows,
-                    change: None,
-                };
+                let mut comparison = ShapeComparison::new(&state.rows);
                 let parts = comparison.lasting_parts(shape, value);
                 let change = comparison.change.map(|change| OutputChange {
                     // A state has no null output, so the apply removes it.
@@ -286,10 +283,7 @@ pub(super) fn find_reshaped_outputs(
         return BTreeSet::new();
     };
     let reshaped = state.output_shapes.iter().filter(|(name, shape)| {
-        let mut comparison = ShapeComparison {
-            rows: &state.rows,
-            change: None,
-        };
+        let mut comparison = ShapeComparison::new(&state.rows);
         if let Some(value) = evaluation.root_output(name) {
             comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
         }
@@ -298,6 +292,43 @@ pub(super) fn find_reshaped_outputs(
             .is_some_and(|change| change != ShapeChange::MoreEntries)
     });
     reshaped.map(|(name, _)| name.clone()).collect()
+}
+
+/// The difference between the value of an output and its recorded shape.
+pub(in crate::engine::plan) struct ShapeDifference {
+    /// Whether the value certainly has another shape.
+    pub is_certain: bool,
+    /// Whether the value is unknown where the shape has keys or elements.
+    pub has_unknown_parts: bool,
+    pub lost_keys: Vec<KeyHash>,
+}
+
+/// `None` if the state has no shape of the output, or no block declares it.
+pub(in crate::engine::plan) fn compare_with_recorded_shape(
+    stack: &StackContext,
+    evaluation: &Evaluation,
+    name: &str,
+) -> Option<ShapeDifference> {
+    let state = &stack.state.as_ref()?.file;
+    let (shape, value) = (
+        state.output_shapes.get(name)?,
+        evaluation.root_output(name)?,
+    );
+    let mut comparison = ShapeComparison::new(&state.rows);
+    let lasting = comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
+    Some(ShapeDifference {
+        is_certain: comparison.change.is_some(),
+        has_unknown_parts: count_parts(&lasting) < count_parts(shape),
+        lost_keys: comparison.lost_keys,
+    })
+}
+
+fn count_parts(shape: &OutputShape) -> usize {
+    1 + match shape {
+        OutputShape::Sequence(_, parts) => parts.iter().map(count_parts).sum(),
+        OutputShape::Keyed(parts) => parts.iter().map(|(_, part)| count_parts(part)).sum(),
+        _ => 0,
+    }
 }
 
 fn count_known_values(value: &Value) -> usize {
@@ -338,12 +369,21 @@ pub(super) fn to_visible_part(value: Value) -> Value {
 }
 
 pub(super) struct ShapeComparison<'a> {
-    pub(super) rows: &'a RecordedRows,
+    rows: &'a RecordedRows,
     /// The first of the certain differences so far.
     pub(super) change: Option<ShapeChange>,
+    lost_keys: Vec<KeyHash>,
 }
 
-impl ShapeComparison<'_> {
+impl<'a> ShapeComparison<'a> {
+    pub(super) fn new(rows: &'a RecordedRows) -> Self {
+        Self {
+            rows,
+            change: None,
+            lost_keys: Vec::new(),
+        }
+    }
+
     /// The recorded shape, in which each part that may differ from the planned value is unknown.
     pub(super) fn lasting_parts(&mut self, shape: &OutputShape, planned: &Value) -> OutputShape {
         use OutputShape as Shape;
@@ -418,7 +458,10 @@ impl ShapeComparison<'_> {
         for (key, shape) in shapes {
             let parts = match values.remove(key) {
                 Some(value) => self.lasting_parts(shape, value),
-                None if has_all_keys => self.add_change(loss),
+                None if has_all_keys => {
+                    self.lost_keys.push(*key);
+                    self.add_change(loss)
+                }
                 None => OutputShape::Unknown,
             };
             lasting.push((*key, parts));

@@ -85,7 +85,7 @@ fn compare_value(shape: &OutputShape, value: &Value, rows: &RecordedRows) -> Opt
         // Terraform converts between these types.
         OutputShape::Text | OutputShape::Number | OutputShape::Bool if value.is_primitive() => None,
         _ => {
-            let mut comparison = ShapeComparison { rows, change: None };
+            let mut comparison = ShapeComparison::new(rows);
             if comparison.lasting_parts(shape, value) == *shape {
                 return Some(true);
             }

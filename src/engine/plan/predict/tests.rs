@@ -72,7 +72,7 @@ fn the_cause_names_the_argument() {
             ),
             ("count = 0", Destroy, "count is 0"),
             ("count = 1", Destroy, "count excludes it"),
-            ("for_each = {}", Destroy, "for_each lacks its key"),
+            ("for_each = {}", Destroy, "`for_each` no longer has its key"),
             ("", Destroy, "its block has no count or for_each"),
         ],
     );

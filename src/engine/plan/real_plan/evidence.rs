@@ -20,7 +20,7 @@ impl PlanEvidence {
             Some("delete_because_no_move_target") => "it moves to an address without a block",
             Some("delete_because_wrong_repetition") => "its block gained or lost count or for_each",
             Some("delete_because_count_index") => "count excludes its index",
-            Some("delete_because_each_key") => "for_each lacks its key",
+            Some("delete_because_each_key") => "`for_each` no longer has its key",
             Some("delete_because_enabled_false") => "enabled is false",
             _ => {
                 return Self::from_arguments(
@@ -41,11 +41,11 @@ impl PlanEvidence {
     pub(super) fn from_arguments(arguments: &[&str]) -> Self {
         let cause = match arguments {
             [] => return Self::default(),
-            [only] => format!("{only} changes"),
+            [only] => format!("`{only}` changes"),
             [first, others @ ..] if others.len() >= MAX_ARGUMENTS => {
-                format!("{first} and {} more arguments change", others.len())
+                format!("`{first}` and {} more arguments change", others.len())
             }
-            [others @ .., last] => format!("{} and {last} change", others.join(", ")),
+            [others @ .., last] => format!("`{}` and `{last}` change", others.join("`, `")),
         };
         Self {
             cause: Some(cause.into()),

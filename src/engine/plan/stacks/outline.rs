@@ -25,6 +25,8 @@ pub(crate) struct StackOutline {
     pub(crate) recorded_claims: usize,
     /// Whether the next apply removes the object of a row.
     pub(crate) removes_objects: bool,
+    /// Whether one of these objects has contents.
+    pub(crate) loses_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub(crate) has_harmful_imports: bool,
     pub(crate) move_signs: MoveSigns,
@@ -59,6 +61,7 @@ impl StackOutline {
                 .unpack_all()
                 .iter()
                 .any(|row| row.change.action.removes_object()),
+            loses_data: stack.rows_that_lose_data().next().is_some(),
             has_harmful_imports: stack.imports.harmful().next().is_some(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),

@@ -224,7 +224,7 @@ impl<'a> SettingsValidator<'a> {
         let problem = self.report(glob.text_span(), &title);
         problem.label = label;
         if is_in_list {
-            problem.consequence = "the other globs count";
+            problem.consequence = "the other globs still apply";
         }
         None
     }

@@ -60,6 +60,8 @@ pub(crate) struct ResourceChange {
     pub reason: Option<ArcStr>,
     /// The top-level arguments that force a replacement, sorted.
     pub replacing_arguments: Vec<ArcStr>,
+    /// The top-level arguments that an update changes. For a replacement, those that force it.
+    pub changed_arguments: Vec<ArcStr>,
     pub before: Option<ChangedObject>,
     pub after: Option<ChangedObject>,
     /// The own ids of the object that the apply ends, sorted. A replacement with an unknown id ends
@@ -243,6 +245,10 @@ impl ResourceEntry {
             is_import: !change.importing.is_null(),
             deposed: self.deposed,
             reason: self.action_reason,
+            changed_arguments: match action {
+                ResourceAction::Update => change.find_changed_arguments(),
+                _ => replacing_arguments.clone(),
+            },
             replacing_arguments,
             lost_ids: change.find_lost_ids(action, before.as_ref(), after.as_ref()),
             before,
@@ -253,6 +259,13 @@ impl ResourceEntry {
 }
 
 impl ChangeEntry {
+    fn find_changed_arguments(&self) -> Vec<ArcStr> {
+        let before = self.before.as_object().into_iter().flatten();
+        // An unknown value is missing in `after`.
+        let changed = before.filter(|(name, old)| self.after.get(name) != Some(old));
+        changed.map(|(name, _)| name.as_str().into()).collect()
+    }
+
     fn find_lost_ids(
         &self,
         action: ResourceAction,

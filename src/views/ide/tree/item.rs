@@ -1,5 +1,7 @@
 //! The text of each line of the tree.
 
+use std::borrow::Cow;
+
 use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
@@ -18,7 +20,7 @@ use super::{TreeLine, TreeLineKind, TreeNode};
 const MAX_OPEN: usize = 10;
 
 /// The list of all harm. `None` if no apply does any.
-pub(super) fn line_of_harms(findings: &[&Finding]) -> Option<TreeLine> {
+pub(super) fn line_of_harms(findings: &[Cow<Finding>]) -> Option<TreeLine> {
     Some(TreeLine {
         description: summarise_harms(findings.iter().filter_map(|it| it.harm()))?,
         is_open: findings.len() <= MAX_OPEN,

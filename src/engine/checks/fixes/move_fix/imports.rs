@@ -117,7 +117,7 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     if new.needs_tool_older_than(version) {
         return Err(MoveRefusal::OldTool(
             new.id,
-            "these `import` blocks; they need version 1.5, and 1.7 with `for_each`",
+            "these `import` blocks. They need version 1.5, and 1.7 with `for_each`",
         ));
     }
     let (mut comments, mut blocks) = (describe_unconfirmed(all), Vec::new());

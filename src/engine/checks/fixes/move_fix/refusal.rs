@@ -17,36 +17,36 @@ pub(crate) enum MoveRefusal {
     #[error("{0}")]
     Resources(Obstacles),
     #[error(
-        "{0} fits one of the resources equally well; keep its block in only one stack, or write its `import` block yourself"
+        "{0} fits one of the resources equally well. Keep its block in only one stack, or write its `import` block yourself"
     )]
     Ambiguous(StackId),
-    #[error("the import ids need the state of {0}; run `gantrycd-ls refresh {0}`")]
+    #[error("the import ids need the state of {0}. Run `gantrycd-ls refresh {0}`")]
     NoState(StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
     #[error(
-        "no workspace `{1}` of {0} is known; create it, and run `gantrycd-ls refresh {0} --all-workspaces`"
+        "no workspace `{1}` of {0} is known. Create it, and run `gantrycd-ls refresh {0} --all-workspaces`"
     )]
     NoWorkspace(StackId, String),
     #[error(
-        "{0} and {1} seem to be different environments; fetch the states of all with `gantrycd-ls refresh --all --all-workspaces`"
+        "{0} and {1} seem to be different environments. Fetch the states of all with `gantrycd-ls refresh --all --all-workspaces`"
     )]
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
     #[error(
-        "{0} asks for a version of its tool that lacks {1}; allow such a version, or move the objects with the commands `import` and `state rm`"
+        "{0} asks for a version of its tool that lacks {1}. Allow such a version, or move the objects with the commands `import` and `state rm`"
     )]
     OldTool(StackId, &'static str),
     #[error(
-        "{0} has no file of its own that can take the blocks: generated, linked, JSON and override files cannot, nor those that git ignores; create an empty file such as moves.tf in its directory"
+        "{0} has no file of its own that can take the blocks: generated, linked, JSON and override files cannot, nor those that git ignores. Create an empty file such as moves.tf in its directory"
     )]
     NoFile(StackId),
     #[error(
-        "{1} uses the files of {0}, and would get the same blocks; write them yourself into a file that only {0} uses, or move the objects with the commands `import` and `state rm`"
+        "{1} uses the files of {0}, and would get the same blocks. Write them yourself into a file that only {0} uses, or move the objects with the commands `import` and `state rm`"
     )]
     SharedFile(StackId, StackId),
     #[error(
-        "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart; add a variable with the name of the environment, and set it in the `var_files` of each"
+        "the stacks in the directory of {0} need different ids, and no workspace or variable tells them apart. Add a variable with the name of the environment, and set it in the `var_files` of each"
     )]
     NoSelector(StackId),
     #[error("{0}; {remedy}", remedy = .0.remedy())]
@@ -61,44 +61,44 @@ pub(super) enum MoveObstacle {
     #[error(transparent)]
     Unread(IgnoreRefusal),
     #[error(
-        "its block has the old text, but in {0} that gives another name or another replacing argument; write the recorded values into the block"
+        "its block has the old text, but in {0} that gives another name or another replacing argument. Write the recorded values into the block"
     )]
     OtherValues(StackId),
     #[error(
-        "several resources fit equally well, so their objects may be mixed up; paste them with their old labels and keys, or write the imports yourself"
+        "several resources fit equally well, so their objects may be mixed up. Paste them with their old labels and keys, or write the imports yourself"
     )]
     EqualBlocks,
     #[error(
-        "the apply would replace the imported object, because {0}; give the block the values that the object has"
+        "the apply would replace the imported object, because {0}. Give the block the values that the object has"
     )]
     Replaced(String),
     #[error("{0}; {remedy}", remedy = describe_remedy(.0, *.1))]
     Unknown(Doubt, StackId),
     #[error(
-        "its name is unknown, so the apply may replace it; write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
+        "its name is unknown, so the apply may replace it. Write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
     )]
     UnknownName(StackId),
     #[error(
-        "{0} uses another account or region; give the block a provider for those of the object, or copy the data, because no import moves an object"
+        "{0} uses another account or region. Give the block a provider for those of the object, or copy the data, because no import moves an object"
     )]
     OtherPlacement(StackId),
     #[error(
-        "a moved object may need it, but {0} destroys it; paste it into {1}, or give it a `removed` block with the `destroy` that you want"
+        "a moved object may need it, but {0} destroys it. Paste it into {1}, or give it a `removed` block with the `destroy` that you want"
     )]
     LeftBehind(StackId, StackId),
     #[error(transparent)]
     NotRemovable(ForgetObstacle),
     #[error(
-        "{0} would destroy it despite the new `removed` block; correct the `moved` or `removed` block that names it there"
+        "{0} would destroy it despite the new `removed` block. Correct the `moved` or `removed` block that names it there"
     )]
     StillDestroyed(StackId),
     /// Holds the name and the alias of the provider.
     #[error(
-        "{0} needs the `provider` block of {1} to forget it, so its plan would fail; put that block back, and keep it until {0} is applied"
+        "{0} needs the `provider` block of {1} to forget it, so its plan would fail. Put that block back, and keep it until {0} is applied"
     )]
     NoProvider(StackId, String),
     #[error(
-        "{old} needs the `provider` block in {call} to forget it, so its plan would fail; write the `import` block yourself, apply {new}, and then run `{command}` in {old}"
+        "{old} needs the `provider` block in {call} to forget it, so its plan would fail. Write the `import` block yourself, apply {new}, and then run `{command}` in {old}"
     )]
     ProviderInCall {
         old: StackId,
@@ -107,11 +107,11 @@ pub(super) enum MoveObstacle {
         command: String,
     },
     #[error(
-        "{0} would create it despite the new `import` block; correct the `import` block that names it there, or set the variables that decide its key in gantrycd.hcl"
+        "{0} would create it despite the new `import` block. Correct the `import` block that names it there, or set the variables that decide its key in gantrycd.hcl"
     )]
     NotImported(StackId),
     #[error(
-        "{0} would forget it too, but no stack imports it; paste its block too, and fetch the states of all environments. If it should go, first destroy it in a change of its own"
+        "{0} would forget it too, but no stack imports it. Paste its block too, and fetch the states of all environments. If it should go, first destroy it in a change of its own"
     )]
     Orphaned(StackId),
 }

@@ -279,14 +279,14 @@ stack "." {
 #- gantrycd.hcl
 checks {
   syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
-                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs count.
+                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs still apply.
                                         ^^^^ workspace-file: "{a,b" is not a valid glob
-                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". Note: the other globs count.
+                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". Note: the other globs still apply.
                                                          ^^^^^^ workspace-file
                                                                    ^^^^^^^ workspace-file
                                                                               ^^ workspace-file
                                                                                    ^^ workspace-file: "" matches no file
-                                                                                       ^ workspace-file: A glob must be in quotes. Note: the other globs count.
+                                                                                       ^ workspace-file: A glob must be in quotes. Note: the other globs still apply.
 }
 states {
   external "a" { path = "[" }

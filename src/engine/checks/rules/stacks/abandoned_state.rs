@@ -70,7 +70,9 @@
 use std::collections::BTreeMap;
 
 use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{AbandonedState, Snapshot, StateContent, find_abandoned_states};
+use crate::engine::analysis::{
+    AbandonedState, Snapshot, StateContent, find_abandoned_states, locate_new_address,
+};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -227,6 +229,13 @@ fn describe(
     }
     finding.parties = heirs.iter().map(|&heir| heir.into()).collect();
     finding.moved_stacks = heirs.to_vec();
+    // After a move or a split, the directory or the file is new, and no argument is to blame.
+    if heirs == [state.former]
+        && let Some(argument) =
+            locate_new_address(snapshot, snapshot.stacks.lazy(state.former), &state.address)
+    {
+        finding = finding.with_cause_site(state.former.into(), argument);
+    }
     finding
 }
 

@@ -101,6 +101,8 @@ fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
         .as_ref()
         .is_some_and(|it| it.victim_stacks().contains(from))
     {
+        // A story would replace this help.
+        finding.changing_parties.clear();
         finding.help = Some(format!(
             "first finish the move to {to}: until then, the apply of {from} destroys its objects"
         ));

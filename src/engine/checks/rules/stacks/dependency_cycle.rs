@@ -273,7 +273,9 @@ fn finding(
         let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
-            .with_detail("no order of applies can create these stacks from nothing")
+            .with_detail(
+                "you cannot create these stacks again, because each needs another one first",
+            )
             .with_help(
                 deletion
                     .as_deref()
@@ -350,7 +352,7 @@ mod tests {
             stack(
                 "a",
                 &["b"],
-                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: no order of applies can create these stacks from nothing. Help: remove one of these dependencies.",
+                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.",
             ),
             stack("b", &["a"], "dependency-cycle: b → a → b"),
         ]
@@ -469,7 +471,7 @@ data.aws_sqs_queue.q {a}
                 )
             })
         };
-        let advice = " Note: no order of applies can create these stacks from nothing. Help: remove one of these dependencies.";
+        let advice = " Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.";
         let stays = cycle("This stack and OWNER depend on each other", advice);
         let closes = cycle("The next apply causes a cycle with OWNER", advice);
         let opens = cycle("The next apply resolves the cycle with OWNER", "");

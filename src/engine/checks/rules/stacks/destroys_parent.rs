@@ -13,7 +13,7 @@
 //! ```hcl
 //! #- live/network/main.tf
 //! resource "aws_route53_zone" "shop" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ destroys-parent: a resource of live/web
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ destroys-parent: destroys a zone that live/web needs
 //!   count = 0
 //!   name  = "shop.example"
 //! }
@@ -41,13 +41,13 @@
 //! }
 //! ```
 
+use crate::base::text::with_article;
 use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
-use crate::engine::plan::Action;
+use crate::engine::plan::{Action, object_noun};
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
-use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -62,7 +62,7 @@ pub(crate) const CHECK: Check = Check {
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (used, noun) = (wording.used, wording.noun());
-    let (_, stacks) = wording.stack_names();
+    let (count, stacks) = wording.stack_names();
     let is_imported = |row| wording.snapshot.row(row).change.action == Action::Import;
     if !wording.has_recorded_victim() && !wording.conflict.victim_rows().any(is_imported) {
         let title = format!(
@@ -76,16 +76,25 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 "{} cannot be created without it",
                 wording.row_names()
             ))
-            .with_help(format!("keep the {noun}, or change {stacks}"));
+            .with_help(wording.describe_removal_remedy());
         return Some(wording.with_removal(finding));
     }
-    let contents = match wording.conflict.victims.len() {
-        1 => "a resource".to_owned(),
-        count => format!("{count} resources"),
-    };
+    let is_replaced = wording.snapshot.row(wording.cause).change.action != Action::Destroy;
+    let verb = if is_replaced { "replace" } else { "destroy" };
+    let (object, ending) = (with_article(noun), if count == 1 { "s" } else { "" });
     let title = match wording.conflict.harm? {
-        Harm::Fails => format!("The next apply fails because of {contents} in {stacks}"),
-        _ => format!("The next apply destroys {contents} of {stacks}"),
+        Harm::Fails => format!("The next apply fails to {verb} {object} that {stacks} use{ending}"),
+        _ => format!("The next apply {verb}s {object} that {stacks} need{ending}"),
+    };
+    let deletion = match wording.conflict.victim_rows().next() {
+        Some(only) if wording.conflict.victims.len() == 1 => {
+            let content = object_noun(&wording.snapshot.address(only).resource_type);
+            format!("this also deletes {} of {stacks}", with_article(content))
+        }
+        _ => format!(
+            "this also deletes {} resources of {stacks}",
+            wording.conflict.victims.len()
+        ),
     };
     let setting = used
         .rule()
@@ -97,20 +106,18 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         }
         (Harm::Fails, None) => format!("the {noun} cannot be deleted while it is in use"),
         (_, Some(setting)) if used.effect != OverlapEffect::Deletes => {
-            format!("the contents are deleted with it, unless `{setting}` makes the apply fail")
+            format!("{deletion}, unless `{setting}` makes the apply fail")
         }
         _ if used.effect == OverlapEffect::DeletesOrFails => {
-            "the contents are deleted with it, or the apply fails".to_owned()
+            format!("{deletion}, or the apply fails")
         }
-        _ => "the contents are deleted with it".to_owned(),
+        _ => deletion,
     };
     let key = wording.key_after("with");
     let finding = wording
         .finding(&CHECK, title, &format!("is in the {noun}"))
-        .with_detail(format!("the {noun}{key} contains {}", wording.row_names()))
+        .with_summary(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_note(result)
-        .with_help(format!(
-            "keep the {noun}, or change {stacks} first; moving the contents can replace them"
-        ));
+        .with_help(wording.describe_removal_remedy());
     Some(wording.with_removal(finding))
 }

@@ -280,7 +280,7 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
         let tree = snapshot.stack(*row).tree.as_ref();
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
-    let note = "the module is not installed, so ignore comments in it were not read; run \
+    let note = "the module is not installed, so ignore comments in it were not read. Run \
                 `gantrycd-ls refresh --modules`";
     is_in_uninstalled.then(|| note.to_owned())
 }
@@ -316,7 +316,7 @@ fn advise_on_emulators(
         group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
     (group.claimants().across_stacks && !has_one_realm).then(|| EmulatorAdvice {
         reason: format!("{stack} uses an emulator, so the objects may only look the same"),
-        help: "if they are separate objects, give them different realms; if not, replace one \
+        help: "if they are separate objects, give them different realms. If not, replace one \
                block by a `removed` block with `destroy = false`",
     })
 }

@@ -93,7 +93,7 @@ pub(crate) const CHECK: Check = Check {
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
     consequence: "each apply in one stack overwrites the changes of the other",
-    help: "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
+    help: "replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
@@ -154,7 +154,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -223,7 +223,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_vpc" "x" {
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this.
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply.
   tags = { "gantrycd:resource-identity" = local.id }
 }
 locals {
@@ -239,7 +239,7 @@ provider "aws" {
   region = "eu-west-1"
 }
 resource "aws_vpc" "new" {
-^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this
+^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply
   tags = { "gantrycd:resource-identity" = "net/main" }
 }
 "#,
@@ -364,7 +364,7 @@ aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
         let text = [&*developer("alice"), &*developer("bob"), given].concat();
         let text = text.replace(
             "resource \"aws_sqs_queue\" \"q\" {",
-            "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this",
+            "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply",
         );
         check(&text);
     }
@@ -563,7 +563,7 @@ import {{
         for (enabled, found) in [
             (
                 "true",
-                "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this",
+                "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the duplicate begins with the next apply",
             ),
             ("false", ""),
             ("var.unknown", ""),

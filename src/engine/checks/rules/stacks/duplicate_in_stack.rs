@@ -71,7 +71,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        help: "give each its own identity tag if they are two objects, or replace one by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
+        help: "if they are two objects, give each its own identity tag. Otherwise replace one by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }
@@ -150,7 +150,7 @@ locals {
   id = join("/", ["net", "é"])
 }
 resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the next apply causes this.
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the duplicate begins with the next apply.
   for_each = toset(["a", "b"])
   tags     = { "gantrycd:resource-identity" = local.id }
 }

@@ -56,9 +56,9 @@
 //! }
 //! ```
 
+use crate::base::text::with_article;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::conflict_fixes;
-
 use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::{Conflict, RowRef};
@@ -66,7 +66,6 @@ use crate::engine::plan::object_noun;
 use crate::identity::TagScheme;
 use crate::identity::overlap::OverlapRelation;
 
-use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -143,7 +142,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Some(additive) => (
             list,
             format!(
-                "add `{list}` to `ignore_changes`, and use {additive} for new entries; deleting this block or emptying the list removes each {noun}"
+                "add `{list}` to `ignore_changes`, and use {additive} for new entries. Deleting this block or emptying the list removes each {noun}"
             ),
         ),
         None => (

@@ -1,45 +1,63 @@
 //! Phrases for all checks that report the harm of an apply.
 
+use crate::base::text::name_stacks;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::Action;
+use crate::inputs::project::StackId;
 
-/// The help for a resource that wants the name or the slot of another. The finding can be at either
-/// of them, and only the newer one can change without a loss.
-pub(super) fn describe_collision_remedy(noun: &str) -> String {
+/// The help if `cause` wants the name of another resource. The finding is in the stack `viewer`.
+pub(super) fn describe_collision_remedy(
+    snapshot: &Snapshot,
+    cause: RowRef,
+    viewer: StackId,
+    noun: &str,
+) -> String {
+    let Some(stack) = snapshot.stacks.get(cause.stack) else {
+        return format!(
+            "ask the owners of {} to give their {noun} another name",
+            cause.stack
+        );
+    };
+    let place = if cause.stack == viewer {
+        String::new()
+    } else {
+        format!(" in {}", cause.stack)
+    };
+    match stack.rows[cause.row].change.action {
+        Action::Replace | Action::Rename => format!("undo the edit that renames the {noun}{place}"),
+        _ if snapshot.knows_all_rows(cause.stack) => {
+            format!("rename the new {noun}{place}, or read the existing one with a data source")
+        }
+        _ => describe_rename_remedy(noun),
+    }
+}
+
+/// The help if the object of a resource goes away, and `users` need it.
+pub(super) fn describe_removal_remedy(action: Action, noun: &str, users: &[StackId]) -> String {
+    let users = name_stacks(users);
+    match action {
+        Action::Destroy => format!("keep the {noun}, or change {users} first"),
+        // Only a part of the object goes away.
+        Action::Keep | Action::Unknown => format!("undo the edit, or change {users} first"),
+        _ => format!("undo the edit, or add a second {noun} and move {users} to it first"),
+    }
+}
+
+/// The help if either of two resources with one name may be applied.
+pub(super) fn describe_rename_remedy(noun: &str) -> String {
     format!(
-        "give the newer resource another name or target, or undo its change; renaming or deleting an \
-         applied resource can destroy its {noun}"
+        "rename the {noun} that is not applied yet, because a new name can destroy an existing one"
     )
 }
 
 /// `live/legacy destroys aws_s3_bucket.files, because count is 0`.
 pub(super) fn describe_change(snapshot: &Snapshot, row: RowRef) -> String {
     let change = &snapshot.row(row).change;
-    let verb = match change.action {
-        Action::Keep => "keeps",
-        Action::Update => "updates",
-        Action::Rename => "renames",
-        Action::Create => "creates",
-        Action::Import => "imports",
-        Action::Replace => "replaces",
-        Action::Destroy => "destroys",
-        Action::Forget => "forgets",
-        Action::Unknown => "may change",
-    };
+    let verb = change.action.third_person();
     let action = format!("{} {verb} {}", row.stack, snapshot.address(row));
     match change.evidence.describe_cause() {
         Some(cause) => format!("{action}, because {cause}"),
         None => action,
     }
-}
-
-/// `a bucket`, `an alias`, `a user`.
-pub(super) fn with_article(noun: &str) -> String {
-    let article = if noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) {
-        "an"
-    } else {
-        "a"
-    };
-    format!("{article} {noun}")
 }

@@ -188,7 +188,7 @@ fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> String {
              if it writes none, list it in `harmless_hooks` in {WORKSPACE_FILE}"
         ),
         UnreadOutputs::Source(condition) => {
-            format!("this holds {condition}; otherwise {owner} has a `source` that was not read")
+            format!("this holds {condition}. Otherwise {owner} has a `source` that was not read")
         }
     }
 }

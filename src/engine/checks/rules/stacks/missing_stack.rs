@@ -54,12 +54,11 @@ use std::path::Path;
 
 use rustc_hash::FxHashMap;
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, with_article};
 use crate::engine::analysis::{
     Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written,
 };
 use crate::engine::checks::assumptions::ASSUMED_SCOPE;
-use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{IdentityAfter, LazyStack, object_noun};

@@ -3,6 +3,7 @@
 pub(crate) mod abandoned_state;
 pub(crate) mod apply_order;
 pub(crate) mod breaks_reader;
+pub(crate) mod data_loss;
 pub(crate) mod dependency_cycle;
 pub(crate) mod destroys_parent;
 mod duplicate;

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::{Check, Finding};
 use crate::engine::claims::{Conflict, RowOrStack, RowRef};
@@ -15,7 +16,7 @@ use crate::identity::overlap::OverlapRelation;
 use crate::identity::{ProviderBehavior as _, ProviderRules};
 use crate::language::eval::Location;
 
-use super::harm_wording::describe_change;
+use super::harm_wording::{describe_change, describe_removal_remedy};
 
 /// The phrases that the three checks share.
 pub(super) struct OverlapWording<'a> {
@@ -107,6 +108,7 @@ impl<'a> OverlapWording<'a> {
         (self.describe_endpoint().into_iter())
             .fold(finding, Finding::with_detail)
             .with_notes(self.describe_shared_block())
+            .with_notes_for(Audience::Messages, self.describe_resource())
             .with_victims(self.conflict, |victim| {
                 format!("{} {verb}", self.snapshot.describe_party(victim.party))
             })
@@ -126,14 +128,16 @@ impl<'a> OverlapWording<'a> {
 
     /// A note that names the stacks, if the block of a module does not show them.
     fn describe_shared_block(&self) -> Option<String> {
-        let (snapshot, cause) = (self.snapshot, self.cause);
         let stacks = BTreeSet::from_iter(self.causes.iter().map(|cause| cause.stack));
-        if stacks.len() > 1 {
-            let names = join_briefly(stacks.len(), stacks);
-            return Some(format!("{names} share this block"));
-        }
+        let names = join_briefly(stacks.len(), &stacks);
+        (stacks.len() > 1).then(|| format!("{names} share this block"))
+    }
+
+    /// The address of a resource in a module. Editors and reports show the call or the stack.
+    fn describe_resource(&self) -> Option<String> {
+        let (snapshot, cause) = (self.snapshot, self.cause);
         let is_in_module = !snapshot.address(cause).module.steps().is_empty();
-        (is_in_module && snapshot.row(cause).resource_id.is_some())
+        (is_in_module && self.causes.len() == 1 && snapshot.row(cause).resource_id.is_some())
             .then(|| format!("the resource is {}", snapshot.describe_party(cause)))
     }
 
@@ -154,6 +158,16 @@ impl<'a> OverlapWording<'a> {
         finding
             .with_label(label)
             .with_fix(keep_fix(snapshot, cause))
+    }
+
+    /// The help if the victims need an object that the cause removes.
+    pub(super) fn describe_removal_remedy(&self) -> String {
+        let action = match self.snapshot.row(self.cause).change.action {
+            Action::Destroy => Action::Destroy,
+            // An edit of its key has the same effect.
+            _ => Action::Replace,
+        };
+        describe_removal_remedy(action, self.noun(), &self.conflict.victim_stacks())
     }
 
     pub(super) fn is_removal(&self) -> bool {

@@ -44,6 +44,7 @@
 //! }
 //! ```
 
+use crate::base::text::with_article;
 use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
@@ -51,7 +52,6 @@ use crate::engine::claims::Harm;
 use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
-use super::harm_wording::{describe_collision_remedy, with_article};
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -95,13 +95,27 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }))
-            .with_help(describe_collision_remedy(noun)),
+            .with_help(describe_slot_remedy(wording)),
         _ => finding
             .with_detail("each apply in one stack overwrites the changes of the other")
             .with_help(
-                "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
+                "replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
             ),
     })
+}
+
+/// A slot can be a name or a setting, and a setting has no name to change.
+fn describe_slot_remedy(wording: &OverlapWording) -> String {
+    let (noun, (_, stacks)) = (wording.noun(), wording.stack_names());
+    if wording.has_recorded_victim() && wording.snapshot.knows_all_rows(wording.cause.stack) {
+        format!(
+            "remove this new block and edit the {noun} in {stacks}, or use another name or target"
+        )
+    } else {
+        format!(
+            "manage the {noun} in one stack, and remove or change the block that is not applied yet"
+        )
+    }
 }
 
 fn title(wording: &OverlapWording, harm: Harm) -> String {

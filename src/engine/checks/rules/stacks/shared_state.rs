@@ -214,7 +214,7 @@ fn describe_remedy(stack: &Stack, is_prefix: bool) -> String {
         None => format!("change `{argument}` in the newer directory"),
     };
     format!(
-        "{change}, and initialise it again without migrating the state; if it was applied already, also move its resources out of this state, or the other apply destroys them"
+        "{change}, and initialise it again without migrating the state. If it was applied already, also move its resources out of this state, or the other apply destroys them"
     )
 }
 

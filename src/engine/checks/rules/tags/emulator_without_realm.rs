@@ -96,7 +96,7 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
             format!("Provider {name:?} has a local endpoint, but no realm"),
         )
         .with_label(format!("{endpoint:?} is a local or private address"))
-        .with_note("its objects look the same as those with equal ids elsewhere")
+        .with_note("its objects look like duplicates of real objects with the same ids")
         .with_help(format!(
             "set a realm in {}",
             provider.scheme.defaults_name()
@@ -186,7 +186,7 @@ variable "port" {
 }
 locals {
   url = "http://localhost:${var.port}"
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider "aws" has a local endpoint, but no realm: "http://localhost:4566" is a local or private address. Note: its objects look the same as those with equal ids elsewhere. Help: set a realm in default_tags.
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider "aws" has a local endpoint, but no realm: "http://localhost:4566" is a local or private address. Note: its objects look like duplicates of real objects with the same ids. Help: set a realm in default_tags.
 }
 provider "aws" {
   endpoints {

@@ -94,7 +94,7 @@ fn a_new_id_replaces_the_rows_that_have_it() {
     let tainted = network_state().replace(".id=subnet-0f0f0f0f", ".id=subnet-0f0f0f0f tainted");
     assert_eq!(
         predict(NETWORK, &tainted)[1],
-        "aws_instance.i: aws_subnet.s[0] is tainted, which leads to a new subnet_id"
+        "aws_instance.i: aws_subnet.s[0] is tainted, which leads to a new `subnet_id`"
     );
 }
 
@@ -122,7 +122,7 @@ fn a_reference_to_another_object_replaces() {
     let new = "aws_subnet.new.id\n}\nresource \"aws_subnet\" \"new\" {}\n";
     assert_eq!(
         edit_network(subnet, new),
-        ["aws_instance.i: aws_subnet.new is new, which leads to a new subnet_id"]
+        ["aws_instance.i: aws_subnet.new is new, which leads to a new `subnet_id`"]
     );
     let import = "import {\n  to = aws_subnet.new\n  id = \"subnet-0f0f0f0f\"\n}";
     assert_eq!(
@@ -337,7 +337,7 @@ fn the_finding_is_a_warning_at_the_argument() {
 #- a/main.tf
 resource "aws_security_group" "g" {{
   name = "new"
-  ^^^^^^^^^^^^ warning breaks-reader: a replaces aws_security_group.g, because name changes
+  ^^^^^^^^^^^^ warning breaks-reader: a replaces aws_security_group.g, because `name` changes
 }}
 resource "aws_ebs_volume" "unused" {{
   availability_zone = "eu-west-1b"

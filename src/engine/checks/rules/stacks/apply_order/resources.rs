@@ -1,9 +1,9 @@
 //! A resource must wait until other stacks no longer use its object, or have created it.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
-use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::rules::stacks::harm_wording::describe_change;
 use crate::engine::claims::{Conflict, ConflictSubject, Victim, WaitReason};
 use crate::engine::plan::{Action, object_noun};
 use crate::identity::overlap::OverlapRole;
@@ -83,7 +83,7 @@ pub(super) fn finding(
     let block = snapshot.change_location(cause);
     let mut finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
-        .with_detail(format!("the change of {users} is not applied yet"))
+        .with_summary(format!("the change of {users} is not applied yet"))
         .with_notes(describe_destroyed_users(snapshot, &conflict))
         .with_note(format!("in the other order, {risk}"))
         .with_victims(&conflict, |it| format!("{} changes first", describe(it)));

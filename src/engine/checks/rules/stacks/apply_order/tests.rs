@@ -2,8 +2,8 @@
 
 use crate::base::text::Source;
 use crate::engine::analysis::Analyzer;
-use crate::engine::checks::{self, Findings, Severity};
-use crate::fixture::{Fixture, check};
+use crate::engine::checks::{Findings, Severity};
+use crate::fixture::{Fixture, check, run_without_data_loss};
 use crate::views::report::ApplyOrder;
 
 const AWS: &str =
@@ -37,7 +37,7 @@ fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
     let (text, mut messages) = (stacks.concat(), String::new());
     for fixture in [Fixture::new(&text), Fixture::noisy(&text)] {
         for snapshot in [fixture.snapshot(), fixture.cached_snapshot()] {
-            let findings = checks::run(&snapshot, &Default::default());
+            let findings = run_without_data_loss(&snapshot, &Default::default());
             let found = findings
                 .iter()
                 .map(|it| format!("{}: {}", it.stack_name().unwrap_or_default(), it.title));
@@ -343,7 +343,7 @@ fn a_content_cannot_follow_its_renamed_parent_in_one_change() {
     ];
     assert_order(&stacks, &titles, "a b");
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
-    for finding in checks::run(&snapshot, &Default::default()) {
+    for finding in run_without_data_loss(&snapshot, &Default::default()) {
         assert_eq!(
             [finding.severity, finding.severity_in_editor()],
             [Severity::Warning; 2]
@@ -390,7 +390,7 @@ fn a_new_content_in_an_empty_state_gets_a_note_about_its_removed_parent() {
         log_stream("old")
     );
     let text = stack("a", "", OLD_GROUP) + &b.replace('\'', "\"");
-    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let found = Vec::from_iter(findings.iter().map(|it| (it.code, it.severity)));
     assert_eq!(found, [("destroys-parent", Severity::Information)]);
 }

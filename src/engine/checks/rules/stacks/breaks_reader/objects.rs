@@ -1,10 +1,12 @@
 //! The next apply removes an object that another stack reads or uses.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::{is_kept_by_move, keep_fix};
-use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::rules::stacks::harm_wording::{
+    describe_change, describe_removal_remedy,
+};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
 use crate::engine::plan::{Action, object_noun};
@@ -28,41 +30,55 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_unbound = has_successor && !is_held && claims.is_bound_to(owner, first);
     let argument = harmed_argument(snapshot, first);
     let is_asked_for = argument.is_none() || is_search(snapshot, first);
-    let verb = if is_asked_for { "read" } else { "use" };
     let is_read = is_asked_for || first.is_read;
     let is_renamed = !action.removes_object() && first.grade != Grade::Proven;
-    let (severity, consequence) = match argument {
-        _ if is_emptied => (
-            Severity::Warning,
-            "a new object gets the same id, but not the data",
-        ),
-        Some(_) if is_held => (
-            Severity::Warning,
-            "the cloud then refuses the deletion, and the apply fails",
-        ),
-        Some(_) if is_unbound => (
-            Severity::Warning,
-            "a new object gets the same id, but this use stays bound to the old one",
-        ),
-        Some(_) if first.grade.is_possible() => {
-            (Severity::Warning, "that name may then mean no object")
-        }
-        Some(_) if !is_read && first.grade == Grade::Named => {
-            (Severity::Warning, "that name then means no object")
-        }
-        Some(_) if !is_read => (Severity::Warning, "that id then names no object"),
-        _ if first.doubt == Some(HarmDoubt::Weak(WeakUse::InList)) => {
-            (Severity::Warning, "its next plan then gets a shorter list")
-        }
-        _ if first.doubt.is_some() => (Severity::Warning, "its next plan may then fail"),
-        Some(_) => (Severity::Warning, "its next plan then fails"),
-        None => (Severity::Error, "its next plan then fails"),
-    };
+    let (noun, user) = (
+        object_noun(&snapshot.address(owner).resource_type),
+        first.party.stack,
+    );
     // The title must not state a possible use as a certain one.
     let alike = victims
         .iter()
         .filter(|it| it.grade.is_possible() == first.grade.is_possible());
-    let stacks = Vec::from_iter(alike.map(|victim| victim.party.stack));
+    let stacks = Vec::from_iter(alike.clone().map(|victim| victim.party.stack));
+    let readers =
+        alike.filter(|it| harmed_argument(snapshot, it).is_none() || is_search(snapshot, it));
+    let readers = Vec::from_iter(readers.map(|victim| victim.party.stack));
+    let verb = match readers.len() {
+        0 => "use",
+        count if count == stacks.len() => "read",
+        _ => "need",
+    };
+    let failing = if readers.is_empty() {
+        user.to_string()
+    } else {
+        join_briefly(readers.len(), &readers)
+    };
+    let consequence = match argument {
+        _ if is_emptied => Some(format!("the new {noun} gets the same id, but not the data")),
+        Some(_) if is_held => Some(format!(
+            "the apply fails, because the {noun} cannot be deleted while it is in use"
+        )),
+        Some(_) if is_unbound => Some(format!(
+            "the new {noun} gets the same id, but {user} stays bound to the old one"
+        )),
+        Some(argument) if argument.starts_with("provider.") && !first.grade.is_possible() => {
+            Some(format!("the provider of {user} then cannot log in"))
+        }
+        // The title says it all.
+        Some(_) if !is_read || first.grade.is_possible() => None,
+        _ if first.doubt == Some(HarmDoubt::Weak(WeakUse::InList)) => Some(format!(
+            "the next plan of {failing} then gets a shorter list"
+        )),
+        _ if first.doubt.is_some() => Some(format!("the next plan of {failing} may then fail")),
+        _ => Some(format!("the next plan of {failing} then fails")),
+    };
+    let is_proven = argument.is_none() && !is_emptied && first.doubt.is_none();
+    let severity = if is_proven {
+        Severity::Error
+    } else {
+        Severity::Warning
+    };
     let title = format!(
         "The next apply {} {} that {} {}",
         match action {
@@ -74,7 +90,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             Action::Keep | Action::Unknown => "removes a part of",
             _ => "destroys",
         },
-        with_article(object_noun(&snapshot.address(owner).resource_type)),
+        with_article(noun),
         join_briefly(stacks.len(), &stacks),
         match stacks.len() {
             _ if first.grade.is_possible() => format!("may {verb}"),
@@ -85,32 +101,27 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     // The id can be a sensitive value of a stack that only mentions it.
     let object = match &conflict.subject {
         ConflictSubject::ReadObject(object) => {
-            Some(format!("the object is {}", readable_id(&object.id)))
+            Some(format!("the {noun} is {}", readable_id(&object.id)))
         }
         _ => None,
     };
     let describe = |victim: &Victim| describe_use(snapshot, victim);
-    let further = victims.iter().take(MAX_NOTES).skip(1);
-    let user = first.party.stack;
+    let users = name_stacks(&stacks);
     let is_created_again = is_emptied || is_unbound || is_held && has_successor;
     let is_moved = is_created_again && is_kept_by_move(snapshot, owner);
     let help = if is_moved {
         "keep it with a `moved` block".to_owned()
     } else if is_emptied {
-        "undo the change, or back up the data and restore it after the apply".to_owned()
+        "undo the edit, or back up the data and restore it after the apply".to_owned()
     } else if is_unbound {
-        format!("undo the change, or apply {user} again right after it, which renews the use")
+        format!("undo the edit, or apply {users} again right after this stack")
     } else if is_renamed {
-        format!("keep the name, or give {user} the new one and apply it right afterwards")
-    } else if !is_read && !matches!(action, Action::Destroy | Action::Keep | Action::Unknown) {
-        format!(
-            "add the new object beside the old one, apply {user} with the new id, and then delete the old one, which destroys any data in it"
-        )
+        format!("keep the name, or write the new one into {users} too")
     } else {
-        format!("change {user} first, or keep the object")
+        describe_removal_remedy(action, noun, &stacks)
     };
     let way_out = (first.grade == Grade::Named).then(|| {
-        format!("if {user} means another object, write `# gantrycd-ls: allow breaks-reader` above its block")
+        format!("if {user} means another {noun}, write `# gantrycd-ls: allow breaks-reader` above its block")
     });
     let block = snapshot.change_location(owner);
     let finding = CHECK
@@ -131,14 +142,13 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         } else {
             describe_change(snapshot, owner)
         })
-        .with_details(object)
-        .with_detail(format!("{}; {consequence}", describe(first)))
-        .with_details(further.map(|victim| describe(victim)))
-        .with_details(way_out)
+        .with_notes_for(Audience::Messages, object)
         .with_notes_for(
-            Audience::Editors,
-            (is_emptied || !is_read).then_some(consequence),
+            Audience::Messages,
+            victims.iter().take(MAX_NOTES).map(|it| describe(it)),
         )
+        .with_notes(consequence)
+        .with_details(way_out)
         .with_help(help)
         .with_fix(keep_fix(snapshot, owner).filter(|_| is_moved || !is_created_again))
         .with_victims(conflict, describe);

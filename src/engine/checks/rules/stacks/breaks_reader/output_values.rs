@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::{OutputLoss, Snapshot, find_output_losses};
 use crate::engine::checks::fixes::output_fix::edit_location;
-use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, MissingOutput, Victim};
 use crate::engine::plan::object_noun;
@@ -69,12 +68,12 @@ fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
         .with_severity(Severity::Warning)
         .with_label(label)
         .with_note(format!(
-            "no plan fails, but after this apply the next one destroys or replaces {}",
+            "no plan fails, but with this value the next apply destroys or replaces {}",
             join_briefly(losses.len(), objects)
         ))
         .with_help(format!(
             "keep the old value, or write it into {} first",
-            first.stack
+            name_stacks(&stacks)
         ))
         .with_victims(&conflict, |victim| {
             format!("{} depends on it", snapshot.describe_party(victim.party))

@@ -1,11 +1,15 @@
 //! The next apply removes a recorded output that another stack reads, or changes its shape.
 
-use crate::base::text::{join_briefly, join_first};
+use std::collections::BTreeSet;
+
+use crate::base::text::{KeyHash, join_briefly, name_stacks};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::{edit_location, find_new_name};
 use crate::engine::checks::{Check, Finding};
 use crate::engine::claims::{Conflict, MissingOutput};
 use crate::engine::plan::ShapeChange;
+use crate::engine::plan::causes::find_lost_keys;
+use crate::identity::InstanceKey;
 use crate::language::eval::Location;
 
 use super::CHECK;
@@ -56,41 +60,82 @@ pub(crate) fn owner_finding(
     } else {
         ("breaks", "fails")
     };
-    let first = join_first(1, readers.len(), &readers);
+    let (names, users) = (join_briefly(readers.len(), &readers), name_stacks(&readers));
     let (verb, label, help) = match output.shape_change {
         Some(change) => (
             "changes",
-            describe_shape_change(name, change),
-            "give the new value another name, or update the readers in the same change".to_owned(),
+            describe_lost_keys(snapshot, conflict, output)
+                .unwrap_or_else(|| describe_shape_change(name, change)),
+            format!("undo the edit, or update {users} in the same change"),
         ),
         None => (
             "removes",
             format!("{owner} no longer declares {name}"),
-            advise_on_removal(snapshot, output),
+            advise_on_removal(snapshot, output, &users),
         ),
     };
-    let title = format!("{actor} {breaks} {first}: it {verb} the output {name}");
+    let title = format!("{actor} {breaks} {names}: it {verb} the output {name}");
     check
         .finding(location, title)
         .with_label(label)
         .with_detail(format!(
-            "after the apply, each {} of {} {fails}",
+            "after the apply, each {} of {names} {fails}",
             output.failing_command(),
-            join_briefly(readers.len(), &readers)
         ))
         .with_help(help)
         .with_victims(conflict, |it| format!("{} reads it", it.party.stack))
         .with_conflict(snapshot, conflict, vec![owner.into()])
 }
 
-fn advise_on_removal(snapshot: &Snapshot, output: &MissingOutput) -> String {
-    let (advice, owner) = ("keep the output until no stack reads it", output.owner);
+fn advise_on_removal(snapshot: &Snapshot, output: &MissingOutput, users: &str) -> String {
     match find_new_name(snapshot, output) {
         Some(new) => format!(
-            "{advice}. If {new} is its new name, update the readers and apply {owner} first"
+            "keep the output until no stack reads it. If {new} is its new name, update {users} and apply {} first",
+            output.owner
         ),
-        None => advice.to_owned(),
+        None => format!("keep the output, or change {users} first"),
     }
+}
+
+/// Names the lost keys that a reader has in its code, or that an instance of the owner has. A state
+/// keeps only their hashes.
+fn describe_lost_keys(
+    snapshot: &Snapshot,
+    conflict: &Conflict,
+    output: &MissingOutput,
+) -> Option<String> {
+    let owner = &snapshot.stacks[output.owner];
+    let lost = find_lost_keys(owner, &output.name);
+    let lines = conflict.victims.iter().filter_map(|victim| {
+        let location = victim.location.as_ref()?;
+        let source = snapshot.source(&location.path)?;
+        source.text()[source.line_start(location.span.start) as usize..]
+            .lines()
+            .next()
+    });
+    let words =
+        lines.flat_map(|line| line.split(|it: char| !it.is_alphanumeric() && !"_-".contains(it)));
+    let instances = owner
+        .records()
+        .filter_map(|record| match &record.row.address.key {
+            Some(InstanceKey::Name(key)) => Some(key.as_str()),
+            _ => None,
+        });
+    let keys = BTreeSet::from_iter(
+        words
+            .chain(instances)
+            .filter(|key| lost.contains(&KeyHash::new(key))),
+    );
+    let noun = match keys.len() {
+        0 => return None,
+        1 => "key",
+        _ => "keys",
+    };
+    let names = join_briefly(keys.len(), keys.iter().map(|key| format!("{key:?}")));
+    Some(format!(
+        "{} of {} loses the {noun} {names}",
+        output.name, output.owner
+    ))
 }
 
 fn describe_shape_change(name: &str, change: ShapeChange) -> String {

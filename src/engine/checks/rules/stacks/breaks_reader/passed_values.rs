@@ -1,8 +1,7 @@
 //! With the next value of a parameter, another stack fails, or destroys an object.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
-use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Victim};
 use crate::engine::plan::object_noun;
@@ -70,7 +69,10 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
             snapshot.address(owner)
         ))
         .with_note(consequence)
-        .with_help(format!("keep the old value, or change {} first", stacks[0]))
+        .with_help(format!(
+            "keep the old value, or change {} first",
+            name_stacks(&stacks)
+        ))
         .with_victims(&conflict, |victim| {
             format!("{} depends on it", snapshot.describe_party(victim.party))
         });

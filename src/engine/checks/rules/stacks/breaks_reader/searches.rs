@@ -1,9 +1,9 @@
 //! The next apply removes or changes all objects that the search of another stack finds.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
-use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::rules::stacks::harm_wording::describe_change;
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, Victim};
 use crate::engine::plan::object_noun;
@@ -36,19 +36,18 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     };
     let property = describe_property(first);
     let (label, remedy) = if is_removed {
-        (
-            describe_change(snapshot, owner),
-            "keep the object".to_owned(),
-        )
+        (describe_change(snapshot, owner), format!("keep the {noun}"))
     } else {
         let address = snapshot.address(owner);
         let label = format!("{} changes {property} of {address}", owner.stack);
         (label, format!("keep {property}"))
     };
     let consequence = if search_type.is_list {
-        "its next plan then succeeds with an empty list"
+        format!(
+            "no other {noun} matches the search, so the next plan of {names} gets an empty list"
+        )
     } else {
-        "its next plan then fails"
+        format!("no other {noun} matches the search, so the next plan of {names} fails")
     };
     let describe = |victim: &Victim| describe_search(snapshot, victim);
     let others = conflict.causes[1..].iter();
@@ -65,13 +64,11 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_severity(Severity::Warning)
         .with_label(label)
         .with_details(others)
-        .with_note(format!(
-            "{}, and no other {noun} matches; {consequence}",
-            describe(first)
-        ))
+        .with_summary(describe(first))
+        .with_note(consequence)
         .with_help(format!(
-            "change the search in {} too, or {remedy}",
-            reader.stack
+            "{remedy}, or change the search in {} too",
+            name_stacks(&stacks)
         ))
         .with_fix(keep_fix(snapshot, owner).filter(|_| conflict.causes.len() == 1))
         .with_victims(conflict, describe);

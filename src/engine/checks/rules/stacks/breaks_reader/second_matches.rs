@@ -1,6 +1,6 @@
 //! The next apply gives a second result to a search of another stack that needs exactly one.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, name_stacks};
 use crate::engine::analysis::{Snapshot, find_second_matches};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Link, Victim};
@@ -41,14 +41,14 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
             format!("After the next apply, {names} find{ending} a second {noun}"),
         )
         .with_severity(Severity::Warning)
-        .with_label(format!("{} starts to meet the search", block.address))
+        .with_label(format!("the search also finds {}", block.address))
         .with_note(format!(
-            "{} needs exactly one {noun}; its next plan then fails",
+            "{} needs exactly one {noun}, so its next plan fails",
             snapshot.describe_party(reader)
         ))
         .with_help(format!(
             "give this {noun} another name or other tags, or narrow the search in {} first",
-            reader.stack
+            name_stacks(&stacks)
         ))
         .with_victims(&conflict, |victim| describe_search(snapshot, victim))
         .with_conflict(snapshot, &conflict, vec![stack.into()]);

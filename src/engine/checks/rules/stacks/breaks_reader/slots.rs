@@ -1,7 +1,7 @@
 //! The finding for a slot or a parent that other stacks know by a name which the next apply ends.
 
+use crate::base::text::{name_stacks, with_article};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::rules::stacks::overlap::{self, OverlapWording};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::Conflict;
@@ -22,14 +22,12 @@ fn finding(wording: &OverlapWording) -> Finding {
         OverlapRole::Parent => ("use", "used"),
         _ => ("read", "read"),
     };
+    let users = name_stacks(&wording.conflict.victim_stacks());
     let (change, help) = if used.is_renamed() {
-        let help = format!("keep the name, or apply {stacks} with the new one right afterwards");
+        let help = format!("keep the name, or write the new one into {users} too");
         ("renames", help)
     } else {
-        (
-            "destroys",
-            format!("change {stacks} first, or keep the {noun}"),
-        )
+        ("destroys", wording.describe_removal_remedy())
     };
     let title = format!(
         "The next apply {change} {} that {stacks} {verb}{ending}",
@@ -38,30 +36,32 @@ fn finding(wording: &OverlapWording) -> Finding {
     let (severity, result) = match used.effect {
         _ if used.is_renamed() && used.rule().redirects => (
             Severity::Information,
-            "the old name leads to the object only until a new object takes it",
+            Some(format!(
+                "the old name leads to the {noun} only until a new one takes that name"
+            )),
         ),
-        _ if used.is_renamed() => (Severity::Warning, "the object then no longer has that name"),
-        _ if used.role() == OverlapRole::Parent => {
-            (Severity::Warning, "that name then names no object")
-        }
+        // The title says it all.
+        _ if used.is_renamed() || used.role() == OverlapRole::Parent => (Severity::Warning, None),
         OverlapEffect::Empty => (
             Severity::Warning,
-            "a data source then gives empty values, without an error",
+            Some(format!(
+                "the next plan of {stacks} then gets empty values, and does not fail"
+            )),
         ),
         _ => (
             Severity::Error,
-            "a plan with such a data source then usually fails",
+            Some(format!("the next plan of {stacks} then usually fails")),
         ),
     };
     let finding = wording
         .finding(&CHECK, title, &format!("{verb}s it"))
         .with_severity(severity)
-        .with_detail(format!(
+        .with_summary(format!(
             "the {noun}{} is {participle} by {}",
             wording.key_after("with"),
             wording.row_names()
         ))
-        .with_note(result)
+        .with_notes(result)
         .with_help(help);
     wording.with_removal(finding)
 }

@@ -9,7 +9,7 @@ use crate::base::text::Source;
 use crate::engine::analysis::Analyzer;
 use crate::engine::checks::{self, Finding};
 use crate::engine::claims::RowRef;
-use crate::fixture::{Fixture, actions, check, check_action};
+use crate::fixture::{Fixture, actions, check, check_action, run_without_data_loss};
 
 /// A stack that manages a bucket, a queue, a role and a parameter.
 const OWNER: &str = r#"#- owner/terraform.tfstate
@@ -46,7 +46,7 @@ fn bucket(body: &str) -> String {
 }
 
 fn findings(fixture: &Fixture) -> Vec<Finding> {
-    checks::run(&fixture.snapshot(), &Default::default())
+    run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
 /// A line for each finding: its severity and its title.
@@ -657,7 +657,7 @@ import {
         ("#- old/terraform.tfstate\naws_vpc.other\n", true),
     ] {
         let snapshot = crate::fixture::Fixture::new(&[text, state].concat()).snapshot();
-        let findings = crate::engine::checks::run(&snapshot, &Default::default());
+        let findings = run_without_data_loss(&snapshot, &Default::default());
         let titles = Vec::from_iter(findings.iter().map(|it| &it.title));
         assert_eq!(titles.len(), 2, "{titles:?}");
         assert_eq!(

@@ -1,11 +1,11 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 
-use crate::base::text::join_briefly;
+use crate::base::text::{join_briefly, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
 use crate::engine::checks::rules::stacks::harm_wording::{
-    describe_change, describe_collision_remedy, with_article,
+    describe_change, describe_collision_remedy, describe_rename_remedy,
 };
 use crate::engine::checks::{Check, Finding, Severity};
 use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
@@ -17,7 +17,7 @@ use crate::identity::stand_in::readable_id;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use super::{DuplicateTexts, have_one_identity};
+use super::{DuplicateTexts, describe_object, have_one_identity};
 
 /// The finding of one row of a duplicate, before it has words.
 pub(super) struct DuplicateWording<'a> {
@@ -129,6 +129,10 @@ impl DuplicateWording<'_> {
             self.titled(title).with_notes(needs_equal_settings.then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }));
+        let remedy = match owner {
+            Some(_) => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
+            None => describe_rename_remedy(noun),
+        };
         if change.action == Action::Import {
             finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
         } else if owner.is_some_and(|it| {
@@ -139,11 +143,10 @@ impl DuplicateWording<'_> {
             // The owner may be giving the object up, and another name would then hide its loss.
             finding.with_help(format!(
                 "to move the {noun}, import it, and give its old stack a `removed` block with \
-                 `destroy = false`; otherwise {}",
-                describe_collision_remedy(noun)
+                 `destroy = false`. Otherwise {remedy}"
             ))
         } else {
-            finding.with_help(describe_collision_remedy(noun))
+            finding.with_help(remedy)
         }
     }
 
@@ -152,9 +155,11 @@ impl DuplicateWording<'_> {
         let changes_only_realm =
             || have_one_identity(self.snapshot, self.group, ResolvedRow::recorded_claim);
         let next_apply = match self.group.timing() {
-            Timing::AfterApply if !changes_only_realm() => Some("the next apply causes this"),
+            Timing::AfterApply if !changes_only_realm() => {
+                Some("the duplicate begins with the next apply")
+            }
             Timing::UntilApply => {
-                Some("the next apply may destroy the object; `check --plan` shows if it does")
+                Some("the next apply may destroy the object. To be sure, run `check --plan`")
             }
             Timing::AfterApply | Timing::Always => None,
         };
@@ -182,7 +187,7 @@ impl DuplicateWording<'_> {
                 .with_help(self.emulator_advice.map_or(self.texts.help, |it| it.help)),
             None => self
                 .titled(format!("{} until the next apply", self.also_managed()))
-                .with_detail("the next apply resolves this"),
+                .with_summary("the next apply resolves this"),
         }
     }
 
@@ -218,7 +223,11 @@ impl DuplicateWording<'_> {
             .then(|| format!("the shared id is {}", readable_id(&self.group.key.id)));
         self.check
             .finding(self.location.clone(), title)
-            .with_detail(&self.facts)
+            .with_summary(&self.facts)
+            .with_notes_for(
+                Audience::OnlyReports,
+                [format!("the shared id is {}", describe_object(self.group))],
+            )
             .with_notes_for(Audience::Editors, id)
     }
 

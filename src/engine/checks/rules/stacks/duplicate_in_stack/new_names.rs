@@ -5,7 +5,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::rules::stacks::harm_wording::describe_collision_remedy;
+use crate::engine::checks::rules::stacks::harm_wording::describe_rename_remedy;
 use crate::engine::checks::{RelatedLocation, StackFindings, limit_related};
 use crate::engine::plan::{NewName, Stack, object_noun};
 use crate::inputs::project::StackId;
@@ -58,7 +58,7 @@ fn report(
         .iter()
         .filter(|it| block.attribute(it).is_some());
     let (equal, help) = match &Vec::from_iter(arguments.map(|name| format!("`{name}`")))[..] {
-        [] => ("name".to_owned(), describe_collision_remedy(noun)),
+        [] => ("name".to_owned(), describe_rename_remedy(noun)),
         names => (
             names.join(" and "),
             format!(

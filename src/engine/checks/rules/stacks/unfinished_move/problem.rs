@@ -253,7 +253,7 @@ impl<'a> MoveProblem<'a> {
                 notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".to_owned());
             }
             if self.object.placement == PlacementMatch::Unknown {
-                notes.push("the stacks may use different accounts; set `scopes` in gantrycd.hcl to be sure".to_owned());
+                notes.push("the stacks may use different accounts. To be sure, set `scopes` in gantrycd.hcl".to_owned());
             }
         }
         if self.is_removal_open {

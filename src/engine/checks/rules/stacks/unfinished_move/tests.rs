@@ -6,7 +6,7 @@ mod imports;
 mod losses;
 
 use crate::engine::checks::{self, Finding};
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, run_without_data_loss};
 
 const AWS: &str = r#"provider "aws" {
   region              = "eu-west-1"
@@ -63,7 +63,7 @@ fn assert_findings(text: &str, expected: &[&str]) -> String {
     let mut messages = String::new();
     for fixture in [Fixture::new(text), Fixture::noisy(text)] {
         for snapshot in [fixture.snapshot(), fixture.cached_snapshot()] {
-            let findings = checks::run(&snapshot, &Default::default());
+            let findings = run_without_data_loss(&snapshot, &Default::default());
             let found = summarise(&findings);
             let fits = found.len() == expected.len()
                 && found

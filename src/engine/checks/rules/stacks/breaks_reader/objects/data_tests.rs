@@ -1,7 +1,7 @@
 //! An object that holds data is destroyed, and created with the same id.
 
-use crate::engine::checks::{self, Severity};
-use crate::fixture::Fixture;
+use crate::engine::checks::Severity;
+use crate::fixture::{Fixture, run_without_data_loss};
 
 const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
 const READER: &str = "#- b/main.tf\ndata \"TYPE\" \"x\" { name = \"orders\" }\n\
@@ -30,7 +30,7 @@ fn findings(
         format!("{MODULE}{other}#- a/main.tf\n{owner}\n#- a/terraform.tfstate\n{row} arn=ARN\n");
     let text = text.replace("TYPE", object.0).replace("ARN", object.1);
     let snapshot = Fixture::new(&text).snapshot();
-    let findings = checks::run(&snapshot, &Default::default()).into_iter();
+    let findings = run_without_data_loss(&snapshot, &Default::default()).into_iter();
     let findings = findings.map(|finding| {
         let fixes = finding.fixes(&snapshot).into_iter().map(|fix| fix.title);
         (finding.severity, finding.title.clone(), fixes.collect())

@@ -1,8 +1,8 @@
 //! Objects that another stack knows by a unique name, or that a new object with the same id does not
 //! replace.
 
-use crate::engine::checks::{self, Finding};
-use crate::fixture::Fixture;
+use crate::engine::checks::Finding;
+use crate::fixture::{Fixture, run_without_data_loss};
 
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
 const ADDRESS: &str = "api@shop-4821.iam.gserviceaccount.com";
@@ -31,7 +31,7 @@ fn find(prefix: &str, (a_state, a): (&str, &str), (b_state, b): (&str, &str)) ->
         "#- a/terraform.tfstate\n{a_state}\n#- a/main.tf\n{PROVIDERS}{a}\n\
          #- {prefix}b/terraform.tfstate\n{b_state}\n#- {prefix}b/main.tf\n{PROVIDERS}{b}\n"
     ));
-    checks::run(&fixture.snapshot(), &Default::default())
+    run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
 /// The verb of the only finding, or nothing. It is the same if the user is in another repository.

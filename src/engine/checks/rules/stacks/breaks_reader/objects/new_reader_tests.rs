@@ -2,8 +2,8 @@
 
 use crate::base::text::Source;
 use crate::engine::analysis::Analyzer;
-use crate::engine::checks::{self, Findings};
-use crate::fixture::Fixture;
+use crate::engine::checks::Findings;
+use crate::fixture::{Fixture, run_without_data_loss};
 
 const BREAKS: &str = "error breaks-reader";
 const OWN_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
@@ -35,7 +35,7 @@ resource "aws_sqs_queue" "q" {{}}
 }
 
 fn outcome(rows: &str, blocks: &str) -> String {
-    let findings = checks::run(&stacks(rows, blocks).snapshot(), &Default::default());
+    let findings = run_without_data_loss(&stacks(rows, blocks).snapshot(), &Default::default());
     findings
         .iter()
         .map(|it| format!("{} {}", it.severity.as_str(), it.code))
@@ -149,7 +149,7 @@ fn an_edit_of_the_reader_updates_the_finding() {
         let start = findings
             .by_file()
             .all()
-            .next()
+            .find(|it| it.code == "breaks-reader")
             .map(|it| it.related[0].location.span.start);
         assert_eq!(start, offset);
     }

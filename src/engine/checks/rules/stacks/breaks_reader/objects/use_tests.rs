@@ -135,7 +135,7 @@ fn an_unknown_argument_is_named() {
     ] {
         let found = findings(&stacks((SUBNET, ""), (&row, &b)));
         assert_eq!(titles(&found), USES);
-        let notes = Vec::from_iter(found[0].notes()).join("\n");
+        let notes = found[0].message();
         assert!(
             notes.contains(expected) && notes.contains("`subnet_id`"),
             "{notes}"
@@ -197,7 +197,7 @@ fn only_a_lost_id_harms_its_user() {
     let help = findings(&stacks((&role, renamed), (&task, b)))[0]
         .help
         .clone();
-    assert!(help.unwrap().starts_with("add the new object"));
+    assert!(help.unwrap().contains("add a second"));
 }
 
 #[test]
@@ -424,7 +424,7 @@ fn one_finding_names_readers_and_users() {
     let found = findings(&stacks((&topic, ""), (&alarm, &c)));
     assert_eq!(
         titles(&found),
-        "error: The next apply destroys a topic that c and b read"
+        "error: The next apply destroys a topic that c and b need"
     );
     let note = "aws_cloudwatch_metric_alarm.a of b has its id in `alarm_actions`";
     assert!(found[0].notes().any(|it| it == note), "{found:?}");

@@ -1,5 +1,6 @@
 use serde_json::json;
 
+use crate::fixture::run_without_data_loss;
 use crate::views::report::ApplyOrder;
 
 use super::*;
@@ -127,12 +128,12 @@ fn a_real_plan_shows_each_replaced_import() {
     }]});
     let snapshot = Fixture::new(&forgotten(&[TABLE, &import(ORDERS, "orders")]))
         .snapshot_with_plan("b", &plan);
-    let findings = checks::run(&snapshot, &Default::default());
+    let findings = run_without_data_loss(&snapshot, &Default::default());
     let error = findings
         .iter()
         .find(|it| it.severity == checks::Severity::Error)
         .unwrap();
-    assert!(error.message().contains("from a, and then destroys it: b replaces aws_dynamodb_table.orders, because hash_key changes"));
+    assert!(error.message().contains("from a, and then destroys it: b replaces aws_dynamodb_table.orders, because `hash_key` changes"));
 }
 
 #[test]
@@ -240,7 +241,7 @@ fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
 #[test]
 fn a_typo_in_the_import_hides_no_destruction() {
     let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
-    let found = summarise(&checks::run(
+    let found = summarise(&run_without_data_loss(
         &Fixture::new(&text).snapshot(),
         &Default::default(),
     ));
@@ -329,7 +330,7 @@ output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
     let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
     let text =
         stack("a", &[outputs], &[TABLE_ROW, "output.old"]) + &stack("b", &[TABLE, read], &[]);
-    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let wait = findings.iter().find(|it| it.code == "apply-order").unwrap();
     assert!(
         wait.message().contains("first finish the move to b"),
@@ -365,7 +366,8 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
         &["information in a", "error in b: b imports"],
     );
     let with_parent = finished + "kubernetes_namespace.n .id=shop .metadata.name=shop\n";
-    let findings = checks::run(&Fixture::new(&with_parent).snapshot(), &Default::default());
+    let findings =
+        run_without_data_loss(&Fixture::new(&with_parent).snapshot(), &Default::default());
     assert!(
         findings.iter().any(|it| it.code == "destroys-parent"),
         "{:?}",

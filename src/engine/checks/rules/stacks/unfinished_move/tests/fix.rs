@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 
 use crate::engine::checks::Severity;
+use crate::fixture::run_without_data_loss;
 
 use super::*;
 
@@ -10,7 +11,7 @@ pub(super) fn finish(text: &str) -> String {
     let mut written = String::new();
     for fixture in [Fixture::windows(text), Fixture::new(text)] {
         let snapshot = fixture.snapshot();
-        let findings = checks::run(&snapshot, &Default::default());
+        let findings = run_without_data_loss(&snapshot, &Default::default());
         let mut fixes = Vec::from_iter(findings.iter().map(|it| it.fixes(&snapshot)));
         fixes.dedup();
         let refusal = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0])
@@ -30,7 +31,7 @@ pub(super) fn finish(text: &str) -> String {
             std::fs::write(path, &new).unwrap();
             written += &new;
         }
-        let after = checks::run(&fixture.snapshot(), &Default::default());
+        let after = run_without_data_loss(&fixture.snapshot(), &Default::default());
         let is_wait = |it: &Finding| {
             it.severity == Severity::Information && it.title.contains("first: it imports")
         };
@@ -50,7 +51,7 @@ pub(super) fn assert_refused(text: &str, cause: &str) {
     let result = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]).finish();
     let refusal = result.err().expect("the move has a fix").to_string();
     assert!(refusal.contains(cause), "{refusal}");
-    let findings = checks::run(&snapshot, &Default::default());
+    let findings = run_without_data_loss(&snapshot, &Default::default());
     let mut moves = findings
         .iter()
         .filter(|it| it.code == "unfinished-move")

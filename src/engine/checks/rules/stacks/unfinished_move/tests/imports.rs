@@ -6,6 +6,7 @@ use serde_json::json;
 
 use crate::engine::analysis::count_coverage;
 use crate::engine::plan::GapReason;
+use crate::fixture::run_without_data_loss;
 
 use super::fix::{assert_refused, finish};
 use super::*;
@@ -99,12 +100,12 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
 
     let fixture = Fixture::new(&adopted(&block, DATABASE, "shop"));
     let snapshot = fixture.snapshot();
-    let findings = checks::run(&snapshot, &Default::default());
+    let findings = run_without_data_loss(&snapshot, &Default::default());
     assert_eq!(summarise(&findings), [error.replace(" from a", "")]);
     let edits = &findings[0].fixes(&snapshot)[0].edits;
     let path = &edits[0].location.path;
     std::fs::write(path, crate::fixture::apply_edits(path, edits)).unwrap();
-    assert!(checks::run(&fixture.snapshot(), &Default::default()).is_empty());
+    assert!(run_without_data_loss(&fixture.snapshot(), &Default::default()).is_empty());
 
     assert_findings(&stack("b", &[&block, &imported], &[DATABASE_ROW]), &[]);
 }
@@ -217,7 +218,7 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
         Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop").replace("output.x", ""));
     let messages = |actions: &[&str], replacing: &[&str]| {
         let snapshot = fixture.snapshot_with_plan("b", &plan(actions, replacing));
-        let findings = checks::run(&snapshot, &Default::default());
+        let findings = run_without_data_loss(&snapshot, &Default::default());
         String::from_iter(findings.iter().map(Finding::message))
     };
     assert_eq!(messages(&["update"], &[]), "");

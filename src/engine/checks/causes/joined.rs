@@ -3,22 +3,21 @@
 //! The store keeps them apart, because baselines and comments accept each stack on its own.
 
 use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::Hash;
 use std::iter::once;
 use std::path::Path;
 
-use rayon::prelude::*;
-
-use crate::base::text::{Span, count_noun};
+use crate::base::text::{Span, count_noun, join_names};
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::conflict::MAX_NOTES;
+use crate::engine::checks::finding::Audience;
+use crate::engine::checks::{Finding, FindingsByFile, RelatedLocation, Severity, limit_related};
 use crate::engine::claims::Harm;
 use crate::inputs::project::StackId;
 
-use super::conflict::MAX_NOTES;
-use super::finding::Audience;
-use super::{Finding, RelatedLocation, limit_related};
+use super::impact::DeletedBlock;
+use super::story::{sort_worst_first, tell};
 
 /// An `output` block. All stacks with one root module share it.
 #[derive(PartialEq, Eq, Hash)]
@@ -38,8 +37,8 @@ enum EditKey<'a> {
 
 #[derive(PartialEq, Eq, Hash)]
 enum JoinKey<'a> {
-    /// All harm that one module call or input causes.
-    CauseSite(Span),
+    /// All harm that one text causes. The location of a deleted block only stands in for it.
+    Cause(Span, Option<&'a DeletedBlock>),
     /// With the code and the severity.
     Edit(EditKey<'a>, &'static str, &'static str),
 }
@@ -87,13 +86,18 @@ impl Finding {
         }
         if !stacks.is_empty() {
             joined.title += &format!(" (likewise in {})", count_noun(stacks.len(), "more stack"));
+            let names = join_names(stacks.iter(), ", ");
+            joined = joined.with_detail(format!("the other stacks are {names}"));
         }
 
         // The notes about other resources would seem to describe this one.
         let alike = others.iter().filter(|other| other.address == self.address);
         let notes = alike.flat_map(|other| &other.notes);
-        let notes =
-            notes.filter(|note| note.audience == Audience::All && !self.notes.contains(note));
+        let notes = notes.filter(|note| {
+            note.is_shown_in(Audience::Editors)
+                && note.is_shown_in(Audience::Reports)
+                && !self.notes.contains(note)
+        });
         joined.notes.extend(
             BTreeSet::from_iter(notes)
                 .into_iter()
@@ -119,7 +123,9 @@ impl Finding {
 
     /// The stack of the resource, if other stacks use the file too.
     fn stack_in_shared_file(&self, snapshot: &Snapshot) -> Option<StackId> {
-        self.conflict.as_ref()?;
+        if self.is_story || self.conflict.is_none() && self.impact.is_none() {
+            return None;
+        }
         let stack = self.parties[0].row()?.stack;
         let nodes = snapshot.nodes_of_file(snapshot.file(&self.location.path)?);
         let is_shared = nodes.first()?.stack != nodes.last()?.stack;
@@ -133,8 +139,14 @@ pub(crate) fn join_findings<'a>(
     findings: impl IntoIterator<Item = &'a Finding>,
 ) -> impl Iterator<Item = Cow<'a, Finding>> {
     let key = |finding: &'a Finding| {
-        if finding.is_at_cause_site() {
-            return Some(JoinKey::CauseSite(finding.location.span));
+        if finding.impact.is_some() || finding.is_at_cause_site() {
+            let span = finding.location.span;
+            let deleted = finding
+                .impact
+                .as_ref()
+                .and_then(|it| it.first().deleted.as_ref());
+            let is_stand_in = !finding.is_at_cause_site() && !span.is_empty();
+            return Some(JoinKey::Cause(span, deleted.filter(|_| is_stand_in)));
         }
         let severity = finding.severity_in_editor().as_str();
         Some(JoinKey::Edit(
@@ -143,41 +155,55 @@ pub(crate) fn join_findings<'a>(
             severity,
         ))
     };
-    let shown = findings.into_iter().filter(|it| !it.is_caused_nearby());
-    group_by_key(shown, key).into_iter().map(|group| {
-        let mut joined = join_group(group);
-        if let Some(stack) = joined.stack_in_shared_file(snapshot) {
-            joined.to_mut().title.insert_str(0, &format!("{stack}: "));
-        }
-        joined
-    })
-}
-
-/// The findings as a pull request shows them: one for each cause site, in place of those that it causes.
-pub(crate) fn join_at_causes(snapshot: &Snapshot, findings: &[&Finding]) -> Vec<Finding> {
-    let with_sites = findings.par_iter().map(|it| it.with_likely_sites(snapshot));
-    let mut all = Vec::new();
-    for finding in with_sites.collect::<Vec<_>>() {
-        all.extend(finding.relocate());
-        if !finding.is_caused_elsewhere() {
-            all.push(finding);
-        }
-    }
-    let groups = group_by_key(&all, |it| it.is_at_cause_site().then_some(&it.location));
-    groups
+    let shown = findings
         .into_iter()
-        .map(|group| join_group(group).into_owned())
-        .collect()
+        .filter(|it| !it.is_hidden_by_leader() && !it.is_caused_nearby(snapshot));
+    group_by_key(shown, key)
+        .into_iter()
+        .map(|(first, mut group)| {
+            group.insert(0, first);
+            // A hint only says that its text may be a cause too.
+            if group
+                .iter()
+                .any(|it| it.severity_in_editor() > Severity::Hint)
+            {
+                group.retain(|it| it.severity_in_editor() > Severity::Hint);
+            }
+            join_group(snapshot, group, "this line")
+        })
 }
 
-/// The worst finding gives the words.
-fn join_group<'a>((first, mut others): (&'a Finding, Vec<&'a Finding>)) -> Cow<'a, Finding> {
-    if others.is_empty() {
-        return Cow::Borrowed(first);
+/// The harm that a file causes, once for each cause.
+pub(crate) fn joined_harms<'a>(
+    snapshot: &'a Snapshot,
+    findings: &'a FindingsByFile,
+    path: &Path,
+) -> Vec<Cow<'a, Finding>> {
+    let harmful = findings
+        .with_relocated(path)
+        .filter(|it| it.caused_harm().is_some() && !it.is_copy() && !it.is_repeated_at_cause());
+    join_findings(snapshot, harmful).collect()
+}
+
+/// The worst finding gives the code and the severity. `group` is never empty.
+pub(super) fn join_group<'a>(
+    snapshot: &Snapshot,
+    mut group: Vec<&'a Finding>,
+    comment_place: &str,
+) -> Cow<'a, Finding> {
+    sort_worst_first(&mut group);
+    let (main, others) = (group[0], &group[1..]);
+    let mut joined = if main.impact.is_some() {
+        tell(&group, comment_place).map_or(Cow::Borrowed(main), Cow::Owned)
+    } else if others.is_empty() {
+        Cow::Borrowed(main)
+    } else {
+        Cow::Owned(main.joined_with(others))
+    };
+    if let Some(stack) = joined.stack_in_shared_file(snapshot) {
+        joined.to_mut().title.insert_str(0, &format!("{stack}: "));
     }
-    others.insert(0, first);
-    others.sort_by_key(|finding| Reverse((finding.severity, finding.harm())));
-    Cow::Owned(others[0].joined_with(&others[1..]))
+    joined
 }
 
 /// Groups findings by key as `(first, others)`, in their original order. A finding without a key

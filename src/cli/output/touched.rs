@@ -1,0 +1,90 @@
+//! The objects and outputs that a change edits, with the other stacks that use them.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde_json::{Value, json};
+
+use crate::base::text::{join_briefly, join_first};
+use crate::engine::analysis::{Snapshot, TouchedObject};
+use crate::engine::checks::Severity;
+use crate::engine::plan::Action;
+use crate::inputs::project::StackId;
+use crate::views::report::json::JsonLocation;
+
+use super::report::CheckReport;
+
+/// Further objects are folded.
+pub(super) const MAX_UNFOLDED: usize = 10;
+
+/// A line names at most this many users.
+const MAX_USERS: usize = 6;
+
+/// Leaves out an object if a problem names all its users as victims.
+pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObject> {
+    if report.touched.is_empty() {
+        // The victims can be thousands.
+        return Vec::new();
+    }
+    let mut victims: HashMap<(StackId, String), BTreeSet<StackId>> = HashMap::new();
+    let problems = report.problems.iter();
+    for problem in problems.filter(|it| it.shown.severity >= Severity::Warning) {
+        let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
+        let stacks = BTreeSet::from_iter(conflicts.flat_map(|it| it.victim_stacks()));
+        for finding in problem.findings().filter(|it| it.is_cause()) {
+            let causes = finding.conflict.iter().flat_map(|it| it.causes.iter());
+            let rows = causes.filter_map(|cause| cause.row());
+            let rows = rows.map(|row| (row.stack, report.snapshot.address(row).to_string()));
+            for key in rows.chain(finding.stack().zip(finding.address.clone())) {
+                victims.entry(key).or_default().extend(&stacks);
+            }
+        }
+    }
+    let is_reported = |object: &TouchedObject| {
+        let has_all_users = |address: &String| {
+            let victims = victims.get(&(object.stack, address.clone()));
+            victims.is_some_and(|victims| object.users.iter().all(|user| victims.contains(user)))
+        };
+        // The edits can be parts of the object, each with its own finding.
+        has_all_users(&object.address)
+            || !object.edits.is_empty() && object.edits.iter().all(has_all_users)
+    };
+    report
+        .touched
+        .iter()
+        .filter(|object| !is_reported(object))
+        .collect()
+}
+
+/// `live/data updates aws_dynamodb_table.orders (hash_key), which live/shop uses`.
+pub(super) fn describe(object: &TouchedObject) -> String {
+    let output = object.address.strip_prefix("output.");
+    let verb = match object.action {
+        Action::Destroy if output.is_some() => "removes",
+        _ if output.is_some() => "changes",
+        Action::Unknown => "may replace",
+        action => action.third_person(),
+    };
+    let name = match (output, &object.edits[..]) {
+        (Some(name), _) => format!("the output {name}"),
+        (None, []) => object.address.clone(),
+        (None, edits) => format!("{} ({})", object.address, join_briefly(edits.len(), edits)),
+    };
+    let users = join_first(MAX_USERS, object.users.len(), &object.users);
+    let use_verb = if output.is_some() { "read" } else { "use" };
+    let ending = if object.users.len() == 1 { "s" } else { "" };
+    format!(
+        "{} {verb} {name}, which {users} {use_verb}{ending}",
+        object.stack
+    )
+}
+
+pub(super) fn to_json(snapshot: &Snapshot, object: &TouchedObject) -> Value {
+    json!({
+        "stack": object.stack.name(),
+        "address": object.address,
+        "action": object.action.as_str(),
+        "edits": object.edits,
+        "users": Vec::from_iter(object.users.iter().map(|stack| stack.name())),
+        "location": object.location.as_ref().map(|it| JsonLocation::new(snapshot, it)),
+    })
+}

@@ -1,0 +1,242 @@
+//! Says in one sentence for each stack what the findings of one cause do to it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::{count_noun, join_first, join_with, with_article};
+use crate::engine::checks::Finding;
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use crate::identity::overlap::OverlapRelation;
+use crate::inputs::project::StackId;
+
+use super::impact::{Impact, NamedChange};
+
+/// A story has at most this many sentences about stacks.
+const MAX_SENTENCES: usize = 6;
+
+/// A sentence names at most this many stacks.
+const MAX_STACKS: usize = 6;
+
+/// A list of objects has at most this many nouns.
+const MAX_NOUNS: usize = 3;
+
+/// The result of an apply for another stack. The worst comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Effect {
+    Loses,
+    CannotRead,
+    BlocksDeletion,
+    AlreadyHas,
+    AlsoCreates,
+    AlsoManages,
+    Uses,
+    MayUse,
+    ComesFirst,
+}
+
+impl Effect {
+    /// The verb for one stack or for several.
+    pub(super) fn verb(self, stacks: usize) -> &'static str {
+        let (one, several) = match self {
+            Self::Loses => ("loses", "lose"),
+            Self::CannotRead => ("can no longer read", "can no longer read"),
+            Self::BlocksDeletion => ("has", "have"),
+            Self::AlreadyHas => ("already has", "already have"),
+            Self::AlsoCreates => ("also creates", "also create"),
+            Self::AlsoManages => ("also manages", "also manage"),
+            Self::Uses => ("uses", "use"),
+            Self::MayUse => ("may use", "may use"),
+            Self::ComesFirst => ("must be applied first", "must be applied first"),
+        };
+        if stacks == 1 { one } else { several }
+    }
+
+    fn find(conflict: &Conflict, victim: &Victim) -> Self {
+        let is_parent = conflict.relation() == Some(OverlapRelation::Parent);
+        match (&conflict.subject, conflict.harm) {
+            (ConflictSubject::Order(_), _) => Self::ComesFirst,
+            _ if !victim.is_harmed() => Self::MayUse,
+            (ConflictSubject::OutputValue(_) | ConflictSubject::PassedValue, _)
+                if victim.party.row().is_some() =>
+            {
+                Self::Loses
+            }
+            (_, Some(Harm::Destroys | Harm::Renames)) if !victim.is_new => Self::Loses,
+            (_, Some(Harm::Fails)) if is_parent && !victim.is_new => Self::BlocksDeletion,
+            _ if conflict.relation() == Some(OverlapRelation::List) => Self::Loses,
+            (_, Some(Harm::Fails | Harm::TakesOver)) if !is_parent && victim.is_new => {
+                Self::AlsoCreates
+            }
+            (_, Some(Harm::Fails | Harm::TakesOver)) if !is_parent => Self::AlreadyHas,
+            (_, Some(Harm::Overwrites)) => Self::AlsoManages,
+            (ConflictSubject::SearchedObjects, _) => Self::CannotRead,
+            (ConflictSubject::ReadObject(_) | ConflictSubject::Output(_), _)
+                if victim.part.is_none() && victim.doubt.is_none() =>
+            {
+                Self::CannotRead
+            }
+            _ if victim.is_read && victim.doubt.is_none() => Self::CannotRead,
+            _ => Self::Uses,
+        }
+    }
+}
+
+/// Counts different objects by their nouns.
+#[derive(Default)]
+pub(super) struct ObjectList<'a>(BTreeMap<&'a str, BTreeSet<ObjectName<'a>>>);
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ObjectName<'a> {
+    Resource(StackId, &'a str),
+    /// A single output is named, because its noun says nothing.
+    Output(&'a str),
+    Victim(RowOrStack),
+}
+
+impl<'a> ObjectList<'a> {
+    pub(super) fn add_change(&mut self, stack: StackId, change: &'a NamedChange) {
+        let name = if change.is_output() {
+            ObjectName::Output(&change.name)
+        } else {
+            ObjectName::Resource(stack, &change.name)
+        };
+        self.add(&change.noun, name);
+    }
+
+    fn add(&mut self, noun: &'a str, name: ObjectName<'a>) {
+        self.0.entry(noun).or_default().insert(name);
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.0.values().map(BTreeSet::len).sum()
+    }
+
+    pub(super) fn noun_count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// `5 subnets, 2 security groups and a route table`.
+    pub(super) fn describe(&self) -> String {
+        let mut nouns = Vec::from_iter(&self.0);
+        nouns.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
+        let mut parts = Vec::new();
+        for (noun, names) in nouns.iter().take(MAX_NOUNS) {
+            parts.push(match names.first() {
+                _ if names.len() > 1 => count_noun(names.len(), noun),
+                Some(ObjectName::Output(name)) => (*name).to_owned(),
+                _ => with_article(noun),
+            });
+        }
+        let omitted: usize = nouns
+            .iter()
+            .skip(MAX_NOUNS)
+            .map(|(_, names)| names.len())
+            .sum();
+        if omitted > 0 {
+            parts.push(count_noun(omitted, "more resource"));
+        }
+        join_with("and", parts)
+    }
+}
+
+/// The effects of some findings on each stack.
+#[derive(Default)]
+pub(super) struct StackEffects<'a>(BTreeMap<StackId, BTreeMap<Clause<'a>, ObjectList<'a>>>);
+
+/// An effect, and the noun of the object that has the victims in it.
+type Clause<'a> = (Effect, Option<&'a str>);
+
+impl<'a> StackEffects<'a> {
+    pub(super) fn add(&mut self, finding: &'a Finding, impact: &'a Impact) {
+        let Some(conflict) = &finding.conflict else {
+            // A loss of data has no victim.
+            return;
+        };
+        for (position, victim) in conflict.victims.iter().enumerate() {
+            let effect = Effect::find(conflict, victim);
+            // Stacks that create one object are victims of each other, and can share one conflict.
+            let party = match victim.party {
+                own if own != finding.parties[0] => own,
+                _ if conflict.victims.len() == 1 => conflict.causes[0],
+                _ => continue,
+            };
+            let parent = (effect == Effect::BlocksDeletion).then_some(&*impact.own.noun);
+            let objects = self
+                .0
+                .entry(party.stack)
+                .or_default()
+                .entry((effect, parent))
+                .or_default();
+            match (effect, impact.victim_nouns.get(position)) {
+                (Effect::ComesFirst, _) => {}
+                (Effect::Loses | Effect::BlocksDeletion, Some(noun)) => {
+                    objects.add(noun, ObjectName::Victim(party));
+                }
+                _ => objects.add_change(impact.stack, &impact.own),
+            }
+        }
+    }
+
+    /// The worst effect on any stack.
+    pub(super) fn worst(&self) -> Option<Effect> {
+        self.all().min()
+    }
+
+    pub(super) fn contains(&self, effect: Effect) -> bool {
+        self.all().any(|it| it == effect)
+    }
+
+    fn all(&self) -> impl Iterator<Item = Effect> {
+        self.0
+            .values()
+            .flat_map(BTreeMap::keys)
+            .map(|(effect, _)| *effect)
+    }
+
+    /// The stacks that certainly need the objects. Without any, those that may.
+    pub(super) fn stacks(&self) -> Vec<StackId> {
+        let is_certain =
+            |effects: &BTreeMap<Clause, _>| effects.keys().any(|(it, _)| *it != Effect::MayUse);
+        let has_certain = self.0.values().any(is_certain);
+        let stacks = self
+            .0
+            .iter()
+            .filter(|(_, effects)| is_certain(effects) == has_certain);
+        stacks.map(|(stack, _)| *stack).collect()
+    }
+
+    /// Stacks with equal effects share a sentence. The worst comes first.
+    pub(super) fn describe(&self) -> Vec<String> {
+        let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
+        for (stack, effects) in &self.0 {
+            let words = effects.iter().map(|((effect, parent), objects)| {
+                let place = parent.map(|noun| format!(" in the {noun}"));
+                (*effect, objects.describe() + &place.unwrap_or_default())
+            });
+            by_words.entry(words.collect()).or_default().push(*stack);
+        }
+        let mut sentences = Vec::new();
+        for (words, stacks) in by_words.iter().take(MAX_SENTENCES) {
+            let clauses = words.iter().map(|(effect, objects)| {
+                format!("{} {objects}", effect.verb(stacks.len()))
+                    .trim_end()
+                    .to_owned()
+            });
+            let names = join_first(MAX_STACKS, stacks.len(), stacks);
+            sentences.push(format!("{names} {}", join_clauses(clauses.collect())));
+        }
+        let omitted = Vec::from_iter(by_words.values().skip(MAX_SENTENCES).flatten());
+        if !omitted.is_empty() {
+            let names = join_first(MAX_STACKS, omitted.len(), &omitted);
+            sentences.push(format!("this also affects {names}"));
+        }
+        sentences
+    }
+}
+
+/// The clauses have lists with "and", so the last one also gets a comma.
+fn join_clauses(mut clauses: Vec<String>) -> String {
+    if let [_, .., last] = &mut clauses[..] {
+        last.insert_str(0, "and ");
+    }
+    clauses.join(", ")
+}

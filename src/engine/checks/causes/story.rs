@@ -1,0 +1,341 @@
+//! Tells the findings of one cause as one finding: what the edit does, to whom, and what to do.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use crate::base::text::{count_noun, join_briefly, name_stacks};
+use crate::engine::checks::conflict::MAX_NOTES;
+use crate::engine::checks::finding::FindingNote;
+use crate::engine::checks::{Finding, RelatedLocation, limit_related};
+use crate::engine::claims::Harm;
+use crate::identity::overlap::OverlapRelation;
+use crate::inputs::config::ALLOW;
+use crate::inputs::project::StackId;
+
+use super::effects::{Effect, ObjectList, StackEffects};
+use super::impact::{ChangeVerb, Impact, NamedChange};
+
+/// A single finding with more victims than this is told as a story too.
+const MAX_LISTED_VICTIMS: usize = 6;
+
+/// The same for the stacks of its victims. A title names no more than these.
+const MAX_LISTED_STACKS: usize = 3;
+
+/// The findings with one cause, the worst first. Each has an impact.
+struct Story<'a> {
+    parts: Vec<(&'a Finding, &'a Impact)>,
+    /// The changes with which the harm starts, and that have the verb of the first.
+    leaders: Vec<(StackId, &'a NamedChange)>,
+    effects: StackEffects<'a>,
+}
+
+/// The order in which findings give their words to a group.
+pub(super) fn sort_worst_first(findings: &mut [&Finding]) {
+    findings.sort_by_key(|finding| {
+        let is_follower = finding
+            .impact
+            .as_ref()
+            .is_some_and(|it| it.leader.is_some());
+        Reverse((
+            finding.severity,
+            finding.conflict.is_some(),
+            !is_follower,
+            finding.harm(),
+        ))
+    });
+}
+
+/// One finding that stands for all of `findings`, at the location of the first. `None` if the first
+/// says everything. `comment_place` says where an `allow` comment would cover that location.
+pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding> {
+    let parts = findings
+        .iter()
+        .filter_map(|it| Some((*it, it.impact.as_deref()?)));
+    let parts = Vec::from_iter(parts);
+    let (main, _) = *parts.first()?;
+    let (losses, harms): (Vec<_>, Vec<_>) = parts.iter().partition(|(it, _)| it.is_data_loss());
+    let is_single = match harms[..] {
+        [] => losses.len() == 1,
+        [&(only, _)] => !has_many_victims(only) && std::ptr::eq(only, main),
+        _ => false,
+    };
+    let loss_note = describe_losses(&losses).filter(|_| !harms.is_empty());
+    if is_single {
+        return loss_note.map(|note| main.clone().with_note(note));
+    }
+    let story = Story::new(parts);
+    let mut told = Finding {
+        title: story.title(),
+        label: Some(story.label()),
+        notes: Vec::new(),
+        help: Some(story.help()),
+        related: story.related(),
+        is_story: true,
+        ..main.clone()
+    }
+    .with_notes(story.describe_followers())
+    .with_notes(story.effects.describe())
+    .with_notes(story.describe_failures())
+    .with_notes(loss_note);
+    told.notes.extend(story.caveats());
+    Some(told.with_notes(story.describe_acceptance(comment_place)))
+}
+
+fn has_many_victims(finding: &Finding) -> bool {
+    finding.conflict.as_ref().is_some_and(|conflict| {
+        let is_removal = conflict.harm == Some(Harm::Breaks)
+            || conflict.relation() == Some(OverlapRelation::Parent);
+        is_removal
+            && (conflict.victims.len() > MAX_LISTED_VICTIMS
+                || conflict.victim_stacks().len() > MAX_LISTED_STACKS)
+    })
+}
+
+fn describe_losses(losses: &[&(&Finding, &Impact)]) -> Option<String> {
+    let mut objects = ObjectList::default();
+    for (_, impact) in losses {
+        objects.add_change(impact.stack, &impact.own);
+    }
+    match losses {
+        [] => None,
+        [(only, _)] => only.notes.first().map(|note| note.text.clone()),
+        _ => Some(format!("the contents of {} are lost", objects.describe())),
+    }
+}
+
+impl<'a> Story<'a> {
+    fn new(parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
+        let verb = parts[0].1.first().verb;
+        let (mut leaders, mut seen, mut effects) =
+            (Vec::new(), HashSet::new(), StackEffects::default());
+        for (finding, impact) in &parts {
+            let first = impact.first();
+            if first.verb == verb && seen.insert((impact.stack, &first.name)) {
+                leaders.push((impact.stack, first));
+            }
+            effects.add(finding, impact);
+        }
+        Self {
+            parts,
+            leaders,
+            effects,
+        }
+    }
+
+    fn first(&self) -> &NamedChange {
+        self.leaders[0].1
+    }
+
+    fn causing_stacks(&self) -> BTreeSet<StackId> {
+        self.leaders.iter().map(|(stack, _)| *stack).collect()
+    }
+
+    /// The verb of the leaders, after the names of their stacks.
+    fn verb(&self) -> String {
+        let ending = if self.causing_stacks().len() == 1 {
+            "s"
+        } else {
+            ""
+        };
+        format!("{}{ending}", self.first().verb.infinitive())
+    }
+
+    fn title(&self) -> String {
+        let mut objects = ObjectList::default();
+        for (stack, leader) in &self.leaders {
+            objects.add_change(*stack, leader);
+        }
+        let things = match objects.noun_count() {
+            1 | 2 => objects.describe(),
+            _ => count_noun(objects.len(), "resource"),
+        };
+        let actor = match self.causing_stacks().len() {
+            1 => "The next apply".to_owned(),
+            count => format!("The applies of {count} stacks"),
+        };
+        let (verb, victims) = (self.verb(), self.effects.stacks());
+        let who = match victims.len() {
+            0..=2 => join_briefly(victims.len(), &victims),
+            count => count_noun(count, "stack"),
+        };
+        let relation = match self.effects.worst() {
+            None if objects.len() == 1 => {
+                return format!("{actor} {verb} {things}, and data is lost");
+            }
+            None => return format!("{actor} {verb} {things}, and their contents are lost"),
+            Some(Effect::ComesFirst) => {
+                return format!(
+                    "Apply {who} first, before {} {verb} {things}",
+                    actor.to_lowercase()
+                );
+            }
+            Some(Effect::MayUse) => "may need",
+            Some(effect)
+                if self.first().verb == ChangeVerb::Create && effect > Effect::BlocksDeletion =>
+            {
+                effect.verb(victims.len())
+            }
+            Some(_) if victims.len() == 1 => "needs",
+            Some(_) => "need",
+        };
+        format!("{actor} {verb} {things} that {who} {relation}")
+    }
+
+    fn label(&self) -> String {
+        let (stacks, reason) = (self.causing_stacks(), &self.first().reason);
+        let names = BTreeSet::from_iter(self.leaders.iter().map(|(_, leader)| &leader.name));
+        let change = format!(
+            "{} {} {}",
+            join_briefly(stacks.len(), &stacks),
+            self.verb(),
+            join_briefly(names.len(), &names)
+        );
+        match reason {
+            Some(reason)
+                if self
+                    .leaders
+                    .iter()
+                    .all(|(_, it)| it.reason.as_ref() == Some(reason)) =>
+            {
+                format!("{change}, because {reason}")
+            }
+            _ => change,
+        }
+    }
+
+    /// The changes that the title leaves out, by their verbs.
+    fn describe_followers(&self) -> Vec<String> {
+        let mut by_verb: BTreeMap<ChangeVerb, ObjectList> = BTreeMap::new();
+        for (_, impact) in &self.parts {
+            if impact.leader.is_some() || impact.own.verb != self.first().verb {
+                by_verb
+                    .entry(impact.own.verb)
+                    .or_default()
+                    .add_change(impact.stack, &impact.own);
+            }
+        }
+        let sentences = by_verb.iter().map(|(verb, objects)| {
+            format!("this also {}s {}", verb.infinitive(), objects.describe())
+        });
+        sentences.collect()
+    }
+
+    /// The results for the apply itself.
+    fn describe_failures(&self) -> Vec<&'static str> {
+        let mut notes = Vec::new();
+        if self.effects.contains(Effect::BlocksDeletion) {
+            notes.push(
+                "the apply fails halfway, because an object cannot be deleted while it is in use",
+            );
+        }
+        let collides = |harm: Harm| {
+            let mut conflicts = self.parts.iter().filter_map(|(it, _)| it.conflict.as_ref());
+            conflicts.any(|it| it.is_about_managed_object() && it.harm == Some(harm))
+        };
+        if collides(Harm::Fails) {
+            notes.push("an apply fails if it creates an object that exists");
+        }
+        if collides(Harm::TakesOver) {
+            notes.push("for some of these types, an apply takes over the object that exists");
+        }
+        notes
+    }
+
+    /// The doubts and the conditions of the worst findings.
+    fn caveats(&self) -> Vec<FindingNote> {
+        let notes = self.parts.iter().flat_map(|(finding, _)| &finding.notes);
+        let mut seen = HashSet::new();
+        let caveats = notes.filter(|note| note.is_caveat() && seen.insert(&note.text));
+        caveats.take(MAX_NOTES).cloned().collect()
+    }
+
+    fn help(&self) -> String {
+        let (first, stacks) = (self.first(), self.effects.stacks());
+        let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
+        // The help of a move fits each victim.
+        let mut helps = self
+            .parts
+            .iter()
+            .filter_map(|(finding, _)| finding.help.as_ref());
+        if let Some(help) = helps.find(|help| help.contains("with a `moved` block")) {
+            return if is_one {
+                help.clone()
+            } else {
+                "keep them with `moved` blocks".to_owned()
+            };
+        }
+        let (noun, old) = (
+            &first.noun,
+            if is_one {
+                format!("the {}", first.noun)
+            } else {
+                "them".to_owned()
+            },
+        );
+        match (self.effects.worst(), first.verb) {
+            (None, _) => "undo the edit, or back up the contents before the apply".to_owned(),
+            (Some(Effect::ComesFirst), _) => {
+                format!("apply {who}, and then run `gantrycd-ls refresh`")
+            }
+            (_, ChangeVerb::Create) if self.effects.contains(Effect::AlsoManages) => {
+                "give the resources that are not applied yet other names".to_owned()
+            }
+            (_, ChangeVerb::Create) => {
+                "give the new resources other names, or read the objects with data sources"
+                    .to_owned()
+            }
+            (Some(Effect::Loses), _) if self.has_shared_object() => {
+                "undo the edit, or first apply `removed` blocks with `destroy = false`".to_owned()
+            }
+            (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
+                format!("undo the edit, or add a second {noun} and move {who} to it first")
+            }
+            (_, ChangeVerb::Replace | ChangeVerb::Rename) => {
+                format!(
+                    "undo the edit, or add the new objects beside the old ones and move {who} to them first"
+                )
+            }
+            (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
+                format!("keep {old}, or change {who} first")
+            }
+            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"),
+        }
+    }
+
+    /// Whether another stack manages an object that the apply destroys. No comment hides that.
+    fn has_shared_object(&self) -> bool {
+        self.parts
+            .iter()
+            .any(|(finding, _)| finding.is_loss_of_shared_object())
+    }
+
+    fn describe_acceptance(&self, comment_place: &str) -> Option<String> {
+        let is_acceptable = !self.has_shared_object()
+            && self.first().deleted.is_none()
+            && self.first().verb != ChangeVerb::Create
+            && self.effects.worst() != Some(Effect::ComesFirst);
+        if !is_acceptable {
+            return None;
+        }
+        let findings = self.parts.iter().filter(|(it, _)| !it.is_about_order());
+        let codes = Vec::from_iter(BTreeSet::from_iter(findings.map(|(it, _)| it.code))).join(", ");
+        Some(format!(
+            "to accept the change, write `# {ALLOW} {codes}` above {comment_place}"
+        ))
+    }
+
+    /// The victims. Each finding gives its first one before any gives its second.
+    fn related(&self) -> Vec<RelatedLocation> {
+        let lists = self
+            .parts
+            .iter()
+            .map(|(finding, _)| finding.related.iter().enumerate());
+        let mut all = Vec::from_iter(lists.flatten());
+        all.sort_by_key(|(position, related)| (related.is_declaration(), *position));
+        let mut seen = HashSet::new();
+        let distinct = all
+            .into_iter()
+            .filter(|(_, related)| seen.insert(&related.location));
+        limit_related(distinct, |(_, related)| related.clone())
+    }
+}
