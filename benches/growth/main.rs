@@ -175,6 +175,7 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         Usage::Move => return finish_move(program, root.path(), size),
         Usage::Init => return run_init(program, root.path(), size),
         Usage::Actions => return request_actions(program, root.path()),
+        Usage::Typing => return type_prefix(program, root.path(), code),
     };
     let (output, cost) = check(program, root.path(), options)?;
     let parsed = || serde_json::from_str::<Value>(&output);
@@ -243,6 +244,30 @@ fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
             assert_eq!(actions[0]["title"], "Read it here, manage it in b");
         }
         while client.next(Duration::from_millis(300)).is_some() {}
+        client.finish();
+    };
+    Ok(measure(program, session)?.1)
+}
+
+/// The cost of a session in which each key press changes all findings.
+fn type_prefix(program: &Path, root: &Path, code: &str) -> io::Result<Cost> {
+    let root = root.canonicalize()?;
+    let column = fs::read_to_string(root.join("a/main.tf"))?.find("PREFIX");
+    let column = column.expect("the shape has this value") as u32;
+    let session = |command: &mut Command| {
+        let mut client = Client::run(command, &root);
+        client.initialize(json!({}));
+        client.notify("initialized", json!({}));
+        client.open("a/main.tf");
+        client.receive(code, |message| {
+            message["params"]["diagnostics"][0]["code"] == code
+        });
+        for version in 2..12 {
+            client.edit("a/main.tf", version, &[([0, column, 0, column], "x")]);
+            client.receive_diagnostics_of_version("a/main.tf", version);
+            // The checks between stacks run after a pause.
+            while client.next(Duration::from_millis(500)).is_some() {}
+        }
         client.finish();
     };
     Ok(measure(program, session)?.1)

@@ -17,6 +17,8 @@ pub enum Usage {
     Init,
     /// Requests for the code actions in the first line of `a/main.tf`.
     Actions,
+    /// Key presses in the value `PREFIX`, in the first line of `a/main.tf`.
+    Typing,
 }
 
 /// A workspace that grows.
@@ -67,6 +69,19 @@ pub const SHAPES: &[GrowingShape] = &[
                 (for_each_block(n), state.clone()),
                 (for_each_block(n), state),
             ])
+        },
+    ),
+    shape(
+        "a prefix of read instances",
+        &[Usage::Json, Usage::Typing],
+        ("breaks-reader", |n| n),
+        |n| {
+            let block = for_each_block(n).replace("each.key", "\"${local.prefix}${each.key}\"");
+            let owner = format!("locals {{ prefix = \"PREFIX\" }}\n{block}");
+            let mut read = keyed_buckets("b", n);
+            read[0]["mode"] = json!("data");
+            let reader = for_each_block(n).replace("resource", "data");
+            two_stacks([(owner, state(keyed_buckets("b", n))), (reader, state(read))])
         },
     ),
     shape(
