@@ -19,8 +19,9 @@ const COUNT: u64 = 4;
 const FOR_EACH: u64 = 8;
 const LIFECYCLE: u64 = 16;
 const PROVIDER: u64 = 32;
+const HAS_BROKEN_LIFECYCLE: u64 = 64;
 /// The number of low bits that are flags. The other bits stand for all other names.
-const FLAG_BITS: u64 = 6;
+const FLAG_BITS: u64 = 7;
 
 /// A Bloom filter of the arguments and nested blocks of one body.
 #[derive(Clone, Copy)]
@@ -30,11 +31,16 @@ impl BlockOutline {
     fn new(body: &Body) -> Self {
         let arguments = body.attributes.iter().map(|it| &*it.name.text);
         let keywords = body.blocks.iter().map(|block| block.effective_keyword());
-        let errors = if body.errors.is_empty() {
-            0
-        } else {
-            HAS_ERRORS
-        };
+        let mut errors = 0;
+        if !body.errors.is_empty() {
+            errors |= HAS_ERRORS;
+        }
+        if body
+            .blocks("lifecycle")
+            .any(|it| !it.body.errors.is_empty())
+        {
+            errors |= HAS_BROKEN_LIFECYCLE;
+        }
         let names = arguments.chain(keywords).map(name_bit);
         Self(names.fold(IS_KNOWN | errors, |all, bit| all | bit))
     }
@@ -52,6 +58,10 @@ impl BlockOutline {
 
     pub(super) fn has_errors(self) -> bool {
         self.0 & HAS_ERRORS != 0
+    }
+
+    pub(super) fn has_broken_lifecycle(self) -> bool {
+        self.0 & HAS_BROKEN_LIFECYCLE != 0
     }
 }
 

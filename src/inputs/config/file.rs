@@ -20,6 +20,7 @@ use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
 use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
+use super::broken_text::has_all_blocks;
 use super::mentions::{Mentions, Topic};
 
 /// One configuration file.
@@ -37,6 +38,7 @@ pub struct ConfigFile {
     bodies: BodyCache,
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
+    has_all_blocks: OnceLock<bool>,
     pub(super) mentions: Mentions,
     digest: OnceLock<Digest>,
 }
@@ -97,6 +99,7 @@ impl ConfigFile {
             mentions,
             digest: OnceLock::new(),
             syntax_errors,
+            has_all_blocks: OnceLock::new(),
         }
     }
 
@@ -210,6 +213,12 @@ impl ConfigFile {
             Content::Native(syntax) => syntax.is_well_formed(),
             Content::Json(..) | Content::Yaml(..) => self.syntax_errors().is_empty(),
         }
+    }
+
+    /// Like [`Self::is_complete`], but a body may have an open quote or bracket that hides no block.
+    pub(super) fn has_all_blocks(&self) -> bool {
+        let find = || self.syntax().is_some_and(has_all_blocks);
+        self.is_complete() || *self.has_all_blocks.get_or_init(find)
     }
 
     /// Whether a part that could not be parsed contains `word`, so that it may be a block with it.

@@ -13,6 +13,7 @@ use crate::identity::TagScheme;
 use crate::language::eval::Location;
 use crate::language::syntax::{Body, Expression, ExpressionKind, NestedBlock, parse_expression};
 
+use super::broken_text::may_hide;
 use super::{BlockRef, ConfigFile};
 
 /// Terraform reads these arguments and nested blocks itself, so the provider never gets them.
@@ -245,7 +246,7 @@ impl MergedBlock {
 
     fn may_ignore(&self, matches: impl Fn(&Expression) -> bool) -> bool {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
-            return false;
+            return self.may_hide_in_lifecycle("ignore_changes");
         };
         let ExpressionKind::Tuple(entries) = &ignored.value.kind else {
             return true;
@@ -283,6 +284,31 @@ impl MergedBlock {
     pub fn is_complete(&self) -> bool {
         let mut parts = self.parts();
         !parts.any(|part| part.file.outline(part.id()).has_errors())
+    }
+
+    /// Whether a missing meta-argument may be in text with a syntax error. A missing argument of
+    /// the provider always may.
+    pub(crate) fn may_hide(&self, name: &str) -> bool {
+        self.parts()
+            .any(|part| part.file.outline(part.id()).has_errors() && may_hide(part, name))
+    }
+
+    /// The same for `count` and `for_each`.
+    pub(crate) fn may_hide_repetition(&self) -> bool {
+        self.may_hide("count") || self.may_hide("for_each")
+    }
+
+    /// The same for an argument of the `lifecycle` block.
+    pub(crate) fn may_hide_in_lifecycle(&self, name: &str) -> bool {
+        self.parts().any(|part| {
+            let outline = part.file.outline(part.id());
+            let missing = if outline.may_have("lifecycle") {
+                name
+            } else {
+                "lifecycle"
+            };
+            (outline.has_errors() || outline.has_broken_lifecycle()) && may_hide(part, missing)
+        })
     }
 }
 

@@ -10,6 +10,7 @@ mod backend_arguments;
 mod block;
 mod block_outline;
 mod body_cache;
+mod broken_text;
 mod computed_source;
 mod facts;
 mod file;

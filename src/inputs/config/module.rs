@@ -302,7 +302,7 @@ impl Module {
 
     /// Whether all blocks are known, so that a missing one does not exist.
     pub fn is_complete(&self) -> bool {
-        self.missing_files.is_none() && self.files.iter().all(|file| file.is_complete())
+        self.missing_files.is_none() && self.files.iter().all(|file| file.has_all_blocks())
     }
 
     /// All resources, sorted by mode, type and name.
@@ -492,7 +492,7 @@ impl Module {
         }
         let (_, resource_type, _) = resource.base().resource_or_ephemeral()?;
         let name = split_at_byte(resource_type, b'_').map_or(resource_type, |(name, _)| name);
-        resource.is_complete().then(|| ProviderRef::from_name(name))
+        (!resource.may_hide("provider")).then(|| ProviderRef::from_name(name))
     }
 
     /// The constraints in `required_version`.

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::files::file_name;
 use crate::base::text::Span;
 use crate::inputs::config::ConfigFile;
 use crate::language::eval::Location;
@@ -32,11 +33,17 @@ pub(crate) fn may_be_terragrunt_file(name: &str) -> bool {
     (name.ends_with(".hcl") || name.ends_with(".hcl.json")) && !name.starts_with('.')
 }
 
+/// A half-typed line causes few errors, and each costs a search through its item.
+const MAX_TYPING_ERRORS: usize = 8;
+
 /// A parsed file of Terragrunt.
 pub(super) struct TerragruntFile {
     pub(super) path: Arc<Path>,
     pub(super) body: Body,
     pub(super) has_errors: bool,
+    pub(super) has_broken_inputs: bool,
+    /// Whether an error is outside of `inputs` and `locals`, where it can hide a part of the module.
+    pub(super) may_hide_blocks: bool,
     /// If not, it has no reference to an output.
     pub(super) mentions_outputs: bool,
     text: Arc<ConfigFile>,
@@ -47,10 +54,23 @@ impl TerragruntFile {
         let body = parse_body(file);
         let mut errors = Vec::new();
         body.collect_errors(&mut errors);
+        let inputs = body.attribute("inputs").map(|it| it.span);
+        let starts = || errors.iter().map(|error| error.span().start);
+        let is_in_values = |offset| {
+            let locals = file.block_at(offset).filter(|it| it.keyword == "locals");
+            let mut spans = inputs.into_iter().chain(locals.map(|it| it.span));
+            spans.any(|span| span.touches(offset) && is_one_item(file.source().slice(span)))
+        };
+        // A unit has a gap for its own and its included files, but not for these.
+        let is_merged =
+            [STACK_FILE, AUTOINCLUDE_FILE, STACK_AUTOINCLUDE_FILE].contains(&file_name(&file.path));
+        let max_errors = if is_merged { 0 } else { MAX_TYPING_ERRORS };
         Self {
             path: file.path.clone(),
             body,
             has_errors: !errors.is_empty(),
+            has_broken_inputs: inputs.is_some_and(|span| starts().any(|it| span.touches(it))),
+            may_hide_blocks: errors.len() > max_errors || !starts().all(is_in_values),
             mentions_outputs: file.source().text().contains("outputs"),
             text: file.clone(),
         }
@@ -64,6 +84,12 @@ impl TerragruntFile {
         let source = self.text.source();
         self.location(source.first_line(Span::new(0, source.text().len())))
     }
+}
+
+/// Whether no open quote or bracket in an item has swallowed the next item, which starts its line.
+fn is_one_item(text: &str) -> bool {
+    let mut lines = text.lines().skip(1);
+    !lines.any(|line| line.starts_with(char::is_alphabetic))
 }
 
 /// The arguments and blocks of a file, in either syntax.

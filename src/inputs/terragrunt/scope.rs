@@ -86,7 +86,7 @@ impl<'a> FileScope<'a> {
         directory: &Path,
         values: Option<Value>,
     ) -> Self {
-        if file.has_errors {
+        if file.may_hide_blocks {
             context.add_gap(UnitGap::UnreadableFile);
         }
         Self {

@@ -78,6 +78,12 @@ impl Sections {
             exclusion: UnitExclusion::read(scope, body),
             ..Self::default()
         };
+        if scope.file.has_broken_inputs
+            && let Some(inputs) = &mut sections.inputs
+        {
+            // An input that is missing may be in the broken text.
+            *inputs = Value::partial(inputs.entries().to_vec(), true).with_marks(inputs.marks);
+        }
         if let Some(inputs) = body.attribute("inputs")
             && sections.inputs.as_ref().is_some_and(|it| !it.is_known())
         {

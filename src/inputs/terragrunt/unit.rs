@@ -179,6 +179,10 @@ impl Unit {
             .flat_map(FileScope::includes)
             .filter(|it| it.scope.is_some());
         unit.include_locations = known.map(|it| it.location.clone()).collect();
+        if (scope.iter().chain(included.clone())).any(|it| it.file.has_errors) {
+            // A half-typed input leaves the root module known, but Terragrunt refuses the unit.
+            unit.gap.get_or_insert(UnitGap::UnreadableFile);
+        }
         // A local that only a hook or a role needs can read a file too.
         scope
             .iter()

@@ -317,9 +317,13 @@ impl Evaluator<'_> {
                     value,
                 });
             } else {
-                // an unknown key can replace every entry before it
                 self.note_possible_error();
-                found.clear();
+                // an unknown key can replace every entry before it, but a half-typed one is new
+                let is_half_typed = matches!(&entry.key, KeyExpression::Expression(key)
+                    if matches!(key.kind, ExpressionKind::Unreadable));
+                if !is_half_typed {
+                    found.clear();
+                }
                 may_have_more = true;
             }
         }

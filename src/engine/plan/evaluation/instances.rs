@@ -321,9 +321,10 @@ impl Evaluation<'_> {
         }
         let Some(each) = block.attribute("for_each") else {
             return match self.is_enabled(instance, block) {
-                Some(true) if block.is_complete() => self.single_instance.clone(),
-                Some(false) if block.is_complete() => std::iter::empty().collect(),
-                _ => BlockInstances::Unknown,
+                _ if block.may_hide_repetition() => BlockInstances::Unknown,
+                Some(true) => self.single_instance.clone(),
+                Some(false) => std::iter::empty().collect(),
+                None => BlockInstances::Unknown,
             };
         };
         let each = evaluated(each);
@@ -347,7 +348,7 @@ impl Evaluation<'_> {
         (name, default): (&str, bool),
     ) -> Option<bool> {
         let Some(flag) = block.lifecycle(name) else {
-            return Some(default);
+            return (!block.may_hide_in_lifecycle(name)).then_some(default);
         };
         let flag = self.evaluate(instance, &Repetition::Single, flag);
         flag.as_bool().filter(|_| !flag.is_sensitive())
@@ -413,7 +414,7 @@ impl Repetition {
 
 /// Whether a block has `count` or `for_each`, or could have them.
 pub(in crate::engine::plan) fn is_repeated(block: &MergedBlock) -> bool {
-    !block.is_complete()
+    block.may_hide_repetition()
         || block.attribute("count").is_some()
         || block.attribute("for_each").is_some()
 }

@@ -221,11 +221,7 @@ impl ComparedBlock<'_> {
             // Without any text, the value may be null, which stands for the default.
             && pattern.has_text()
         {
-            let is_same = name.fits_pattern(pattern);
-            return (
-                name.argument,
-                is_same.filter(|is_same| *is_same || resource.block.is_complete()),
-            );
+            return (name.argument, name.fits_pattern(pattern));
         }
         let value = evaluation.argument_or_blocks(resource, name.argument);
         if value.is_null()

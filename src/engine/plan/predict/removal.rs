@@ -138,10 +138,9 @@ pub(super) fn lifecycle_flag(
     flag: (&str, bool),
 ) -> Option<bool> {
     let instance = evaluations.with_defaults.any_instance(id.module_node);
-    let resource = Some(evaluations.resource(id)).filter(|it| it.is_complete())?;
     evaluations
         .with_defaults
-        .lifecycle_flag(instance, resource, flag)
+        .lifecycle_flag(instance, evaluations.resource(id), flag)
 }
 
 #[cfg(test)]

@@ -83,10 +83,15 @@ fn may_keep_object(row: &ResolvedRow, doubt: Option<&Doubt>) -> bool {
         && row.keeps_object()
         && row.change.identity_after != IdentityAfter::Gone
         && row.change.reason() != Some(PlanReason::PreventDestroy)
-        && matches!(
-            doubt,
-            None | Some(Doubt::UnconfirmedArgument(_) | Doubt::UnknownInstances(_))
-        )
+        && match doubt {
+            None | Some(Doubt::UnconfirmedArgument(_) | Doubt::UnknownInstances(_)) => true,
+            // The complete arguments beside a half-typed one count. This doubt can cover another.
+            Some(Doubt::SyntaxError(_)) => !matches!(
+                row.change.reason(),
+                Some(PlanReason::OutdatedModule | PlanReason::OtherRegionOrAccount)
+            ),
+            Some(_) => false,
+        }
 }
 
 /// A replacement that needs no table.

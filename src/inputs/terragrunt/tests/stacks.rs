@@ -178,7 +178,8 @@ fn a_destruction_is_predicted_only_from_a_complete_unit() {
         (SOURCE.to_owned() + &generate("get_env(\"A\")", ""), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
         (SOURCE.to_owned() + &generate("\"main.tf\"", "if_exists = \"error\""), Some(UnitGap::ExistingFile), Action::Unknown),
         (SOURCE.to_owned() + "include { path = \"missing.hcl\" }\n", Some(UnitGap::UnknownInclude), Action::Unknown),
-        (SOURCE.to_owned() + "locals { a = }\n", Some(UnitGap::UnreadableFile), Action::Unknown),
+        (SOURCE.to_owned() + "locals { a = }\n", Some(UnitGap::UnreadableFile), Action::Destroy),
+        (SOURCE.to_owned() + "generate \"g\" { path = }\n", Some(UnitGap::UnreadableFile), Action::Unknown),
         (SOURCE.replace("\"../../modules/bucket\"", "get_env(\"S\")"), Some(UnitGap::UnknownSource), Action::Unknown),
         (SOURCE.replace("bucket", "gone"), Some(UnitGap::MissingSource), Action::Unknown),
     ];
