@@ -121,9 +121,12 @@ impl Planner<'_> {
         if has_unknown_instances {
             let resource = format!("{resource_type}.{block_name}");
             let names = self.possible_names(id, None, &resource);
-            let is_complete = self.evaluations.resource(id).is_complete();
-            let doubt = is_complete.then(|| Doubt::UnknownInstances(resource.into()));
-            add(None, names, doubt);
+            let doubt = if self.evaluations.resource(id).is_complete() {
+                Doubt::UnknownInstances(resource.into())
+            } else {
+                self.evaluations.explain_broken_block(id)
+            };
+            add(None, names, Some(doubt));
         }
     }
 
@@ -135,20 +138,21 @@ impl Planner<'_> {
         address: Option<&Address>,
         resource: &str,
     ) -> Vec<PossibleName> {
+        let evaluation = self.without_defaults;
+        let instance = find_instance(evaluation, id, address);
+        let name = name_argument(evaluation, &instance);
+        if let Some(name) = name.as_ref().and_then(|(_, name)| name.to_visible_text()) {
+            return vec![(SuccessorName::Known(name), None)];
+        }
         if !self.evaluations.resource(id).is_complete() {
             return vec![(
                 SuccessorName::any(),
                 Some(self.evaluations.explain_broken_block(id)),
             )];
         }
-        let evaluation = self.without_defaults;
-        let instance = find_instance(evaluation, id, address);
-        let Some((argument, name)) = name_argument(evaluation, &instance) else {
+        let Some((argument, _)) = name else {
             return Vec::new();
         };
-        if let Some(name) = name.to_visible_text() {
-            return vec![(SuccessorName::Known(name), None)];
-        }
         let unknown = unknown_name(self.evaluations, &instance, (resource, &argument));
         let likely = self.evaluations.prove(Option::is_some, |evaluation| {
             let instance = find_instance(evaluation, id, address);
