@@ -46,8 +46,57 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
+/// The forms that users know from other tools, such as `gantrycd: ignore` and `gantrycd-skip`.
+static SHORT_FORM: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r#"(?imx)
+        (?<all>
+            \b gantry (?: -?cd )? (?: -ls )?
+            (?: [\ \t:._-]+ (?: resources? | identity | id ) )*
+            (?<separator> [\ \t:._=-]+ )
+            (?: ignored? | skip | disabled? | exclude | opt-?out )
+            (?: [\ :-] (?: next-line | line | block | resource | identity ) )?
+            (?: [\ \t]* [=:\ ] [\ \t]* ["']? (?<value> true | false | yes | no | on | off ) ["']?
+              | (?<code> [\ \t:=]+ [a-z]+ (?: -[a-z]+ )+ ) )?
+        )
+        [\ \t]* (?: \r?$ | [,;\#(] | \.(?:\s|$) | -[\ -] | // | \*/ )"#;
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
 /// Finds all directives in a comment. They may be surrounded by other text.
 pub(crate) fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
+    let mut directives = parse_long_forms(comment);
+    if directives.is_empty() {
+        directives.extend(parse_short_form(comment));
+    }
+    directives
+}
+
+fn parse_short_form(comment: &str) -> Option<IgnoreDirective> {
+    let found = SHORT_FORM.captures(comment)?;
+    let all = found.name("all")?;
+    let is_first = !comment[..all.start()].contains(char::is_alphanumeric);
+    if found["separator"].trim().is_empty() && !is_first {
+        // the end of a sentence, such as "let gantrycd ignore"
+        return None;
+    }
+    let (error, intended) = if found.name("code").is_some() {
+        let error = "it takes no code; `gantrycd-ls: allow CODE` hides one finding";
+        (error.to_owned(), None)
+    } else {
+        let value = found.name("value");
+        (
+            format!("gantrycd does not know the form `{}`", all.as_str()),
+            value.map_or(Some(true), |it| parse_bool(it.as_str())),
+        )
+    };
+    Some(IgnoreDirective::NearMiss {
+        error,
+        intended,
+        span: Span::new(all.start(), all.end()),
+    })
+}
+
+fn parse_long_forms(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = Vec::new();
     // The pattern is slow, and matches nearly all prose.
     if !comment.contains(IDENTITY_TAG) && !comment.to_ascii_lowercase().contains("ignore") {
@@ -319,8 +368,46 @@ mod tests {
     }
 
     #[test]
+    fn short_forms_are_near_misses() {
+        for (before, form, after, expected) in [
+            ("# ", "gantrycd: ignore", "", Some(true)),
+            ("#", "gantrycd:ignore", "\r", Some(true)),
+            ("// ", "GantryCD ignore", "", Some(true)),
+            ("/* ", "gantrycd-ignore", " */", Some(true)),
+            ("# ", "gantrycd-ls: ignore", " -- shared", Some(true)),
+            ("# ", "gantrycd:skip", ", shared", Some(true)),
+            ("# ", "gantrycd-disable-next-line", "", Some(true)),
+            ("# tfsec:ignore:x ", "gantrycd:ignore", "", Some(true)),
+            ("# ", "gantrycd: ignore=true", "", Some(true)),
+            ("# ", "gantrycd: ignore = \"false\"", "", Some(false)),
+            ("# ", "gantrycd:identity: ignore=true", "", Some(true)),
+            (
+                "# ",
+                "gantrycd: resource-identity: ignore=true",
+                "",
+                Some(true),
+            ),
+            ("# ", "gantrycd:resource-identity=ignore", "", Some(true)),
+            ("# ", "gantrycd-ls: ignore duplicate-identity", "", None),
+        ] {
+            let comment = format!("{before}{form}{after}");
+            match only(&comment) {
+                Some(IgnoreDirective::NearMiss { intended, span, .. }) => {
+                    assert_eq!((&comment[span.range()], intended), (form, expected));
+                }
+                other => panic!("{comment}: {other:?}"),
+            }
+        }
+    }
+
+    #[test]
     fn prose_and_other_tools_are_ignored() {
         for comment in [
+            "# gantrycd ignores this",
+            "# gantrycd: ignore the next one",
+            "# we could let gantrycd ignore",
+            "# gantrycd-ls: allow unused-ignore",
+            "# gantrycd_enabled = false",
             "# the tag gantrycd:resource-identity names the object",
             "# gantrycd:resource-identity: see the handbook",
             "# \"gantrycd:resource-identity\" = \"null\"",

@@ -23,12 +23,12 @@ pub(super) enum Topic {
 /// At one position, only the first word that matches counts.
 const WORDS: [(&str, &[Topic]); 11] = [
     // An `allow` comment must not change how tags are planned.
-    ("antrycd-ls:", &[Topic::AllowComment]),
+    ("antrycd-ls:", &[Topic::AllowComment, Topic::IgnoreComment]),
     (IDENTITY_TAG, &[Topic::Tag, Topic::IgnoreComment]),
-    ("antrycd", &[Topic::Tag]),
+    ("antrycd", &[Topic::Tag, Topic::IgnoreComment]),
     ("source-identi", &[Topic::Tag]),
-    ("ANTRYCD", &[Topic::Tag]),
-    ("antryCD", &[Topic::Tag]),
+    ("ANTRYCD", &[Topic::Tag, Topic::IgnoreComment]),
+    ("antryCD", &[Topic::Tag, Topic::IgnoreComment]),
     ("gnore", &[Topic::IgnoreComment]),
     ("GNORE", &[Topic::IgnoreComment]),
     ("yamldecode", &[Topic::DecodedData]),

@@ -1,8 +1,8 @@
 //! An ignore comment has a typo.
 //!
 //! It has no effect, so the resource keeps its identity. The only valid form is
-//! `gantrycd:resource-identity: ignore=true`. The quick fix corrects the comment if its meaning is
-//! clear.
+//! `gantrycd:resource-identity: ignore=true`. Short forms such as `gantrycd: ignore` do not work.
+//! The quick fix corrects the comment if its meaning is clear.
 //!
 //! # Example
 //!
