@@ -522,7 +522,13 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
     let offered = |fixture: &Fixture, cursor: u32| {
         let snapshot = fixture.snapshot();
         let findings = checks::run(&snapshot, &Settings::default());
-        let actions = ide::actions(&snapshot, &findings, &path, Span::empty_at(cursor as usize));
+        let actions = ide::actions(
+            &snapshot,
+            &findings,
+            &path,
+            Span::empty_at(cursor as usize),
+            &[],
+        );
         let fixes = actions.iter().map(|it| it.fix.clone());
         // The plans must confirm each fix that has passed the trial without them.
         for fix in fixes.clone() {
@@ -610,7 +616,13 @@ pub(crate) fn actions(text: &str) -> Vec<String> {
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Settings::default());
     let path = fixture.path(&name);
-    let actions = ide::actions(&snapshot, &findings, &path, Span::empty_at(cursor as usize));
+    let actions = ide::actions(
+        &snapshot,
+        &findings,
+        &path,
+        Span::empty_at(cursor as usize),
+        &[],
+    );
     actions.iter().map(|it| it.fix.title.clone()).collect()
 }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use crate::base::text::{Source, Span};
-use crate::engine::checks::{Finding, describe_old_state};
+use crate::engine::checks::{CHECK_CODES, Finding, describe_old_state};
 use crate::inputs::settings::Settings;
 use crate::views::ide::{self, OfferedFix};
 
@@ -30,6 +30,8 @@ struct CodeActionData {
     text_hash: String,
     start: u32,
     end: u32,
+    #[serde(default)]
+    named: Vec<Span>,
     title: String,
 }
 
@@ -39,7 +41,8 @@ pub(super) fn code_actions(
     context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionResponse> {
     let span = file.span(range);
-    let actions = offered_actions(file, span, context.only.as_deref()).into_iter();
+    let named = named_spans(file, &context.diagnostics);
+    let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {
@@ -47,6 +50,7 @@ pub(super) fn code_actions(
                 text_hash: text_hash(file.source),
                 start: span.start,
                 end: span.end,
+                named: named.clone(),
                 title: action.fix.title.clone(),
             };
             (None, Some(json!(data)))
@@ -66,14 +70,26 @@ pub(super) fn code_actions(
             ..Default::default()
         }))
     };
-    let links = link_action(file, span, context);
+    let links = link_action(file, span, &named, context);
     Some(actions.filter_map(to_action).chain(links).collect())
+}
+
+/// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
+/// cursor is.
+fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
+    let is_ours = |diagnostic: &&lsp::Diagnostic| match &diagnostic.code {
+        Some(lsp::NumberOrString::String(code)) => CHECK_CODES.contains(&code.as_str()),
+        _ => false,
+    };
+    let ours = diagnostics.iter().filter(is_ours);
+    ours.map(|diagnostic| file.span(diagnostic.range)).collect()
 }
 
 /// Opens the other repository of the first finding at the cursor that has one.
 fn link_action(
     file: &OpenFile,
     span: Span,
+    named: &[Span],
     context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionOrCommand> {
     let (only, kind) = (context.only.as_ref(), CodeActionKind::QUICKFIX);
@@ -82,8 +98,9 @@ fn link_action(
         return None;
     }
     let findings = file.workspace.findings.with_relocated(&file.path);
+    let touches = |other: Span| other.start <= span.end && span.start <= other.end;
     let (finding, url) = findings
-        .filter(|it| it.location.span.start <= span.end && span.start <= it.location.span.end)
+        .filter(|it| touches(it.location.span) || named.contains(&it.location.span))
         .find_map(|finding| Some((finding, finding.link_elsewhere()?)))?;
     let title = "Open the other stack in the browser".to_owned();
     Some(lsp::CodeActionOrCommand::CodeAction(lsp::CodeAction {
@@ -108,7 +125,8 @@ pub(super) fn resolve_action(
     }
     let span: Span = (data.start..data.end).into();
     let kind = action.kind.as_ref()?;
-    let mut offered = offered_actions(&file, span, Some(std::slice::from_ref(kind))).into_iter();
+    let mut offered =
+        offered_actions(&file, span, &data.named, Some(std::slice::from_ref(kind))).into_iter();
     let (_, found) = offered.find(|(_, offered)| offered.fix.title == data.title)?;
     action.edit = Some(workspace_edit(&file, &found.fix.edits)?);
     Some(action)
@@ -118,13 +136,14 @@ pub(super) fn resolve_action(
 fn offered_actions<'a>(
     file: &OpenFile<'a>,
     span: Span,
+    named: &[Span],
     only: Option<&[CodeActionKind]>,
 ) -> Vec<(CodeActionKind, OfferedFix<'a>)> {
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
     let findings = || file.workspace.findings.with_relocated(&file.path);
-    let actions = ide::actions(file.snapshot, findings(), &file.path, span).into_iter();
+    let actions = ide::actions(file.snapshot, findings(), &file.path, span, named).into_iter();
     let actions = actions.map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
         None => (CodeActionKind::REFACTOR_REWRITE, action),

@@ -19,13 +19,14 @@ pub(crate) struct OfferedFix<'a> {
     pub finding: Option<&'a Finding>,
 }
 
-/// The actions for the findings and blocks that `span` touches, with different titles. `findings`
-/// are those of the snapshot.
+/// The actions for the findings and blocks that `span` touches, and for the findings at the `named`
+/// spans, with different titles. `findings` are those of the snapshot.
 pub(crate) fn actions<'a>(
     snapshot: &Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,
     span: Span,
+    named: &[Span],
 ) -> Vec<OfferedFix<'a>> {
     let touches = |other: Span| other.start <= span.end && span.start <= other.end;
     let mut actions: Vec<OfferedFix> = Vec::new();
@@ -35,9 +36,10 @@ pub(crate) fn actions<'a>(
             actions.push(OfferedFix { fix, finding });
         }
     };
-    let touching = findings
-        .into_iter()
-        .filter(|finding| *finding.location.path == *path && touches(finding.location.span));
+    let touching = findings.into_iter().filter(|finding| {
+        let location = &finding.location;
+        *location.path == *path && (touches(location.span) || named.contains(&location.span))
+    });
     let mut lister = FixLister::new(snapshot);
     for finding in touching {
         for fix in lister.fixes(finding.original()) {
@@ -196,7 +198,7 @@ resource "aws_sqs_queue" "r" {
         let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
         let findings = checks::run(&snapshot, &Default::default());
         let titles = |span| {
-            let actions = actions(&snapshot, &findings, &path, span).into_iter();
+            let actions = actions(&snapshot, &findings, &path, span, &[]).into_iter();
             let titles = actions.map(|it| it.fix.title);
             let corrections = titles.filter(|it| it.starts_with("Write "));
             corrections.collect::<Vec<_>>()

@@ -410,7 +410,7 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
     );
     let path = fixture.path("a/call.tf");
     let copy = findings.by_file().with_relocated(&path).next().unwrap();
-    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span);
+    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
     assert!(actions[0].fix.title.starts_with("Keep the object"));
 }
 
@@ -438,7 +438,7 @@ fn the_copy_has_the_fix_and_follows_edits_and_comments() {
     let mut findings = Findings::new(&snapshot, &settings);
     let path = fixture.path("a/main.tf");
     let copy = findings.by_file().with_relocated(&path).next().unwrap();
-    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span);
+    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
     assert_eq!(actions[0].fix.edits[0].new_text, "shop");
 
     for (file, keyword, expected) in [
