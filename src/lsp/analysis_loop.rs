@@ -3,13 +3,16 @@
 //! Findings in an edited stack appear at once. Findings that compare stacks appear when the user
 //! stops typing. A module that many stacks share gets a preview while they are planned.
 
+use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use tokio::time::{Instant, timeout};
 
 use super::analysis_thread::{AnalysisThread, Event};
+use super::failure::{Failure, recover};
 use super::file_watcher::DirectoryWatcher;
 use super::init_notice::InitNotice;
 use super::open_workspaces::AnalysisResult;
@@ -24,38 +27,77 @@ const MAX_DELAY: Duration = Duration::from_secs(1);
 
 /// Handles events until the process ends.
 pub(super) async fn run(session: Arc<Session>) {
-    let analysis = AnalysisThread::start(session.clone());
-    let mut watcher = DirectoryWatcher::new(&session);
-    let mut publisher = Publisher::new(&session);
-    let mut init_notice = InitNotice::default();
-    let mut result = AnalysisResult::default();
+    let mut analysis_loop = AnalysisLoop {
+        analysis: AnalysisThread::start(session.clone()),
+        watcher: DirectoryWatcher::new(&session),
+        publisher: Publisher::new(&session),
+        init_notice: InitNotice::default(),
+        session: session.clone(),
+    };
+    let mut last = AnalysisResult::default();
     loop {
-        let event = next_event(&session, &result).await;
-        let mut previewed = result.view.revision;
-        let mut step = pin!(analysis.run(event));
-        result = loop {
+        let event = next_event(&session, &last).await;
+        let revision = match &event {
+            Event::Changed(changes) => changes.revision.max(last.view.revision),
+            Event::Loading | Event::Paused => last.view.revision,
+        };
+        // Previews and the status use threads too, so they can fail like the analysis.
+        let step = AssertUnwindSafe(analysis_loop.run_step(event, &last)).catch_unwind();
+        let outcome = step.await.map_err(Failure::from_panic).flatten();
+        last = match outcome {
+            Ok(result) => result,
+            Err(failure) => {
+                let result = failure.report(&session, &last, revision).await;
+                session.view.send_replace(result.view.clone());
+                let publisher = &mut analysis_loop.publisher;
+                publisher.publish_status(&session, &result).await;
+                session.loading.set_active(false);
+                result
+            }
+        };
+    }
+}
+
+struct AnalysisLoop {
+    session: Arc<Session>,
+    analysis: AnalysisThread,
+    watcher: DirectoryWatcher,
+    publisher: Publisher,
+    init_notice: InitNotice,
+}
+
+impl AnalysisLoop {
+    /// Analyses one event, and publishes the result.
+    async fn run_step(
+        &mut self,
+        event: Event,
+        last: &AnalysisResult,
+    ) -> Result<AnalysisResult, Failure> {
+        let session = &self.session;
+        let mut previewed = last.view.revision;
+        let mut step = pin!(self.analysis.run(event));
+        let result = loop {
             tokio::select! {
                 biased;
-                result = &mut step => match result {
-                    Some(result) => break result,
-                    None => return,
-                },
+                result = &mut step => break result?,
                 () = session.wait_for_change_after(previewed) => previewed = session.revision(),
             }
-            publisher.publish_previews(&session).await;
+            self.publisher.publish_previews(session).await;
         };
+        let mut result = recover(session, last, result);
         session.view.send_replace(result.view.clone());
         if let Some((directories, folders)) = result.watch_targets.take() {
             // before the client receives findings, because the user may then edit these files
-            watcher.watch_workspaces(directories, folders);
+            self.watcher.watch_workspaces(directories, folders);
         }
-        publisher.publish(&session, &result).await;
+        self.publisher.publish(session, &result).await;
         if !result.view.is_partial && result.deferred_since.is_none() {
             // This visits all stacks, so it does not run after each key press.
-            watcher.watch_read_paths(&result.view);
+            self.watcher.watch_read_paths(&result.view);
         }
         session.loading.set_active(result.view.is_partial);
-        init_notice.show_if_helpful(&session, &result.view);
+        self.init_notice.show_if_helpful(session, &result.view);
+        Ok(result)
     }
 }
 

@@ -4,15 +4,17 @@
 //! blocking work, each of these would in time hold enough for the largest stack.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
-use tower_lsp::ls_types::MessageType;
 
 use crate::inputs::state::LostRows;
 
+use super::failure::Failure;
 use super::open_workspaces::{AnalysisResult, OpenWorkspaces};
 use super::session::{Session, SessionChanges};
+use super::transport::PANIC_VARIABLE;
 
 /// Why the analysis runs.
 pub(super) enum Event {
@@ -24,47 +26,52 @@ pub(super) enum Event {
     Paused,
 }
 
+type StepResult = Result<AnalysisResult, Failure>;
+
 /// Dropping it ends the thread.
-pub(super) struct AnalysisThread(mpsc::UnboundedSender<(Event, oneshot::Sender<AnalysisResult>)>);
+pub(super) struct AnalysisThread {
+    events: mpsc::UnboundedSender<(Event, oneshot::Sender<StepResult>)>,
+    /// The error if the system has refused the thread.
+    refusal: Option<std::io::Error>,
+}
 
 impl AnalysisThread {
+    /// Must be called within tokio.
     pub(super) fn start(session: Arc<Session>) -> Self {
-        let (sender, mut events) = mpsc::unbounded_channel();
-        let thread = Self(sender);
-        tokio::task::spawn_blocking(move || {
+        let (events, mut queue) = mpsc::unbounded_channel::<(_, oneshot::Sender<_>)>();
+        let runtime = Handle::current();
+        // If the system refuses a thread for `spawn_blocking`, tokio waits without an error.
+        let started = std::thread::Builder::new().spawn(move || {
+            let _context = runtime.enter();
             let mut workspaces = OpenWorkspaces::default();
-            while let Some((event, reply)) = events.blocking_recv() {
+            while let Some((event, reply)) = queue.blocking_recv() {
                 _ = reply.send(run_or_reset(&session, &mut workspaces, event));
             }
         });
-        thread
+        Self {
+            events,
+            refusal: started.err(),
+        }
     }
 
-    /// `None` if the server is shutting down.
-    pub(super) async fn run(&self, event: Event) -> Option<AnalysisResult> {
+    pub(super) async fn run(&self, event: Event) -> StepResult {
+        if let Some(error) = &self.refusal {
+            return Err(Failure(format!("the system refused a thread: {error}")));
+        }
         let (reply, result) = oneshot::channel();
-        self.0.send((event, reply)).ok()?;
-        result.await.ok()
+        _ = self.events.send((event, reply));
+        let ended = |_| Err(Failure("its thread has ended".to_owned()));
+        result.await.unwrap_or_else(ended)
     }
 }
 
 /// Runs one step. After a panic, all workspaces are loaded again with the next change, because an
 /// immediate retry would fail again.
-fn run_or_reset(
-    session: &Session,
-    workspaces: &mut OpenWorkspaces,
-    event: Event,
-) -> AnalysisResult {
+fn run_or_reset(session: &Session, workspaces: &mut OpenWorkspaces, event: Event) -> StepResult {
     let result = catch_unwind(AssertUnwindSafe(|| run_step(session, workspaces, event)));
-    result.unwrap_or_else(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        let text = text.or(panic.downcast_ref::<&str>().copied());
-        let message = format!(
-            "The analysis failed and starts again with the next change: {}",
-            text.unwrap_or("the reason is unknown")
-        );
-        session.log_to_client(MessageType::ERROR, message);
-        workspaces.reset()
+    result.map_err(|panic| {
+        workspaces.reset();
+        Failure::from_panic(panic)
     })
 }
 
@@ -74,6 +81,7 @@ fn run_step(session: &Session, workspaces: &mut OpenWorkspaces, event: Event) ->
         Event::Loading => workspaces.update(session, SessionChanges::default()),
         Event::Paused => workspaces.run_cross_stack_checks(session),
     });
+    assert!(!must_panic(session), "{PANIC_VARIABLE} names the analysis");
     result.unwrap_or_else(|LostRows| {
         let changes = SessionChanges {
             has_lost_rows: true,
@@ -81,4 +89,10 @@ fn run_step(session: &Session, workspaces: &mut OpenWorkspaces, event: Event) ->
         };
         workspaces.update(session, changes)
     })
+}
+
+fn must_panic(session: &Session) -> bool {
+    static IS_ASKED: LazyLock<bool> =
+        LazyLock::new(|| std::env::var(PANIC_VARIABLE).is_ok_and(|it| it == "analysis"));
+    *IS_ASKED && (session.documents.iter()).any(|it| it.source.text().contains("panic"))
 }

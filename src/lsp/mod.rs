@@ -23,6 +23,7 @@ mod decorations;
 mod document;
 mod editor_settings;
 mod explain;
+mod failure;
 mod file_watcher;
 mod finding_totals;
 mod graph;

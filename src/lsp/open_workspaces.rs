@@ -48,6 +48,8 @@ pub(super) struct AnalysisResult {
     pub(super) warnings: Option<BTreeSet<String>>,
     /// The directories to watch, and the client's folders. `None` if they did not change.
     pub(super) watch_targets: Option<(BTreeSet<PathBuf>, BTreeSet<PathBuf>)>,
+    /// Why the analysis has failed. The view then has the findings of an earlier one.
+    pub(super) failure: Option<String>,
 }
 
 #[derive(Default)]
@@ -236,7 +238,7 @@ impl OpenWorkspaces {
     }
 
     /// Closes all workspaces after a failure. The next update opens them again.
-    pub(super) fn reset(&mut self) -> AnalysisResult {
+    pub(super) fn reset(&mut self) {
         *self = Self {
             folders: std::mem::take(&mut self.folders),
             view: AnalysisView {
@@ -246,10 +248,6 @@ impl OpenWorkspaces {
             },
             ..Self::default()
         };
-        AnalysisResult {
-            view: Arc::new(self.view.clone()),
-            ..AnalysisResult::default()
-        }
     }
 }
 
@@ -347,6 +345,7 @@ fn check_first(snapshot: &Snapshot, settings: &Settings, cache: Option<Arc<Cache
     let keys = FindingCache::new(&cache, snapshot, settings);
     let findings = Findings::with_cache(snapshot, settings, keys.as_ref());
     let snapshot = snapshot.clone();
-    std::thread::spawn(move || snapshot.save_cache(&cache));
+    // If the system refuses the thread, only the next start is slower.
+    _ = std::thread::Builder::new().spawn(move || snapshot.save_cache(&cache));
     findings
 }

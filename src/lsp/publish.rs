@@ -97,6 +97,10 @@ impl Publisher {
         if let Some(warnings) = &result.warnings {
             log_new(session, &mut self.logged_warnings, warnings.clone());
         }
+        self.publish_status(session, result).await;
+    }
+
+    pub(super) async fn publish_status(&mut self, session: &Session, result: &AnalysisResult) {
         self.status.report(session, result, &self.totals).await;
     }
 

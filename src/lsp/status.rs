@@ -29,6 +29,9 @@ struct WorkspaceStatus {
     /// The harm of the next applies in words, such as `2 destructions`.
     #[serde(skip_serializing_if = "Option::is_none")]
     harm: Option<String>,
+    /// Why the last analysis failed. The other fields then describe an earlier one, or none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure: Option<String>,
     stacks: usize,
     coverage: CoverageStatus,
     duplicates: usize,
@@ -82,6 +85,7 @@ impl StatusReporter {
         let status = WorkspaceStatus {
             coverage: self.coverage.1.clone(),
             harm: totals.harm_summary(),
+            failure: result.failure.clone(),
             errors: totals.counts.errors,
             warnings: totals.counts.warnings,
             index: session.index.status(),

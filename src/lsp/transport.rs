@@ -40,8 +40,9 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 /// thread, so one write for each file would delay the first diagnostics of a large workspace.
 const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
 
-/// For tests: the method whose handler panics.
-const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
+/// For tests: the method whose handler panics. With `analysis`, the analysis panics while an open
+/// document contains the word `panic`.
+pub(super) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
 
 const CANCEL_PROGRESS: &str = "window/workDoneProgress/cancel";
 

@@ -6,6 +6,8 @@ import { type Location, NotificationType, RequestType } from 'vscode-languagecli
 export interface Status {
   /** The harm of the next applies in words, such as `2 destructions`. Absent if there is none. */
   harm?: string;
+  /** Why the last analysis failed. The other fields then describe an earlier one, or none. */
+  failure?: string;
   stacks: number;
   /** What was compared. Older servers do not send it. */
   coverage?: {

@@ -36,10 +36,10 @@ export class StatusBar implements vscode.Disposable {
 
   private update(): void {
     const { state } = this.session;
-    const isStopped = state.is === 'stopped';
+    const hasFailed = state.is === 'stopped' || this.status?.failure !== undefined;
     this.item.text = formatText(state, this.status, Date.now());
     this.item.tooltip = formatTooltip(state, this.status, Date.now());
-    this.item.backgroundColor = isStopped ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
+    this.item.backgroundColor = hasFailed ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
     this.item.command = chooseCommand(state, this.status);
     // Screen readers would read the names of the icons.
     this.item.accessibilityInformation = { label: this.item.text.replace(/\$\([^)]*\)\s*/g, '') };
@@ -52,7 +52,7 @@ export class StatusBar implements vscode.Disposable {
 
 /** A click fetches missing states, unless there is harm, or some states are known and there are findings to show. */
 export function chooseCommand(state: ServerState, status: Status | undefined): string {
-  if (state.is === 'stopped') {
+  if (state.is === 'stopped' || status?.failure !== undefined) {
     return 'gantrycd.showLog';
   }
   const mayFetch = status !== undefined && status.harm === undefined && countWithoutState(status) > 0;
@@ -71,6 +71,9 @@ function countWithoutState(status: Status): number {
 export function formatText(state: ServerState, status: Status | undefined, now: number): string {
   if (state.is === 'stopped') {
     return '$(warning) gantrycd';
+  }
+  if (status?.failure !== undefined) {
+    return '$(warning) gantrycd: analysis failed';
   }
   // While the server loads for the first time, it reports no stacks.
   if (status === undefined || (status.loading && status.stacks === 0)) {
@@ -106,6 +109,10 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
   if (state.is === 'stopped') {
     page.appendText(state.why);
     return appendLinks(page, { 'Try again': 'gantrycd.restartServer', Log: 'gantrycd.showLog' });
+  }
+  if (status?.failure !== undefined) {
+    page.appendText(`The analysis failed, so findings may be outdated or missing: ${status.failure}`);
+    return appendLinks(page, { Restart: 'gantrycd.restartServer', Log: 'gantrycd.showLog' });
   }
   const lines = [state.is === 'running' ? `**gantrycd** ${state.version}` : '**gantrycd** is starting'];
   if (status !== undefined) {

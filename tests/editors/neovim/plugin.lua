@@ -37,6 +37,11 @@ editor.run(function()
     return age
   end, '8 stacks, 2 duplicates, 45 of 50 compared', 'the status')
 
+  local server = require('gantrycd.server')
+  server.status.failure = 'no thread'
+  editor.equal(gantrycd.status(), 'gantrycd: analysis failed', 'the status after a failure')
+  server.status.failure = nil
+
   -- the status names harm first
   editor.open('live/legacy/main.tf')
   vim.api.nvim_buf_set_text(0, 4, 12, 4, 12, { 'new-' })

@@ -129,6 +129,68 @@ fn after_a_panic_in_an_edit_the_saved_text_is_used() {
 }
 
 #[test]
+fn a_failed_analysis_keeps_its_findings_and_says_so() {
+    let example = workspace_with_finding("main.tf");
+    let mut command = server();
+    let command = command.env("GANTRYCD_LS_PANIC", "analysis");
+    let mut client = Client::run(command.stderr(Stdio::null()), example.root());
+    client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
+    let receive_status = |client: &mut Client, has_failed: bool| loop {
+        let message = client.receive("a status", |it| it["method"] == "gantrycd/status");
+        let status = &message["params"];
+        if status["loading"] == false && status["failure"].is_string() == has_failed {
+            break ["stacks", "errors", "warnings"].map(|name| status[name].clone());
+        }
+    };
+
+    client.notify("initialized", json!({}));
+    let before = receive_status(&mut client, false);
+    assert_ne!(before[1..], [0, 0]);
+    client.open_with("main.tf", &format!("# panic\n{TEXT}"));
+    assert_eq!(receive_status(&mut client, true), before);
+    let message = client.receive("a message", |it| it["method"] == "window/showMessage");
+    let message = message["params"]["message"].as_str().unwrap();
+    assert!(message.starts_with("The analysis failed"), "{message}");
+    assert_eq!(client.receive_log_message(), message);
+    let document = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
+    let report = client.request("textDocument/diagnostic", document);
+    assert_eq!(report["items"].as_array().unwrap().len(), 1);
+    // The positions of the last analysis belong to another text.
+    assert_eq!(client.hover("main.tf", 0, 0), None);
+
+    client.edit("main.tf", 2, &[([0, 2, 0, 7], "calm")]);
+    assert_eq!(receive_status(&mut client, false), before);
+    let pushed = client.receive_diagnostics_of_version("main.tf", 2);
+    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 1:2-1:41\n");
+    client.finish();
+}
+
+#[test]
+fn a_request_for_actions_names_the_diagnostics_of_its_line() {
+    let example = workspace_with_finding("main.tf");
+    let support = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
+    let mut capabilities = modern_capabilities();
+    capabilities["textDocument"]["codeAction"] = support;
+    let mut client = Client::start(example.root(), capabilities);
+    let line = r#"  tags = { "gantrycd:resource-identity-realm" = "a/b" }"#;
+    let text = format!("resource \"aws_vpc\" \"v\" {{\n{line}\n}}\n");
+    client.open_with("main.tf", &text);
+    client.receive_diagnostics_of_version("main.tf", 1);
+    let document = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
+    let report = client.request("textDocument/diagnostic", document);
+    let mut context = json!({ "diagnostics": report["items"] });
+    let actions = client.code_actions_with("main.tf", [1, 0, 1, 0], context.clone());
+    assert_eq!(actions[0]["title"], r#"Write "a-b""#);
+    let resolved = client.request("codeAction/resolve", actions[0].clone());
+    assert!(resolved["edit"].is_object(), "{resolved}");
+
+    context["diagnostics"] = json!([]);
+    let actions = client.code_actions_with("main.tf", [1, 0, 1, 0], context);
+    assert!(actions.is_empty(), "{actions:?}");
+    client.finish();
+}
+
+#[test]
 fn invalid_headers_are_logged_and_skipped() {
     let (_example, mut client) = open_main();
     for frame in [

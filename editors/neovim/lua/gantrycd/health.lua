@@ -47,7 +47,9 @@ local function check_clients()
     local root = client.config.root_dir or 'no root'
     health.ok(('The server runs for %s, with %d open buffers'):format(root, buffers))
   end
-  if server.status then
+  if server.status and server.status.failure then
+    health.error('The analysis failed, so findings may be outdated or missing: ' .. server.status.failure)
+  elseif server.status then
     health.info(require('gantrycd').status())
     for _, gap in ipairs(vim.tbl_get(server.status, 'coverage', 'gaps') or {}) do
       health.warn('Not compared: ' .. gap)

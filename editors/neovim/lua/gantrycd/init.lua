@@ -29,6 +29,9 @@ function M.status()
   if not status or not server.client() then
     return ''
   end
+  if status.failure then
+    return 'gantrycd: analysis failed'
+  end
   if status.loading then
     return 'gantrycd: reading'
   end

@@ -68,6 +68,7 @@ export const views: Test[] = [
         // The clock was wrong when the state was written.
         formatText(running, { ...status, loading: false, oldestState: ago(-2) }, now),
         formatText({ is: 'stopped', why: '' }, { ...status, loading: false }, now),
+        formatText(running, { ...status, loading: false, failure: 'no thread' }, now),
       ];
       assert.deepEqual(texts, [
         '$(loading~spin) gantrycd',
@@ -79,6 +80,7 @@ export const views: Test[] = [
         '$(layers) 1 stack  $(history) 2 d',
         '$(layers) 1 stack  $(history) 0 min',
         '$(warning) gantrycd',
+        '$(warning) gantrycd: analysis failed',
       ]);
     },
   ],
