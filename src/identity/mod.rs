@@ -74,6 +74,7 @@ use provider::TagRules;
 pub(crate) use provider::{CLOUDS, ProviderRules, Support};
 pub(crate) use provider_file::UserFile;
 pub use realm::Realm;
+pub(crate) use realm::RealmError;
 #[cfg(test)]
 pub(crate) use resource_type::schema_names::{lacks_reader, schema_names};
 pub(crate) use resource_type::{ResourceType, object_noun};

@@ -22,6 +22,7 @@ impl Finding {
         }
         self.is_allowed_at(snapshot, &self.location)
             || self.is_allowed_at_cause(|site| self.is_allowed_at(snapshot, site))
+            || self.is_ignored_at_call(snapshot)
             || self.victim_locations().is_some_and(|mut victims| {
                 victims.all(|victim| self.is_allowed_at(snapshot, victim))
             })
@@ -35,7 +36,10 @@ impl Finding {
 
     /// Whether comments in other files can hide the finding.
     pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
-        self.is_relocated() || !self.cause_sites.is_empty() || self.victim_locations().is_some()
+        self.is_relocated()
+            || !self.cause_sites.is_empty()
+            || self.victim_locations().is_some()
+            || self.ignorable_conflict().is_some()
     }
 
     fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {

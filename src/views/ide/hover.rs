@@ -14,11 +14,12 @@ use std::sync::Arc;
 
 use crate::base::text::{MAX_NAMES, Span, capitalize, count_noun, join_names};
 use crate::engine::analysis::{ModuleNodeRef, Snapshot, supports_block};
+use crate::engine::checks::{calls_download, describe_malformed_realm};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{Address, DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
-use crate::inputs::config::{BlockHeader, ConfigFile, mentions_gantrycd_tag};
+use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, mentions_gantrycd_tag};
 use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::language::eval::Location;
@@ -183,6 +184,10 @@ fn tag_locations<'a>(
 /// The diagnostic of the comment has the reason.
 const ORDINARY_COMMENT: &str = "gantrycd reads this as an ordinary comment.";
 
+const COMMENT_AT_CALL: &str = "gantrycd-ls reports no duplicates for the resources of this module, \
+    unless an apply destroys or renames the object. They keep their identities and dependencies, \
+    because gantrycd itself reads the comment only at a resource.";
+
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
@@ -190,7 +195,16 @@ struct HoverPrinter<'a> {
 }
 
 impl HoverPrinter<'_> {
-    fn ignore_comment(&self, file: &ConfigFile, ignore: bool, block: Option<BlockId>) -> String {
+    fn ignore_comment(
+        &self,
+        file: &Arc<ConfigFile>,
+        ignore: bool,
+        block: Option<BlockId>,
+    ) -> String {
+        if ignore && block.is_some_and(|id| calls_download(self.snapshot, &BlockRef::new(file, id)))
+        {
+            return COMMENT_AT_CALL.to_owned();
+        }
         let block = block.and_then(|it| file.find_block(it));
         let resource = block.and_then(|block| Some((block.resource()?, block)));
         let Some(((_, resource_type, name), block)) = resource else {
@@ -269,6 +283,9 @@ impl HoverPrinter<'_> {
         }
         if block.is_opted_out {
             return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));
+        }
+        if let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id) {
+            return Some(prose(&format!("No identity after the apply. {problem}.")));
         }
         let stack = &self.snapshot.stacks[at.stack];
         let name = code(&stack.name);

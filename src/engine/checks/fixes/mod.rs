@@ -38,6 +38,7 @@ use crate::language::syntax::CommentPosition;
 
 use super::Finding;
 use super::allow::allow_fix;
+use super::calls_download;
 
 pub(crate) use aligned_edits::align_edits;
 pub(crate) use lister::{FixLister, list_fixes};
@@ -184,9 +185,9 @@ pub(crate) fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Optio
     if !takes_declarations(snapshot, block) {
         return None;
     }
+    let title = describe_ignore_fix(snapshot, block)?;
     let (file, block) = (&block.file, block.block());
     let syntax = file.syntax()?;
-    let (mode, resource_type, resource_name) = block.resource()?;
     let source = file.source();
     let indent = indent_before(source, block.span.start)?;
     let comments = syntax.comments_near(block.span.start).into_iter();
@@ -198,9 +199,30 @@ pub(crate) fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Optio
         .min()?;
     let insert_at = Location::new(&file.path, Span::empty_at(first_line as usize));
     let comment = format!("{indent}# {IGNORE_TRUE}{}", source.line_ending());
-    let data = if mode == Mode::Data { "data." } else { "" };
-    let title = format!("Ignore {data}{resource_type}.{resource_name} in gantrycd");
     Some(Fix::replacing(title, insert_at, &comment))
+}
+
+/// `None` for a block at which an ignore comment has no effect.
+fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> {
+    if let Some((mode, resource_type, name)) = block.resource() {
+        let data = if mode == Mode::Data { "data." } else { "" };
+        return Some(format!("Ignore {data}{resource_type}.{name} in gantrycd"));
+    }
+    calls_download(snapshot, block).then(|| {
+        format!(
+            "Ignore the duplicates of all resources in {}",
+            describe_call(block)
+        )
+    })
+}
+
+/// `module.app`, or the words for the source of a unit.
+pub(super) fn describe_call(call: &BlockRef) -> String {
+    let header = call.block();
+    match header.label().filter(|_| header.keyword == "module") {
+        Some(name) => format!("module.{name}"),
+        None => "the module of this unit".to_owned(),
+    }
 }
 
 /// Removes an ignore comment. Other text in the same comment stays. A line that becomes empty is

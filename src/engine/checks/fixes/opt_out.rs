@@ -2,6 +2,7 @@
 //! harm.
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::ignored_calls::{calls_download, rows_of_call};
 use crate::engine::claims::{Conflict, Harm, RowRef};
 use crate::identity::Mode;
 use crate::inputs::config::BlockRef;
@@ -9,6 +10,10 @@ use crate::language::eval::Location;
 
 /// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
 pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
+    if calls_download(snapshot, block) {
+        let mut rows = rows_of_call(snapshot, block, |it| snapshot.may_have_harm(*it));
+        return !rows.any(|row| has_harm(snapshot, row));
+    }
     let mut rows =
         snapshot.rows_in_stacks(&block.file, block.id(), |it| snapshot.may_have_harm(it));
     match block.resource() {

@@ -8,7 +8,8 @@ use std::path::Path;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{ResolvedTagValue, Tag};
+use crate::engine::plan::Tag;
+use crate::identity::TagScheme;
 use crate::inputs::config::ConfigFile;
 use crate::language::eval::Location;
 use crate::language::syntax::string_literal;
@@ -23,26 +24,95 @@ pub(in crate::engine::checks) fn realm_fix(
     realm: &str,
 ) -> Option<Fix> {
     let file = snapshot.file(&literal.path)?;
-    let realm_keys = BTreeSet::from_iter(snapshot.registry.tag_schemes().map(|it| it.realm_key));
-    if realm_keys
-        .iter()
-        .any(|key| is_key_used(snapshot, &literal.path, key))
-    {
-        return None;
-    }
     let quoted = string_literal(realm);
     // The location of an empty text includes its quotes.
     let is_empty = file.source().slice(literal.span) == "\"\"";
     let new_text = if is_empty { &quoted } else { realm };
     let in_literal = Fix::replacing(format!("Write {realm:?}"), literal.clone(), new_text);
-    if is_realm_tag(snapshot, file, literal.span.start) {
+    if is_realm_read(snapshot, literal) {
+        return None;
+    }
+    if reaches_only_realms(snapshot, file, literal) {
         return Some(in_literal);
     }
-    let has_literal = |tag: &Tag| tag.location() == Some(literal);
-    let tags = Vec::from_iter(realm_tags(snapshot, &literal.path).filter(|it| has_literal(it)));
-    if !has_other_use(snapshot, literal, &tags) {
-        return Some(in_literal);
+    let values = find_tag_values(snapshot, literal)?.into_iter();
+    let edits = values.map(|value| Edit::new(value, &quoted));
+    Some(Fix::new(
+        format!("Write {realm:?} in the tag"),
+        edits.collect(),
+    ))
+}
+
+/// Applies `edits` to the expression that computes a realm. Without them, or if more than realms
+/// depend on the expression, wraps the value of each tag in `replace`.
+pub(in crate::engine::checks) fn computed_realm_fix(
+    snapshot: &Snapshot,
+    scheme: &TagScheme,
+    expression: &Location,
+    edits: Option<Vec<Edit>>,
+) -> Option<Fix> {
+    let file = snapshot.file(&expression.path)?;
+    if is_realm_read(snapshot, expression) {
+        return None;
     }
+    if let Some(edits) = edits.filter(|_| reaches_only_realms(snapshot, file, expression)) {
+        let mut text = file.source().slice(expression.span).to_owned();
+        for edit in edits.iter().rev() {
+            let (start, span) = (expression.span.range().start, edit.location.span.range());
+            text.replace_range(span.start - start..span.end - start, &edit.new_text);
+        }
+        let title = Vec::from_iter(text.split_whitespace()).join(" ");
+        return Some(Fix::replacing(
+            format!("Write {title}"),
+            expression.clone(),
+            &text,
+        ));
+    }
+    let wrap = |value: Location| {
+        let text = snapshot
+            .file(&value.path)?
+            .syntax()?
+            .source()
+            .slice(value.span);
+        let wrapped = if scheme.has_strict_values {
+            format!(r#"replace(lower({text}), "/[^a-z0-9_-]/", "-")"#)
+        } else {
+            format!(r#"replace({text}, "/[^A-Za-z0-9._-]/", "-")"#)
+        };
+        // A heredoc must end its line.
+        (!text.starts_with("<<")).then(|| Edit::new(value, wrapped))
+    };
+    let values = find_tag_values(snapshot, expression)?.into_iter();
+    let edits = values.map(wrap).collect::<Option<_>>()?;
+    Some(Fix::new(
+        "Replace the refused characters with `-` in the tag",
+        edits,
+    ))
+}
+
+/// Whether an expression reads the realm from a map of tags.
+fn is_realm_read(snapshot: &Snapshot, origin: &Location) -> bool {
+    let realm_keys = BTreeSet::from_iter(snapshot.registry.tag_schemes().map(|it| it.realm_key));
+    let mut keys = realm_keys.into_iter();
+    keys.any(|key| is_key_used(snapshot, &origin.path, key))
+}
+
+fn has_origin(tag: &Tag, origin: &Location) -> bool {
+    tag.origin().is_some_and(|it| it.location == *origin)
+}
+
+fn reaches_only_realms(snapshot: &Snapshot, file: &ConfigFile, origin: &Location) -> bool {
+    if is_realm_tag(snapshot, file, origin.span.start) {
+        return true;
+    }
+    let tags = realm_tags(snapshot, &origin.path).filter(|it| has_origin(it, origin));
+    !has_other_use(snapshot, origin, &Vec::from_iter(tags))
+}
+
+/// The values of the tags that get their realm from `origin`. `None` unless each gets only this one.
+fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Location>> {
+    let tags =
+        Vec::from_iter(realm_tags(snapshot, &origin.path).filter(|it| has_origin(it, origin)));
     let keys: BTreeSet<&Location> = tags
         .iter()
         .map(|it| it.key.as_ref())
@@ -52,22 +122,22 @@ pub(in crate::engine::checks) fn realm_fix(
     let mut neighbours = paths
         .into_iter()
         .flat_map(|path| realm_tags(snapshot, path));
-    if neighbours
-        .any(|tag| tag.key.as_ref().is_some_and(|it| keys.contains(it)) && !has_literal(tag))
-    {
+    let is_shared = neighbours.any(|tag| {
+        tag.key.as_ref().is_some_and(|it| keys.contains(it)) && !has_origin(tag, origin)
+    });
+    if is_shared || keys.is_empty() {
         return None;
     }
-    let edits = keys
-        .into_iter()
-        .map(|key| Some(Edit::new(value_of_key(snapshot, key)?, &quoted)));
-    Some(Fix::new(
-        format!("Write {realm:?} in the tag"),
-        edits.collect::<Option<_>>()?,
-    ))
+    keys.into_iter()
+        .map(|key| value_of_key(snapshot, key))
+        .collect()
 }
 
 /// The realm tags of all stacks that use a file.
-fn realm_tags<'a>(snapshot: &'a Snapshot, path: &Path) -> impl Iterator<Item = &'a Tag> + use<'a> {
+pub(in crate::engine::checks) fn realm_tags<'a>(
+    snapshot: &'a Snapshot,
+    path: &Path,
+) -> impl Iterator<Item = &'a Tag> + use<'a> {
     snapshot
         .stacks_affected_by(path)
         .into_iter()
@@ -106,7 +176,7 @@ fn is_realm_tag(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
 fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool {
     let (mut names, mut steps) = (BTreeSet::new(), BTreeSet::new());
     for tag in tags {
-        let ResolvedTagValue::Text(_, Some(origin)) = &tag.value else {
+        let Some(origin) = tag.origin() else {
             continue;
         };
         let value = tag.key.as_ref().and_then(|key| value_of_key(snapshot, key));

@@ -9,6 +9,7 @@ pub(super) mod tags;
 
 pub(crate) use stacks::dependency_cycle::find_cycles;
 pub(crate) use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
+pub(crate) use tags::malformed_realm::describe_malformed_realm;
 
 use super::Check;
 

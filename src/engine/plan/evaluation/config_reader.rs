@@ -347,7 +347,16 @@ impl Tag {
             _ if value.all_marks().has_references() => unknown(value.all_marks()),
             _ => unknown(tags.marks),
         };
+        let is_unknown = matches!(
+            resolved,
+            ResolvedTagValue::Unknown(_) | ResolvedTagValue::Sensitive
+        );
+        let origin = value
+            .origin
+            .as_ref()
+            .filter(|it| is_unknown && it.is_computed);
         Self {
+            unknown_origin: origin.cloned().map(Box::new),
             value: resolved,
             key: entry.key_location.clone(),
         }

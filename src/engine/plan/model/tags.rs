@@ -16,6 +16,8 @@ pub struct Tag {
     pub value: ResolvedTagValue,
     /// The location of the key, with quotes.
     pub key: Option<Location>,
+    /// The expression that computes an unknown or sensitive value.
+    pub(crate) unknown_origin: Option<Box<ValueOrigin>>,
 }
 
 /// The evaluated value of a tag.
@@ -63,7 +65,11 @@ impl Tag {
     }
 
     pub(crate) const fn without_key(value: ResolvedTagValue) -> Self {
-        Self { value, key: None }
+        Self {
+            value,
+            key: None,
+            unknown_origin: None,
+        }
     }
 
     /// The text, if it is known.
@@ -87,6 +93,14 @@ impl Tag {
         match &self.value {
             ResolvedTagValue::Text(_, Some(origin)) => Some(&origin.location),
             _ => None,
+        }
+    }
+
+    /// Where the value was written or computed, also if it is unknown.
+    pub(crate) fn origin(&self) -> Option<&ValueOrigin> {
+        match &self.value {
+            ResolvedTagValue::Text(_, origin) => origin.as_ref(),
+            _ => self.unknown_origin.as_deref(),
         }
     }
 

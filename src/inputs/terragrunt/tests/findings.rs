@@ -153,7 +153,9 @@ fn an_unknown_piece_hides_only_what_it_may_change() {
         check(&with_provider("", &format!("{realm}{mark}{piece}")));
     }
     let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/${get_env(\"A\")}\"";
-    check(&with_provider("", realm));
+    let mark = format!("\n{}{} malformed-realm", " ".repeat(37), "^".repeat(19));
+    check(&with_provider("", &format!("{realm}{mark}")));
+    check(&with_provider("", &realm.replace("a/", "a-")));
 }
 
 #[test]

@@ -8,7 +8,8 @@ use crate::views::report::markdown::prose;
 
 use super::Hover;
 
-/// `None` if no tag is at the cursor, or if it may have an effect in one of the stacks.
+/// `None` if no tag is at the cursor, or if it may have an effect in one of the stacks. The editor
+/// shows the finding beside this text, and only that gives advice.
 pub(super) fn hover(
     snapshot: &Snapshot,
     stacks: &[StackId],
@@ -38,7 +39,7 @@ pub(super) fn hover(
             let (noun, tagging) = (configured.scheme.noun, tagging.describe(resource_type));
             hover.get_or_insert_with(|| Hover {
                 markdown: prose(&format!(
-                    "This {noun} has no effect: {resource_type} {tagging} ({}). Use an ignore comment to opt out.",
+                    "This {noun} has no effect: {resource_type} {tagging} ({}).",
                     evidence.summary()
                 )),
                 span,
@@ -57,8 +58,7 @@ mod tests {
         let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
         assert_eq!(
             hover(in_map).unwrap(),
-            "This tag has no effect: aws_kms_alias takes no tags (hashicorp/aws 6.61.0). Use an \
-             ignore comment to opt out."
+            "This tag has no effect: aws_kms_alias takes no tags (hashicorp/aws 6.61.0)."
         );
         let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
         assert!(

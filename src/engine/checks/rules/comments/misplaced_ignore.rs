@@ -1,8 +1,9 @@
 //! An ignore comment is in a place where it has no effect.
 //!
 //! The comment excludes one `resource` or `data` block. It must be directly above the block, at the
-//! end of its first line, or directly in its body. Above a `module` block, it does not exclude the
-//! resources of the module.
+//! end of its first line, or directly in its body. At a `module` block, it works only if the module
+//! is [downloaded](../reference/identity.md#downloaded-modules). In your own module, write it at
+//! the resource.
 //!
 //! # Example
 //!
@@ -30,7 +31,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, fixes};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, calls_download, fixes};
 use crate::identity::comment::IgnoreDirective;
 use crate::inputs::config::{BlockRef, ConfigFile, IgnoreComment, is_override};
 use crate::language::eval::Location;
@@ -49,7 +50,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         return Vec::new();
     };
     let findings = file.comments.iter().filter_map(|comment| {
-        let reason = misplaced_reason(file, comment)?;
+        let reason = misplaced_reason(snapshot, file, comment)?;
         let finding = CHECK.finding(Location::new(path, comment.span), super::NO_EFFECT);
         Some(finding.with_label(reason).with_help(
             "write it directly above a resource or data block, at the end of its first line, or \
@@ -60,7 +61,11 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
 }
 
 /// Why a valid comment has no effect in its place. `None` if it has one.
-fn misplaced_reason(file: &ConfigFile, comment: &IgnoreComment) -> Option<String> {
+fn misplaced_reason(
+    snapshot: &Snapshot,
+    file: &Arc<ConfigFile>,
+    comment: &IgnoreComment,
+) -> Option<String> {
     if !matches!(comment.directive, IgnoreDirective::Ignore { .. }) {
         return None;
     }
@@ -76,10 +81,13 @@ fn misplaced_reason(file: &ConfigFile, comment: &IgnoreComment) -> Option<String
     let block = file.find_block(id)?;
     let name = file.path.file_name().and_then(|it| it.to_str());
     match block.keyword {
-        _ if block.resource().is_some() => name
-            .is_some_and(is_override)
-            .then(|| "it is in an override file".to_owned()),
-        "module" => Some("it does not exclude the resources of the module".to_owned()),
+        _ if block.resource().is_some() || calls_download(snapshot, &BlockRef::new(file, id)) => {
+            name.is_some_and(is_override)
+                .then(|| "it is in an override file".to_owned())
+        }
+        "module" => Some(
+            "it does not exclude the resources of the module, whose blocks you can edit".to_owned(),
+        ),
         keyword => Some(format!("a {keyword} block has no identity")),
     }
 }
@@ -104,11 +112,15 @@ fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         CommentPosition::Elsewhere => file.syntax()?.block_after_space(comment.span.start)?,
         _ => return None,
     };
-    let ignore_fix = fixes::ignore_comment_fix(snapshot, &BlockRef::new(file, target))?;
+    let target = BlockRef::new(file, target);
+    let ignore_fix = fixes::ignore_comment_fix(snapshot, &target)?;
     let mut edits = fixes::remove_comment_fix(snapshot, &finding.location)?.edits;
     edits.extend(ignore_fix.edits);
-    let (_, resource_type, name) = file.find_block(target)?.resource()?;
-    let title = format!("Move the ignore comment above {resource_type}.{name}");
+    let name = match target.resource() {
+        Some((_, resource_type, name)) => format!("{resource_type}.{name}"),
+        None => fixes::describe_call(&target),
+    };
+    let title = format!("Move the ignore comment above {name}");
     Some(Fix::new(title, edits))
 }
 

@@ -1,7 +1,8 @@
 //! An ignore comment is not needed, because the resource has no identity anyway.
 //!
 //! You can remove it. Keep it if the resource should stay excluded when a later version of the
-//! provider adds an ARN to its type.
+//! provider adds an ARN to its type. At the call of a downloaded module, the comment is not needed
+//! if no resource of the module has an identity.
 //!
 //! # Example
 //!
@@ -26,12 +27,12 @@
 //! ```
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::ignored_calls::{find_ignored_calls, has_comments};
 use crate::engine::checks::{Check, CheckScope, Severity, StackFindings, fixes};
 use crate::engine::claims::RowRef;
-use crate::identity::comment::IgnoreDirective;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{IdSource, NoIdentity};
-use crate::inputs::config::{BlockRef, IgnoreComment};
+use crate::inputs::config::BlockRef;
 use crate::inputs::project::{StackId, is_editable};
 use crate::language::eval::Location;
 
@@ -46,17 +47,16 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
+    let has_calls = has_comments(snapshot, stack);
     for (row, resolved) in snapshot.stacks[stack].rows.unpack_all().iter_enumerated() {
         let row = RowRef { stack, row };
-        let Some(resource_id) = resolved.resource_id else {
-            continue;
-        };
-        let block = snapshot.stacks[stack].resource(resource_id).base();
-        if block.file.comments.is_empty() || !is_editable(&block.file.path) {
-            continue;
-        }
-        for comment in ignore_comments(block) {
-            let location = Location::new(&block.file.path, comment.span);
+        let own = resolved
+            .resource_id
+            .map(|id| snapshot.stacks[stack].resource(id).base());
+        let own = own.filter(|it| !it.file.comments.is_empty() && is_editable(&it.file.path));
+        let calls = has_calls.then(|| find_ignored_calls(snapshot, row));
+        let blocks = own.into_iter().chain(calls.iter().flatten());
+        for location in blocks.flat_map(ignore_comments) {
             let Some(reason) = refusal_without_comment(snapshot, row) else {
                 findings.suppress(location);
                 continue;
@@ -77,16 +77,12 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 }
 
 /// The comments that exclude a block.
-fn ignore_comments(block: &BlockRef) -> impl Iterator<Item = &IgnoreComment> {
+fn ignore_comments(block: &BlockRef) -> impl Iterator<Item = Location> {
     let id = block.block().id;
     let comments = block.file.comments.iter();
-    comments.filter(move |comment| {
-        let is_ignored = matches!(
-            comment.directive,
-            IgnoreDirective::Ignore { ignore: true, .. }
-        );
-        is_ignored && comment.target_block() == Some(id)
-    })
+    comments
+        .filter(move |comment| comment.opted_out_block() == Some(id))
+        .map(|comment| Location::new(&block.file.path, comment.span))
 }
 
 /// Why a row would have no identity without the comment, neither now nor after the next apply.

@@ -12,6 +12,7 @@ use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::fixes::restore_fix::restore_fix;
+use crate::engine::checks::ignored_calls::is_downloaded;
 use crate::engine::checks::rules::tags::declaration_does_not_reach::find_unreached_tag;
 use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
 use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
@@ -307,7 +308,11 @@ fn advise_on_emulators(
                 "{} uses an emulator, but its {declared} does not reach {resource_type}",
                 row.stack
             ),
-            help: "if each emulator has its own object, add an ignore comment",
+            help: if is_downloaded(snapshot, *row) {
+                "if each emulator has its own object, add an ignore comment above the call of the module"
+            } else {
+                "if each emulator has its own object, add an ignore comment"
+            },
         });
     }
     // Endpoints decide nothing: `localhost` is another emulator on each machine, and one emulator

@@ -792,11 +792,12 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             block.location.path.ends_with("logs/inner/main.tf"),
             "{block:?}"
         );
-        assert!(
-            at_call.fixes(&snapshot).is_empty(),
-            "installed modules are not editable"
+        // installed modules are not editable
+        let titles = Vec::from_iter(at_call.fixes(&snapshot).into_iter().map(|it| it.title));
+        assert_eq!(
+            titles,
+            ["Ignore the duplicates of all resources in module.logs"]
         );
-        check_no_action(&text.replace("module \"logs\"", "module \"lo$0gs\""));
     }
 
     #[test]

@@ -2,7 +2,8 @@
 //!
 //! The realm or the opt-out has no effect on the resource: it keeps its id as identity, without a
 //! realm. If two emulators have the same id, for example, their resources look like one object. To
-//! exclude the resource, add an ignore comment.
+//! exclude the resource, add an ignore comment. For a
+//! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
 //!
 //! # Example
 //!
@@ -47,6 +48,7 @@ use std::path::Path;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::FixData;
+use crate::engine::checks::ignored_calls::is_downloaded;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Evidence, missing_support};
@@ -199,7 +201,11 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
         .finding(snapshot.location(row_ref)?, title)
         .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
         .with_detail(format!("its identity is {id} without a realm"))
-        .with_help("to exclude it, add an ignore comment");
+        .with_help(if is_downloaded(snapshot, row_ref) {
+            "to hide the duplicates of this module, add an ignore comment above its call"
+        } else {
+            "to exclude it, add an ignore comment"
+        });
     finding.further_sources = vec![row_ref.stack];
     let related = match &tag.provider {
         Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),

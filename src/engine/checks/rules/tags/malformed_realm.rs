@@ -7,6 +7,10 @@
 //! The realm is also found beside unknown tags, as in `merge(var.tags, { … })`, and in a module
 //! that no stack uses. It is not reported if unknown tags after it may replace it.
 //!
+//! A computed realm such as `"team/${var.who}"` is malformed for each value of `who`, so it is
+//! reported even if `who` is unknown. The quick fix then writes `"team-${var.who}"`. If the
+//! character comes from a variable, the fix wraps the value in `replace`.
+//!
 //! In a label of Google, a realm has at most 63 characters of `a-z 0-9 _ -`.
 //!
 //! # Example
@@ -45,6 +49,7 @@
 //! ```
 
 mod literals;
+mod templates;
 
 use std::collections::HashMap;
 
@@ -55,10 +60,12 @@ use crate::engine::checks::{Check, CheckScope, Finding, Fix, FixData, Severity, 
 use crate::engine::plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
 };
-use crate::identity::{REALM_TAG, Realm, TagScheme};
+use crate::identity::{REALM_TAG, Realm, RealmError, TagScheme};
+use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::{is_workflow, owning_directory};
 use crate::inputs::project::{StackId, is_editable};
 use crate::language::eval::{Location, ValueOrigin};
+use crate::language::syntax::BlockId;
 
 use super::tag_keys;
 
@@ -91,7 +98,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         }
         let realm_use = || resource_realm_use(snapshot, stack, configured);
         let (tag, scheme) = (configured.realm_tag(), configured.scheme);
-        let Some(mut finding) = check_tag(tag, scheme, realm_use, findings) else {
+        let Some(mut finding) = check_tag(snapshot, tag, scheme, realm_use, findings) else {
             continue;
         };
         if !is_editable(&finding.location.path) {
@@ -109,7 +116,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for provider in &stack.provider_configs {
         let realm_use = || provider_realm_use(snapshot, stack, provider);
         let (tag, scheme) = (&provider.default_tags.realm, provider.scheme);
-        if let Some(finding) = check_tag(tag, scheme, realm_use, findings)
+        if let Some(finding) = check_tag(snapshot, tag, scheme, realm_use, findings)
             && is_editable(&finding.location.path)
         {
             findings.report(finding);
@@ -121,20 +128,24 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 /// The finding for a malformed realm tag that gantrycd may read. Marks the tag as harmless if
 /// gantrycd does not read it.
 fn check_tag(
+    snapshot: &Snapshot,
     tag: &Tag,
     scheme: &TagScheme,
     realm_use: impl FnOnce() -> RealmUse,
     findings: &mut StackFindings,
 ) -> Option<Finding> {
-    let ResolvedTagValue::Text(realm, Some(origin)) = &tag.value else {
+    let origin = tag.origin()?;
+    if matches!(tag.value, ResolvedTagValue::Sensitive) {
+        // `sensitive-declaration` reports it.
+        findings.mark_harmless(origin.location.clone());
         return None;
-    };
-    scheme.parse_realm(realm).err()?;
+    }
+    let realm = MalformedRealm::find(snapshot, scheme, tag.text(), origin)?;
     let realm_use = realm_use();
     if realm_use == RealmUse::Unread {
         findings.mark_harmless(origin.location.clone());
     }
-    let mut finding = finding(scheme, realm, origin, realm_use)?;
+    let mut finding = finding(scheme, &realm, origin, realm_use)?;
     if origin.references().next().is_some() {
         finding.fix_data = FixData::PassedRealm;
     }
@@ -151,20 +162,71 @@ fn check_tag(
     Some(finding)
 }
 
-/// `None` if the realm is valid or unread.
+/// A realm that gantrycd refuses.
+struct MalformedRealm {
+    /// The realm, or a refused character of an unknown one.
+    text: String,
+    title: String,
+    error: RealmError,
+}
+
+impl MalformedRealm {
+    /// `realm` is `None` if the value is unknown.
+    fn find(
+        snapshot: &Snapshot,
+        scheme: &TagScheme,
+        realm: Option<&str>,
+        origin: &ValueOrigin,
+    ) -> Option<Self> {
+        let text = match realm {
+            Some(realm) => realm.to_owned(),
+            None => {
+                let refused = templates::find_refused(snapshot, scheme, &origin.location);
+                refused.first()?.character.to_string()
+            }
+        };
+        let error = scheme.parse_realm(&text).err()?;
+        let title = match realm {
+            None => "The realm is malformed for each value of its unknown parts".to_owned(),
+            // A computed realm does not appear literally in the text.
+            Some(_) if origin.is_computed => {
+                format!("The realm evaluates to {text:?}, which is malformed")
+            }
+            Some(_) => format!("The realm {text:?} is malformed"),
+        };
+        Some(Self { text, title, error })
+    }
+}
+
+/// The problem with the realm of a resource block, in the first stack that has one.
+pub(crate) fn describe_malformed_realm(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: BlockId,
+) -> Option<String> {
+    snapshot.stacks_of(file).into_iter().find_map(|stack| {
+        let stack = &snapshot.stacks[stack];
+        stack.resource_configs.iter().find_map(|configured| {
+            let own = stack.resource(configured.resource_id).base();
+            let is_own = own.id() == block && own.file.path == file.path;
+            if !is_own || resource_realm_use(snapshot, stack, configured) != RealmUse::Read {
+                return None;
+            }
+            let tag = configured.realm_tag();
+            let realm =
+                MalformedRealm::find(snapshot, configured.scheme, tag.text(), tag.origin()?)?;
+            Some(format!("{}: {}", realm.title, realm.error))
+        })
+    })
+}
+
+/// `None` if the realm is unread.
 fn finding(
     scheme: &TagScheme,
-    realm: &str,
+    MalformedRealm { text, title, error }: &MalformedRealm,
     origin: &ValueOrigin,
     realm_use: RealmUse,
 ) -> Option<Finding> {
-    let error = scheme.parse_realm(realm).err()?.to_string();
-    // A computed realm does not appear literally in the text.
-    let title = if origin.is_computed {
-        format!("The realm evaluates to {realm:?}, which is malformed")
-    } else {
-        format!("The realm {realm:?} is malformed")
-    };
     let consequence = match realm_use {
         RealmUse::Unread => return None,
         RealmUse::Unknown => "gantrycd does not accept it",
@@ -173,7 +235,7 @@ fn finding(
         }
     };
     let finding = CHECK.finding(origin.location.clone(), title);
-    Some(match scheme.refusal_by_cloud(realm) {
+    Some(match scheme.refusal_by_cloud(text) {
         Some(refusal) => finding
             .with_label(refusal)
             .with_note("the apply would fail")
@@ -247,7 +309,7 @@ fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static
 fn realm_schemes(stack: &Stack) -> &HashMap<Location, &'static TagScheme> {
     stack.realm_schemes.get_or_init(|| {
         let mut realms: Vec<_> = tag_keys::sections(stack)
-            .filter_map(|(tags, scheme, _)| Some((tags.realm.location()?.clone(), scheme)))
+            .filter_map(|(tags, scheme, _)| Some((tags.realm.origin()?.location.clone(), scheme)))
             .collect();
         // The last entry for a location wins.
         realms.sort_by_key(|(_, scheme)| scheme.has_strict_values);
@@ -266,11 +328,11 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let is_quoted =
         source.text()[..range.start].ends_with('"') && source.text()[range.end..].starts_with('"');
     let is_yaml_word = file.yaml().is_some() && written.lines().count() == 1;
-    // A computed realm, or one in a heredoc, cannot be replaced.
-    if !is_empty && (!(is_quoted || is_yaml_word) || written.contains(['$', '%', '\\'])) {
-        return None;
-    }
     let scheme = strictest_scheme(snapshot, location)?;
+    // A computed realm, or one in a heredoc, cannot be replaced as a whole.
+    if !is_empty && (!(is_quoted || is_yaml_word) || written.contains(['$', '%', '\\'])) {
+        return Some(Vec::from_iter(templates::fix(snapshot, scheme, location)));
+    }
     let suggestion = if is_empty {
         let stack = snapshot.stacks.get(finding.stack()?)?;
         Realm::parse(&tag_fix::realm_from_stack_name(stack, scheme)).ok()
@@ -338,10 +400,10 @@ resource "aws_sqs_queue" "q" {
     }
 
     #[test]
-    fn no_fix_for_a_computed_realm() {
+    fn no_fix_if_no_valid_realm_is_near() {
         for realm in [
-            "\"${lower(\"A\")}$0/b\"",
-            "join(\"/$0\", [\"a\", \"b\"])",
+            "\"${format(\"%070d\", 1)}$0/b\"",
+            "lower(\"$0\")",
             "\"日本$0\"",
         ] {
             let offered = actions(&format!(

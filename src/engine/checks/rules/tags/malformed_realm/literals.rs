@@ -12,7 +12,7 @@ use crate::inputs::config::{BlockHeader, ConfigFile, is_override, normalize_prov
 use crate::language::eval::constant;
 use crate::language::syntax::{Body, Expression};
 
-use super::{RealmUse, finding};
+use super::{MalformedRealm, RealmUse, finding};
 
 /// Checks each call of `merge`, and each argument whose name ends in `tags` or `labels`.
 pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
@@ -29,7 +29,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
         blocks.dedup_by_key(|block| block.id);
         for block in blocks.iter().filter(|it| may_set_tags(snapshot, it)) {
             let body = file.parse_body_uncached(block.id);
-            check_body(file, scheme, &body, &mut findings);
+            check_body(snapshot, file, scheme, &body, &mut findings);
         }
     }
     findings
@@ -63,7 +63,13 @@ fn may_set_tags(snapshot: &Snapshot, block: &BlockHeader) -> bool {
     }
 }
 
-fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut Vec<Finding>) {
+fn check_body(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    scheme: &TagScheme,
+    body: &Body,
+    findings: &mut Vec<Finding>,
+) {
     for attribute in &body.attributes {
         let mut maps = Vec::new();
         if attribute.name.text.ends_with(scheme.own) {
@@ -72,11 +78,11 @@ fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut
         find_merges(&attribute.value, false, &mut maps);
         findings.extend(
             maps.into_iter()
-                .filter_map(|it| check_map(file, scheme, it)),
+                .filter_map(|it| check_map(snapshot, file, scheme, it)),
         );
     }
     for block in &body.blocks {
-        check_body(file, scheme, &block.body, findings);
+        check_body(snapshot, file, scheme, &block.body, findings);
     }
 }
 
@@ -91,7 +97,12 @@ fn find_merges<'a>(expression: &'a Expression, is_merged: bool, calls: &mut Vec<
     }
 }
 
-fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Option<Finding> {
+fn check_map(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    scheme: &TagScheme,
+    map: &Expression,
+) -> Option<Finding> {
     let map = constant(map, &file.path);
     let realm = map.entry_value(scheme.realm_key)?;
     let is_opted_out = map
@@ -101,8 +112,9 @@ fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Option<
     if is_opted_out || map.is_sensitive() || realm.is_sensitive() {
         return None;
     }
-    let (text, origin) = (realm.as_text()?, realm.origin.as_ref()?);
-    finding(scheme, text, origin, RealmUse::Unknown)
+    let origin = realm.origin.as_ref()?;
+    let realm = MalformedRealm::find(snapshot, scheme, realm.as_text(), origin)?;
+    finding(scheme, &realm, origin, RealmUse::Unknown)
 }
 
 #[cfg(test)]

@@ -1,0 +1,284 @@
+//! Finds the written parts of a computed realm.
+//!
+//! `"team/${var.who}"` is malformed for each value of `who`, and the fix replaces only the `/`.
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::realm_fix::{computed_realm_fix, realm_tags};
+use crate::engine::checks::{Edit, Fix};
+use crate::identity::TagScheme;
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::Location;
+use crate::language::syntax::{Call, Expression, ExpressionKind, TemplatePart, parse_expression};
+
+/// Locals can refer to each other in a cycle, or double their parts in each step.
+const MAX_FOLLOWED_LOCALS: usize = 16;
+
+/// A character that each value of an expression has, but no realm.
+pub(super) struct RefusedCharacter {
+    pub(super) character: char,
+    /// `None` if it is written as an escape, or in a heredoc.
+    location: Option<Location>,
+}
+
+/// The refused characters of the expression at a location.
+pub(super) fn find_refused(
+    snapshot: &Snapshot,
+    scheme: &TagScheme,
+    location: &Location,
+) -> Vec<RefusedCharacter> {
+    let mut search = Search {
+        snapshot,
+        scheme,
+        is_lowercased: false,
+        followed_locals: 0,
+        found: Vec::new(),
+    };
+    if let Some(file) = snapshot
+        .file(&location.path)
+        .filter(|it| it.syntax().is_some())
+    {
+        search.visit(file, &parse_expression(file.source(), location.span));
+    }
+    search.found
+}
+
+fn is_refused(scheme: &TagScheme, character: char) -> bool {
+    scheme.parse_realm(&character.to_string()).is_err()
+}
+
+struct Search<'a> {
+    snapshot: &'a Snapshot,
+    scheme: &'a TagScheme,
+    /// Whether the search is in the argument of `lower`.
+    is_lowercased: bool,
+    followed_locals: usize,
+    found: Vec<RefusedCharacter>,
+}
+
+impl Search<'_> {
+    fn visit(&mut self, file: &ConfigFile, expression: &Expression) {
+        match &expression.kind {
+            ExpressionKind::Template(template) => {
+                for part in &template.parts {
+                    match part {
+                        TemplatePart::Literal(text, span) => self.add(file, text, *span),
+                        TemplatePart::Interpolation(inner) => self.visit(file, inner),
+                        TemplatePart::If(..) | TemplatePart::For(_) => {}
+                    }
+                }
+            }
+            ExpressionKind::Parenthesis(inner) => self.visit(file, inner),
+            ExpressionKind::Call(call) => self.visit_call(file, call),
+            ExpressionKind::Attribute(source, name) if matches!(&source.kind, ExpressionKind::Variable(root) if root == "local") =>
+            {
+                self.visit_local(file, &name.text);
+            }
+            _ => {}
+        }
+    }
+
+    /// Any other function, such as `replace`, may remove the character.
+    fn visit_call(&mut self, file: &ConfigFile, call: &Call) {
+        match (call.name.text.as_str(), &call.arguments[..]) {
+            ("lower", [text]) => {
+                let outer = std::mem::replace(&mut self.is_lowercased, true);
+                self.visit(file, text);
+                self.is_lowercased = outer;
+            }
+            ("join", [separator, list]) => {
+                let ExpressionKind::Tuple(elements) = &list.kind else {
+                    return;
+                };
+                if elements.len() > 1 {
+                    self.visit(file, separator);
+                }
+                for element in elements {
+                    self.visit(file, element);
+                }
+            }
+            ("format", [format, ..]) => self.visit_format(file, format),
+            _ => {}
+        }
+    }
+
+    /// Adds the texts between verbs such as `%s` and `%03d`.
+    fn visit_format(&mut self, file: &ConfigFile, format: &Expression) {
+        let Some((text, span)) = format.literal() else {
+            return;
+        };
+        let mut is_in_verb = false;
+        for (offset, character) in text.char_indices() {
+            if is_in_verb {
+                is_in_verb = !character.is_ascii_alphabetic() && character != '%';
+            } else if character == '%' {
+                is_in_verb = true;
+            } else {
+                self.add_character(file, (text, span), offset, character);
+            }
+        }
+    }
+
+    fn visit_local(&mut self, file: &ConfigFile, name: &str) {
+        let snapshot = self.snapshot;
+        let node = snapshot.nodes_of_file(file).first();
+        // The locals of Terragrunt are not those of the module beside it.
+        let node = node.filter(|_| !snapshot.is_terragrunt_file(&file.path));
+        let local = node.and_then(|at| snapshot.module_node(*at).module.local(name));
+        if let Some(local) = local.filter(|_| self.followed_locals < MAX_FOLLOWED_LOCALS) {
+            self.followed_locals += 1;
+            self.visit(local.file, &local.value);
+        }
+    }
+
+    fn add(&mut self, file: &ConfigFile, text: &str, span: Span) {
+        for (offset, character) in text.char_indices() {
+            self.add_character(file, (text, span), offset, character);
+        }
+    }
+
+    fn add_character(
+        &mut self,
+        file: &ConfigFile,
+        (text, span): (&str, Span),
+        offset: usize,
+        character: char,
+    ) {
+        let is_mended = self.is_lowercased && character.is_ascii_uppercase();
+        if is_mended || !is_refused(self.scheme, character) {
+            return;
+        }
+        let written = Span::new(offset, offset + character.len_utf8()).shifted(span.start);
+        let is_verbatim = file.source().slice(span) == text && character != '\n';
+        self.found.push(RefusedCharacter {
+            character,
+            location: is_verbatim.then(|| Location::new(&file.path, written)),
+        });
+    }
+}
+
+/// Corrects the refused characters of an expression. If some come from elsewhere, the tag replaces them.
+pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) -> Option<Fix> {
+    let refused = find_refused(snapshot, scheme, location);
+    let tags = realm_tags(snapshot, &location.path);
+    let tags = tags.filter(|tag| tag.origin().is_some_and(|it| it.location == *location));
+    let mut is_explained = !refused.is_empty();
+    for realm in tags.filter_map(|tag| tag.text()) {
+        let corrected = String::from_iter(realm.chars().map(|it| correct(scheme, it)));
+        // No other character helps if the realm is empty or too long.
+        scheme.parse_realm(&corrected).ok()?;
+        is_explained &= realm.chars().filter(|it| is_refused(scheme, *it)).count() == refused.len();
+    }
+    let edits = refused.iter().map(|refused| {
+        let written = refused.location.clone()?;
+        let is_inside = written.path == location.path && location.span.contains(written.span);
+        is_inside.then(|| Edit::new(written, correct(scheme, refused.character)))
+    });
+    let edits = edits.collect::<Option<Vec<_>>>().filter(|_| is_explained);
+    computed_realm_fix(snapshot, scheme, location, edits)
+}
+
+fn correct(scheme: &TagScheme, character: char) -> char {
+    let mut candidates = [character, character.to_ascii_lowercase()].into_iter();
+    candidates
+        .find(|it| !is_refused(scheme, *it))
+        .unwrap_or('-')
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::{check, check_action, hover};
+
+    fn file(realm: &str) -> String {
+        format!(
+            r#"variable "who" {{}}
+variable "branch" {{
+  default = "fix/a"
+}}
+locals {{
+  prefix = "team/"
+}}
+resource "aws_sqs_queue" "q" {{
+  tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
+}}
+"#
+        )
+    }
+
+    fn stack(text: &str) -> String {
+        format!("#- terraform.tfstate\n#- main.tf\n{text}")
+    }
+
+    #[test]
+    fn the_fix_corrects_the_written_parts() {
+        for (before, after) in [
+            (
+                r#""team/${terraform.workspace}""#,
+                r#""team-${terraform.workspace}""#,
+            ),
+            (r#""é ${var.who}:a""#, r#""--${var.who}-a""#),
+            (
+                r#"format("team/%03d", var.who)"#,
+                r#"format("team-%03d", var.who)"#,
+            ),
+            (
+                r#"join("/", ["a", var.who])"#,
+                r#"join("-", ["a", var.who])"#,
+            ),
+        ] {
+            check_action(&stack(&file(&format!("$0{before}"))), "Write", &file(after));
+        }
+    }
+
+    #[test]
+    fn the_tag_replaces_a_character_from_elsewhere() {
+        for realm in [r#""a/${var.branch}""#, r#""${local.prefix}${var.who}""#] {
+            let after = format!(r#"replace({realm}, "/[^A-Za-z0-9._-]/", "-")"#);
+            check_action(
+                &stack(&file(&format!("$0{realm}"))),
+                "Replace",
+                &file(&after),
+            );
+        }
+    }
+
+    #[test]
+    fn a_local_that_is_also_a_name_stays() {
+        let file = |realm: &str, cursor: &str| {
+            file(realm)
+                .replace(r#""team/""#, &format!(r#"{cursor}"team/${{var.who}}""#))
+                .replace("  tags", "  name = local.prefix\n  tags")
+        };
+        let after = r#"replace(local.prefix, "/[^A-Za-z0-9._-]/", "-")"#;
+        check_action(
+            &stack(&file("local.prefix", "$0")),
+            "Replace",
+            &file(after, ""),
+        );
+    }
+
+    #[test]
+    fn silent_if_some_value_gives_a_valid_realm() {
+        for realm in [
+            r#""team-${var.who}""#,
+            r#"replace("team/${var.who}", "/", "-")"#,
+            r#""${basename("a/${var.who}")}-b""#,
+            r#""a%{if var.who}/%{endif}""#,
+            r#"var.who ? "a/b" : "a""#,
+            r#"format("%-5s%[1]s", var.who)"#,
+            r#"join("/", [var.who])"#,
+            r#"join("/", var.who)"#,
+        ] {
+            check(&stack(&file(realm)));
+        }
+    }
+
+    #[test]
+    fn the_hover_of_a_new_resource_names_the_realm() {
+        let hover =
+            |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
+        assert!(hover(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
+        assert!(hover(r#""a/${var.who}""#).contains("it has the character `/`"));
+        assert!(hover(r#""a-b""#).starts_with("No identity yet"));
+    }
+}
