@@ -160,7 +160,7 @@ fn without_a_lasting_file_the_refusal_asks_for_one() {
     assert!(
         refused
             .err
-            .contains("create an empty file such as moves.tf"),
+            .contains("Create an empty file such as moves.tf"),
         "{refused:?}"
     );
     assert!(!repository.read("orders/main.tf").contains("import"));

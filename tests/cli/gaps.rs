@@ -139,6 +139,7 @@ fn no_problems_needs_everything_compared() {
         coverage(&workspace),
         json!({ "compared": 2, "total": 2, "gaps": [] })
     );
+    workspace.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
     assert_eq!(headline(), "## gantrycd-ls: no problems found");
 }
 

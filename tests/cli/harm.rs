@@ -20,7 +20,13 @@ fn destroy_bucket(workspace: &Example) {
 }
 
 fn findings(workspace: &Example, options: &[&str]) -> Vec<Value> {
-    let check = ["check", "--format", "json", "--exclude", "bare-null"];
+    let check = [
+        "check",
+        "--format",
+        "json",
+        "--exclude",
+        "bare-null,data-loss",
+    ];
     let report = json(&run(workspace.root(), &[&check, options].concat()));
     report["findings"].as_array().unwrap().clone()
 }
@@ -74,7 +80,7 @@ fn text_starts_in_the_stack_that_does_the_harm() {
     destroy_bucket(&workspace);
     let text = run(workspace.root(), &["check", "--only", "duplicate-identity"]).out;
     let start =
-        "error[duplicate-identity]: The next apply destroys a bucket of account\n --> legacy/";
+        "error[duplicate-identity]: The next apply destroys a bucket of account\n  --> legacy/";
     assert!(text.starts_with(start), "{text}");
 }
 

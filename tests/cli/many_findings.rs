@@ -19,7 +19,7 @@ fn add_stacks(example: &Example, name: &str, count: usize) {
 
 fn workspace(buckets: &[(&str, usize)]) -> Example {
     let example = Example::empty();
-    example.write("gantrycd.hcl", "");
+    example.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
     for (name, count) in buckets {
         add_stacks(&example, name, *count);
     }
@@ -43,9 +43,9 @@ fn text_has_one_report_for_an_object() {
   |
 1 | resource "aws_s3_bucket" "b" {}
   | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
-  = note: aws_s3_bucket.b of logs00 manages the same object as aws_s3_bucket.b of logs01: arn:aws:s3:::logs (aws_s3_bucket, no realm)
+  = note: the shared id is arn:aws:s3:::logs (aws_s3_bucket, no realm)
   = note: each apply in one stack overwrites the changes of the other
-  = help: replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object"#
+  = help: replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object"#
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),

@@ -228,8 +228,13 @@ fn names_are_no_markup_in_a_pull_request() {
                 !text.contains(['@', '#', '`']) && !text.contains("www."),
                 "{text}"
             ),
+            Event::Html(html) => {
+                let fold = html.replace(char::is_numeric, "");
+                let tags = ["<details><summary> findings</summary>", "</details>"];
+                assert!(tags.contains(&fold.trim()), "{html}");
+            }
             Event::Start(Tag::Paragraph | Tag::List(None) | Tag::Item | Tag::Strong)
-            | Event::Start(Tag::Table(_) | Tag::TableHead | Tag::TableRow | Tag::TableCell)
+            | Event::Start(Tag::HtmlBlock)
             | Event::Code(_)
             | Event::End(_) => {}
             other => panic!("{other:?} in:\n{markdown}"),

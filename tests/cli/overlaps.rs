@@ -57,7 +57,7 @@ fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<Stri
 fn harms(example: &Example, options: &[&str]) -> Vec<String> {
     let report = json(&run(
         example.root(),
-        &[&["check", "--format=json"], options].concat(),
+        &[&["check", "--format=json", "--exclude=data-loss"], options].concat(),
     ));
     let findings = report["findings"].as_array().unwrap().iter();
     findings

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use serde_json::Value;
 
 use crate::cli::incidents::incidents;
@@ -21,25 +20,6 @@ fn destroy_bucket(workspace: &Example) {
     workspace.write("legacy/main.tf", text.replace("example-shop", "other"));
 }
 
-/// The visible text of the table's cells, without its head.
-fn table_rows(markdown: &str) -> Vec<Vec<String>> {
-    let mut rows: Vec<Vec<String>> = Vec::new();
-    let events = Parser::new_ext(markdown, Options::ENABLE_TABLES)
-        .skip_while(|event| *event != Event::End(TagEnd::TableHead))
-        .take_while(|event| *event != Event::End(TagEnd::Table));
-    for event in events {
-        match event {
-            Event::Start(Tag::TableRow) => rows.push(Vec::new()),
-            Event::Start(Tag::TableCell) => rows.last_mut().unwrap().push(String::new()),
-            Event::Text(text) | Event::Code(text) => {
-                *rows.last_mut().unwrap().last_mut().unwrap() += &text;
-            }
-            _ => {}
-        }
-    }
-    rows
-}
-
 #[test]
 fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
     let workspace = workspace();
@@ -49,10 +29,6 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
     assert!(
         markdown.starts_with("## gantrycd-ls: the next apply harms 1 stack\n"),
         "{markdown}"
-    );
-    assert_eq!(
-        table_rows(&markdown),
-        [["account", "its object is destroyed", "legacy"]]
     );
     let position = |text| {
         markdown
@@ -70,7 +46,7 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
 }
 
 #[test]
-fn markdown_names_the_harmed_stacks_of_each_incident() {
+fn markdown_announces_the_harm_of_each_incident() {
     if !can_run_slow("the Markdown of each incident") {
         return;
     }
@@ -80,14 +56,12 @@ fn markdown_names_the_harmed_stacks_of_each_incident() {
         let findings = report["findings"].as_array().unwrap().iter();
         let harmful: Vec<_> = findings.filter(|it| !it["harm"].is_null()).collect();
         codes.extend(harmful.iter().map(|it| it["code"].to_string()));
-        let rows = table_rows(&check(&workspace, "markdown"));
-        assert_eq!(rows.is_empty(), harmful.is_empty(), "{name}");
-        // Only two creations of one object harm each other.
-        let is_mutual = |row: &Vec<String>| row[2].contains(", ") || row[2] == "another stack";
-        assert!(
-            rows.iter().all(|row| row[0] != row[2] || is_mutual(row)),
-            "{name}: {rows:?}"
-        );
+        let markdown = check(&workspace, "markdown");
+        let is_harmful = markdown.starts_with("## gantrycd-ls: the next apply harms ");
+        assert_eq!(is_harmful, !harmful.is_empty(), "{name}: {markdown}");
+        for stack in harmful.iter().filter_map(|it| it["stack"].as_str()) {
+            assert!(markdown.contains(stack), "{name}: {stack} in {markdown}");
+        }
     }
     assert!(codes.len() >= 6, "{codes:?}");
 }

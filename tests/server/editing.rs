@@ -1439,7 +1439,7 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         assert_eq!(
             pushed.diagnostics[0]["message"],
             "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
-             file ends before its JSON does; the last state that could be read is used instead"
+             file ends before its JSON does\nthe last state that could be read is used instead"
         );
         let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");

@@ -182,8 +182,8 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     client.edit(OUTPUTS, 2, &[([0, 8, 0, 11], "network")]);
     let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let title = "This edit breaks dev/app: it removes the output vpc (likewise in 1 more stack)";
-    assert_eq!((lines[0], lines.len()), (title, 3));
+    let title = "The applies of 2 stacks remove the output vpc that dev/app and prod/app need";
+    assert_eq!((lines[0], lines.len()), (title, 4));
 
     let mut fixes = client.code_actions(OUTPUTS, [0, 9, 0, 9], None);
     fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
@@ -243,6 +243,6 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let mut client = Client::start(example.root(), json!({}));
     let found = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let cause = "net no longer declares old; it is unknown whether app still needs it: ";
-    assert!(lines.len() == 3 && lines[1].starts_with(cause), "{lines:?}");
+    let cause = "it is unknown whether app still needs it: ";
+    assert!(lines.len() == 4 && lines[2].starts_with(cause), "{lines:?}");
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::engine::claims::{
     ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
 };
+use crate::engine::plan::object_noun;
 use crate::engine::plan::uses::FutureUse;
 use crate::identity::Mention;
 use crate::inputs::project::{RowId, StackId, StateAddress};
@@ -171,6 +172,16 @@ impl Snapshot {
     /// The age of the last answer in words, while the organization index does not answer.
     pub(crate) fn index_outdated_by(&self) -> Option<&str> {
         self.elsewhere.as_ref()?.others.outdated_by.as_deref()
+    }
+
+    /// The word for the object of a row, also for a row of another repository.
+    pub(crate) fn noun(&self, row: RowRef) -> &str {
+        let address = if row.stack.is_elsewhere() {
+            self.claims_elsewhere().and_then(|it| it.address(row))
+        } else {
+            Some(self.address(row))
+        };
+        address.map_or("resource", |it| object_noun(&it.resource_type))
     }
 
     /// `aws_s3_bucket.logs of live/web`, also for a row of another repository. A stack has its name.

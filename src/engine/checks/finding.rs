@@ -145,7 +145,7 @@ impl FindingNote {
             Audience::All | Audience::Caveat => true,
             Audience::Reports => output != Audience::Editors,
             Audience::OnlyReports => output == Audience::Reports,
-            Audience::Editors | Audience::Messages => output == self.audience,
+            Audience::Editors | Audience::Messages | Audience::Stories => output == self.audience,
         }
     }
 }
@@ -166,6 +166,8 @@ pub(super) enum Audience {
     /// For a fact that reports show in a related location, or that people do not need. Only
     /// [`Finding::message`] has it.
     Messages,
+    /// For what the title says, as a note of a story with another title.
+    Stories,
 }
 
 /// A location that explains a finding.
@@ -263,9 +265,11 @@ impl Finding {
         once(self.title.clone()).chain(cause).chain(help)
     }
 
-    /// The notes of a full report.
+    /// The notes of a full report. It also shows the first related location, so none repeats that.
     pub(crate) fn notes(&self) -> impl Iterator<Item = &str> {
+        let shown = self.related.first().map(|related| &*related.message);
         self.notes_for(Audience::Reports)
+            .filter(move |note| Some(*note) != shown)
     }
 
     fn notes_for(&self, audience: Audience) -> impl Iterator<Item = &str> {

@@ -65,7 +65,11 @@ fn find_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
 
 /// The calls with an ignore comment that cover a row.
 pub(super) fn find_ignored_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
-    if row.stack.is_elsewhere() || !has_comments(snapshot, row.stack) {
+    // A finding between stacks is updated after an edit, which may have removed its stack or row.
+    let may_be_covered = snapshot.stacks.get_lazy(row.stack).is_some()
+        && has_comments(snapshot, row.stack)
+        && snapshot.stack(row).rows.get(row.row).is_some();
+    if !may_be_covered {
         return Vec::new();
     }
     let mut calls = find_calls(snapshot, row);

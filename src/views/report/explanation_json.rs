@@ -173,12 +173,14 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
         Some(_) if matches!(row.change.action, Action::Keep | Action::Update) => Action::Unknown,
         _ => row.change.action,
     };
+    // Scripts compare this text, so it has no marks around the names of arguments.
+    let cause = row.change.evidence.describe_cause();
     let fields = json!({
         "outcome": outcome,
         "why": explanation.plan_reason.map_or("plan", |reason| reason.name()),
         "action": action.as_str(),
         "may_replace": explanation.replacement_doubt.map(|doubt| doubt.describe()),
-        "cause": row.change.evidence.describe_cause(),
+        "cause": cause.map(|text| text.replace('`', "")),
         "moved_to": row.extras.moved_to.as_ref().map(|it| it.to_string()),
         "looks_up": looks_up.map(|identity| identity_json(Some(identity))),
         "steps": steps.unwrap_or_default(),

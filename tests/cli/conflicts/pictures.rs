@@ -91,6 +91,6 @@ fn the_graph_has_the_worst_harm_of_each_incident() {
 fn markdown_names_the_cause_also_if_only_the_victim_is_checked() {
     let arguments = ["check", "b", "--format", "markdown"];
     let markdown = run(duplicate("").root(), &arguments).out;
-    let row = "| `b` | its object is **destroyed** | `a` |";
-    assert!(markdown.contains(row), "{markdown}");
+    let cause = "a destroys `aws_sns_topic.t`, because its block is gone";
+    assert_eq!(markdown.matches(cause).count(), 1, "{markdown}");
 }

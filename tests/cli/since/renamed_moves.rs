@@ -82,7 +82,7 @@ fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
         assert_eq!(repository.new_findings(), NOTHING);
         store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
         assert_eq!(repository.new_findings(), NOTHING);
-        let messages = repository.run("check --since=HEAD").err;
+        let messages = repository.run("check --since=HEAD").out;
         assert!(
             messages.contains("shop destroys aws_kms_key.main"),
             "{messages}"
@@ -106,7 +106,7 @@ fn a_block_beside_another_prefix_loses_its_data() {
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD --write");
     assert!(
-        refused.err.contains("write the recorded values"),
+        refused.err.contains("Write the recorded values"),
         "{refused:?}"
     );
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);

@@ -239,7 +239,10 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     let repository = tables();
     let private = "resource \"aws_dynamodb_table\" \"private\" {\n  name          = \"private\"\n  read_capacity = 7\n}\n";
     repository.edit("data/main.tf", private, "");
-    assert_eq!(repository.new_findings(), ["information data-loss data"]);
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss data"]
+    );
     let report = repository.report("");
     assert!(
         report.contains("--> data/main.tf:9\n") && report.contains("if HEAD was applied"),

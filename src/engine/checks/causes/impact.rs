@@ -196,7 +196,7 @@ fn list_victim_nouns(snapshot: &Snapshot, conflict: &Conflict) -> Vec<Box<str>> 
         .victims
         .iter()
         .map(|victim| match victim.party.row() {
-            Some(row) => object_noun(&snapshot.address(row).resource_type).into(),
+            Some(row) => snapshot.noun(row).into(),
             None => "resource".into(),
         });
     nouns.collect()

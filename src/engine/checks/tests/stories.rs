@@ -294,7 +294,7 @@ fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
             "The next apply replaces a table, which loses its data"
         ]
     );
-    let raised = edited + "#- gantrycd.hcl\nchecks = { data-loss = \"error\" }\n";
+    let raised = edited + "#- gantrycd.hcl\nchecks { data-loss = \"error\" }\n";
     let findings = checks::run(&Fixture::new(&raised).snapshot(), &Settings::default());
     assert_eq!(
         (findings[0].severity, findings[0].headline()),

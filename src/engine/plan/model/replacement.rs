@@ -52,7 +52,7 @@ impl Replacement {
             OriginEvent::Created => format!("{address} is new"),
         };
         match argument {
-            TRIGGER => format!("{first}, which sets off {TRIGGER}"),
+            TRIGGER => format!("{first}, which sets off `{TRIGGER}`"),
             _ => format!("{first}, which leads to a new `{argument}`"),
         }
     }
@@ -62,7 +62,7 @@ impl ReplacementDoubt {
     /// A clause after "because".
     pub(crate) fn describe(self) -> String {
         match self {
-            Self::Unknown(TRIGGER) => format!("a resource in {TRIGGER} may change"),
+            Self::Unknown(TRIGGER) => format!("a resource in `{TRIGGER}` may change"),
             Self::Unknown(argument) => format!("{argument} may differ from its recorded value"),
             Self::Differs(argument) => format!("{argument} differs from its recorded value"),
         }

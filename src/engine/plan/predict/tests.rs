@@ -63,12 +63,12 @@ fn the_cause_names_the_argument() {
             (
                 r#"count = 2;bucket = "z";key = "b/c""#,
                 Replace,
-                "bucket changes",
+                "`bucket` changes",
             ),
             (
                 r#"count = 2;bucket = var.b;key = "c""#,
                 Replace,
-                "key changes",
+                "`key` changes",
             ),
             ("count = 0", Destroy, "count is 0"),
             ("count = 1", Destroy, "count excludes it"),
@@ -80,7 +80,7 @@ fn the_cause_names_the_argument() {
         LOGS,
         &[
             ("lifecycle { enabled = false }", Destroy, "enabled is false"),
-            (r#"region = "eu-north-1""#, Replace, "region changes"),
+            (r#"region = "eu-north-1""#, Replace, "`region` changes"),
         ],
     );
 }
@@ -92,9 +92,9 @@ fn some_types_are_renamed_in_place() {
         user,
         &[
             (r#"name = "ci";path = "/a/b/""#, Keep, ""),
-            (r#"name = "i";path = "/a/b/""#, Rename, "name changes"),
-            (r#"name = "ci""#, Rename, "path changes"),
-            ("path = null", Rename, "path changes"),
+            (r#"name = "i";path = "/a/b/""#, Rename, "`name` changes"),
+            (r#"name = "ci""#, Rename, "`path` changes"),
+            ("path = null", Rename, "`path` changes"),
             ("path = var.p", Keep, ""),
             (
                 r#"name = "ci";lifecycle { ignore_changes = [path] }"#,
@@ -104,7 +104,7 @@ fn some_types_are_renamed_in_place() {
         ],
     );
     for replaced in [format!("{user} tainted"), user.replace("user", "role")] {
-        check_causes(&replaced, &[(r#"name = "ci""#, Replace, "path changes")]);
+        check_causes(&replaced, &[(r#"name = "ci""#, Replace, "`path` changes")]);
     }
 }
 
@@ -117,7 +117,7 @@ fn an_unset_argument_that_the_provider_computes_is_no_change() {
             (
                 r#"name = "web";cluster = "default""#,
                 Replace,
-                "cluster changes",
+                "`cluster` changes",
             ),
         ],
     );
@@ -135,8 +135,8 @@ fn a_name_is_found_beside_a_generated_part() {
             row,
             &[
                 (r#"name = "shop-db""#, Keep, ""),
-                (r#"name_prefix = "shop""#, Replace, "name_prefix changes"),
-                (r#"name = "shop""#, Replace, "name changes"),
+                (r#"name_prefix = "shop""#, Replace, "`name_prefix` changes"),
+                (r#"name = "shop""#, Replace, "`name` changes"),
             ],
         );
     }
@@ -160,7 +160,7 @@ fn spellings_of_one_domain_are_no_new_name() {
                 (r#"name = "WWW.shop.test.""#, Keep, ""),
                 (r#"name = "www""#, Keep, ""),
                 (r#"name = "www.${var.zone}.""#, Keep, ""),
-                (r#"name = "api.shop.test""#, Replace, "name changes"),
+                (r#"name = "api.shop.test""#, Replace, "`name` changes"),
             ],
         );
     }

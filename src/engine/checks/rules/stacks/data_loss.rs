@@ -37,6 +37,7 @@ use rayon::prelude::*;
 
 use crate::base::text::with_article;
 use crate::engine::analysis::{Snapshot, find_data_losses};
+use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, keep_fix};
 use crate::engine::checks::fixes::restore_fix::restore_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
@@ -96,7 +97,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             format!("The next apply {verb} {}, {result}", with_article(noun)),
         )
         .with_label(describe_change(snapshot, row))
-        .with_summary(note)
+        .with_notes_for(Audience::Stories, [note])
         .with_help(help)
         .with_row(snapshot, row)
         .with_changing_row(row);

@@ -45,7 +45,7 @@ use crate::base::text::with_article;
 use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
-use crate::engine::plan::{Action, object_noun};
+use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
 use super::overlap::{self, OverlapWording};
@@ -88,7 +88,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     };
     let deletion = match wording.conflict.victim_rows().next() {
         Some(only) if wording.conflict.victims.len() == 1 => {
-            let content = object_noun(&wording.snapshot.address(only).resource_type);
+            let content = wording.snapshot.noun(only);
             format!("this also deletes {} of {stacks}", with_article(content))
         }
         _ => format!(

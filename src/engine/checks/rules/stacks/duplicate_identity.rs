@@ -93,7 +93,7 @@ pub(crate) const CHECK: Check = Check {
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
     consequence: "each apply in one stack overwrites the changes of the other",
-    help: "replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
+    help: "replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
@@ -138,7 +138,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
             String::from_iter(findings[0].notes().skip(2))
         };
-        let advice = "the module is not installed, so ignore comments in it were not read; run \
+        let advice = "the module is not installed, so ignore comments in it were not read. Run \
                       `gantrycd-ls refresh --modules`";
         assert_eq!(ending("acme/logs/aws", ""), advice);
         assert_eq!(
@@ -154,7 +154,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf

@@ -71,7 +71,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        help: "if they are two objects, give each its own identity tag. Otherwise replace one by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
+        help: "if they are two objects, give each its own identity tag. Otherwise replace one by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }
@@ -94,7 +94,7 @@ mod tests {
             r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: give each its own identity tag
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: if they are two objects, give each its own identity tag
 resource "aws_iam_policy" "two" {
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
   count = 2

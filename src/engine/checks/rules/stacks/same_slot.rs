@@ -99,7 +99,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         _ => finding
             .with_detail("each apply in one stack overwrites the changes of the other")
             .with_help(
-                "replace one block by a `removed` block with `destroy = false`, because a plain deletion destroys the object",
+                "replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
             ),
     })
 }

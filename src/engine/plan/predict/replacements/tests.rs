@@ -81,14 +81,14 @@ fn unedited_code_has_neither_a_replacement_nor_a_doubt() {
 
 #[test]
 fn a_new_id_replaces_the_rows_that_have_it() {
-    let cascade = "cidr_block of aws_vpc.v changes, which leads to a new";
+    let cascade = "`cidr_block` of aws_vpc.v changes, which leads to a new";
     assert_eq!(
         edit_network(RANGE, NEW_RANGE),
         [
-            "aws_vpc.v: cidr_block changes".to_owned(),
-            format!("aws_subnet.s[0]: {cascade} vpc_id"),
-            format!("aws_subnet.s[1]: {cascade} vpc_id"),
-            format!("aws_instance.i: {cascade} subnet_id"),
+            "aws_vpc.v: `cidr_block` changes".to_owned(),
+            format!("aws_subnet.s[0]: {cascade} `vpc_id`"),
+            format!("aws_subnet.s[1]: {cascade} `vpc_id`"),
+            format!("aws_instance.i: {cascade} `subnet_id`"),
         ]
     );
     let tainted = network_state().replace(".id=subnet-0f0f0f0f", ".id=subnet-0f0f0f0f tainted");
@@ -108,7 +108,7 @@ fn a_cascade_reaches_only_the_instance_that_an_argument_selects() {
         );
     assert_eq!(
         predict(&configuration, &network_state()),
-        ["aws_subnet.s[1]: cidr_block changes"]
+        ["aws_subnet.s[1]: `cidr_block` changes"]
     );
 }
 
@@ -116,7 +116,7 @@ fn a_cascade_reaches_only_the_instance_that_an_argument_selects() {
 fn a_reference_to_another_object_replaces() {
     assert_eq!(
         edit_network("id))[1]", "id))[0]"),
-        ["aws_instance.i: subnet_id changes"]
+        ["aws_instance.i: `subnet_id` changes"]
     );
     let subnet = "tolist(toset(aws_subnet.s[*].id))[1]\n}";
     let new = "aws_subnet.new.id\n}\nresource \"aws_subnet\" \"new\" {}\n";
@@ -162,7 +162,7 @@ fn a_moved_row_is_compared_with_its_new_block() {
 fn recorded_zones_count_while_their_data_source_has_no_edit() {
     assert_eq!(
         edit_network("names[count.index]", "names[0]")[0],
-        "aws_subnet.s[1]: availability_zone changes"
+        "aws_subnet.s[1]: `availability_zone` changes"
     );
     let doubts = edit_network(
         r#"state = "available""#,
@@ -194,7 +194,7 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
     assert_eq!(with_variable(r#"{ default = "10.9.0.0/16" }"#), doubts);
     assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), [""; 0]);
     let file = "{}\n#- terraform.tfvars\nrange = \"10.9.0.0/16\"";
-    assert_eq!(with_variable(file)[0], "aws_vpc.v: cidr_block changes");
+    assert_eq!(with_variable(file)[0], "aws_vpc.v: `cidr_block` changes");
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
         );
         let doubt =
             doubted.map(|it| format!("aws_instance.i? {it} may differ from its recorded value"));
-        assert_eq!(found[0], "aws_subnet.s[1]: cidr_block changes");
+        assert_eq!(found[0], "aws_subnet.s[1]: `cidr_block` changes");
         assert_eq!(found.get(1), doubt.as_ref(), "{ami}, {subnet}");
     }
 }
@@ -244,7 +244,7 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
 #[test]
 fn a_newer_major_version_of_the_provider_only_may_replace() {
     for (version, expected) in [
-        ("5.100.0", "aws_vpc.v: cidr_block changes"),
+        ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
         (
             "99.0.0",
             "aws_vpc.v? cidr_block differs from its recorded value",
@@ -262,7 +262,7 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
 fn nested_and_dynamic_blocks_are_compared() {
     let state =
         format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .root_block_device.encrypted=false");
-    let replaced = ["aws_instance.i: root_block_device.encrypted changes"];
+    let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
     let dynamic = "dynamic \"root_block_device\" {\nfor_each = [true]\ncontent { encrypted = root_block_device.value }\n}";
     for (blocks, expected) in [
         ("root_block_device { encrypted = true }", &replaced[..]),
@@ -299,7 +299,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
             .find_map(|it| Some(it.strip_prefix("aws_ebs_volume.e")?.to_owned()))
             .unwrap_or_default()
     };
-    let cause = |first: &str| format!(": {first} changes, which sets off replace_triggered_by");
+    let cause = |first: &str| format!(": {first} changes, which sets off `replace_triggered_by`");
     let (same, new_input) = (
         "input = \"v1\"\ntriggers_replace = [\"a\"]",
         "input = { v = \"v2\" }\ntriggers_replace = [\"a\"]",
@@ -307,26 +307,26 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
     assert_eq!(volume("terraform_data.d", same, RANGE), "");
     assert_eq!(
         volume("terraform_data.d", new_input, RANGE),
-        cause("input of terraform_data.d")
+        cause("`input` of terraform_data.d")
     );
     assert_eq!(
         volume("terraform_data.d.output", new_input, RANGE),
-        cause("input of terraform_data.d")
+        cause("`input` of terraform_data.d")
     );
     assert_eq!(volume("terraform_data.d.id", new_input, RANGE), "");
     assert_eq!(
         volume("terraform_data.d.id", "triggers_replace = 2", RANGE),
-        cause("triggers_replace of terraform_data.d")
+        cause("`triggers_replace` of terraform_data.d")
     );
     assert_eq!(volume("aws_vpc.v.id", same, RANGE), "");
     assert_eq!(
         volume("aws_vpc.v", same, NEW_RANGE),
-        cause("cidr_block of aws_vpc.v")
+        cause("`cidr_block` of aws_vpc.v")
     );
     // Any update of the VPC would set it off.
     assert_eq!(
         volume("aws_vpc.v", same, RANGE),
-        "? a resource in replace_triggered_by may change"
+        "? a resource in `replace_triggered_by` may change"
     );
 }
 

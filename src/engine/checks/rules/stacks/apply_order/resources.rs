@@ -5,7 +5,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::checks::rules::stacks::harm_wording::describe_change;
 use crate::engine::claims::{Conflict, ConflictSubject, Victim, WaitReason};
-use crate::engine::plan::{Action, object_noun};
+use crate::engine::plan::Action;
 use crate::identity::overlap::OverlapRole;
 
 use super::{CHECK, StackCycles};
@@ -16,7 +16,7 @@ pub(super) fn finding(
     cycles: &StackCycles,
 ) -> Option<Finding> {
     let cause = conflict.causing_row()?;
-    let own_noun = object_noun(&snapshot.address(cause).resource_type);
+    let own_noun = snapshot.noun(cause);
     let (role, noun) = match &conflict.subject {
         ConflictSubject::Order(WaitReason::Overlap(used)) => {
             (Some(used.role()), used.rule().noun.unwrap_or(own_noun))
@@ -41,7 +41,7 @@ pub(super) fn finding(
         ),
         Some(OverlapRole::Content) => {
             let parent = conflict.victim_rows().next()?;
-            let parent = object_noun(&snapshot.address(parent).resource_type);
+            let parent = snapshot.noun(parent);
             (
                 "create",
                 format!("the {parent} that this needs"),
@@ -123,7 +123,7 @@ fn import_finding(
     cycles: &StackCycles,
 ) -> Option<Finding> {
     let cause = conflict.causing_row()?;
-    let noun = object_noun(&snapshot.address(cause).resource_type);
+    let noun = snapshot.noun(cause);
     let reason = match count - 1 {
         0 => format!("imports this {noun}"),
         others => format!("imports this {noun} and {others} more"),

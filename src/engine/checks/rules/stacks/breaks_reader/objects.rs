@@ -9,7 +9,7 @@ use crate::engine::checks::rules::stacks::harm_wording::{
 };
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
-use crate::engine::plan::{Action, object_noun};
+use crate::engine::plan::Action;
 use crate::identity::stand_in::readable_id;
 
 use super::CHECK;
@@ -32,10 +32,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_asked_for = argument.is_none() || is_search(snapshot, first);
     let is_read = is_asked_for || first.is_read;
     let is_renamed = !action.removes_object() && first.grade != Grade::Proven;
-    let (noun, user) = (
-        object_noun(&snapshot.address(owner).resource_type),
-        first.party.stack,
-    );
+    let (noun, user) = (snapshot.noun(owner), first.party.stack);
     // The title must not state a possible use as a certain one.
     let alike = victims
         .iter()

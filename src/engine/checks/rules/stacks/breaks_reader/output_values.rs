@@ -8,7 +8,6 @@ use crate::engine::analysis::{OutputLoss, Snapshot, find_output_losses};
 use crate::engine::checks::fixes::output_fix::edit_location;
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, MissingOutput, Victim};
-use crate::engine::plan::object_noun;
 
 use super::CHECK;
 
@@ -34,7 +33,7 @@ fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
     )?;
     let stacks = conflict.victim_stacks();
     let names = join_briefly(stacks.len(), &stacks);
-    let object = with_article(object_noun(&snapshot.address(first).resource_type));
+    let object = with_article(snapshot.noun(first));
     let (title, label, location) = match owner
         .module()
         .and_then(|root| root.outputs.get(name.as_str()))

@@ -4,7 +4,6 @@ use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Victim};
-use crate::engine::plan::object_noun;
 
 use super::CHECK;
 
@@ -32,10 +31,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         },
     });
     let conflict = Conflict::breaking(ConflictSubject::PassedValue, owner, victims.collect())?;
-    let (stacks, noun) = (
-        conflict.victim_stacks(),
-        object_noun(&snapshot.address(owner).resource_type),
-    );
+    let (stacks, noun) = (conflict.victim_stacks(), snapshot.noun(owner));
     let names = join_briefly(stacks.len(), &stacks);
     let (title, consequence) = match harms[0].effect {
         ValueEffect::Fails(..) => (
@@ -46,7 +42,7 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
             ),
         ),
         ValueEffect::Removes(first) => {
-            let object = with_article(object_noun(&snapshot.address(first).resource_type));
+            let object = with_article(snapshot.noun(first));
             let objects = conflict
                 .victims
                 .iter()

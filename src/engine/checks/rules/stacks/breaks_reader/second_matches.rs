@@ -4,7 +4,6 @@ use crate::base::text::{join_briefly, name_stacks};
 use crate::engine::analysis::{Snapshot, find_second_matches};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Link, Victim};
-use crate::engine::plan::object_noun;
 
 use super::CHECK;
 use super::searches::describe_search;
@@ -25,10 +24,7 @@ fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
         ..Victim::new(link.user.party, false)
     });
     let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
-    let (stacks, noun) = (
-        conflict.victim_stacks(),
-        object_noun(&snapshot.address(reader).resource_type),
-    );
+    let (stacks, noun) = (conflict.victim_stacks(), snapshot.noun(reader));
     let names = join_briefly(stacks.len(), &stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let location = block

@@ -55,7 +55,7 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
     for (b, expected) in [
         (
             REMOTE_CALL,
-            Warning("module.m is not installed; run `gantrycd-ls refresh --modules b`"),
+            Warning("module.m is not installed. To be sure, run `gantrycd-ls refresh --modules b`"),
         ),
         (
             "module 'm' { source = './missing' }",

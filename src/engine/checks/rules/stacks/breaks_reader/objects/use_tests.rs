@@ -427,7 +427,7 @@ fn one_finding_names_readers_and_users() {
         "error: The next apply destroys a topic that c and b need"
     );
     let note = "aws_cloudwatch_metric_alarm.a of b has its id in `alarm_actions`";
-    assert!(found[0].notes().any(|it| it == note), "{found:?}");
+    assert_eq!(found[0].related[1].message, note);
 }
 
 #[test]
