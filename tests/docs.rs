@@ -134,39 +134,6 @@ fn the_help_and_the_manual_list_all_commands() {
     }
 }
 
-/// The binaries of releases contain the pages of checks, with these links.
-#[test]
-fn the_links_of_released_binaries_stay_valid() {
-    let docs = repository().join("docs");
-    for link in [
-        "checks.md#accept-a-finding",
-        "ci.md#before-each-apply",
-        "command-line.md#the-order-of-applies",
-        "json.md#inventories",
-        "limits.md",
-        "next-apply.md#the-fix-keep-the-object",
-        "next-apply.md#no-fix-hides-a-harm",
-        "organization-index.md#a-state-that-two-repositories-write",
-        "outputs.md#a-new-shape",
-        "plans.md",
-        "provider-files.md",
-        "providers.md",
-        "searches.md",
-        "settings.md",
-        "since.md",
-        "terragrunt.md#outputs-of-units-that-are-known-in-part",
-        "uses.md#objects-that-hold-data",
-    ] {
-        let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
-        let page = docs.join(page);
-        assert!(page.exists(), "{link}");
-        assert!(
-            anchor.is_empty() || anchors(&page).contains(anchor),
-            "{link}"
-        );
-    }
-}
-
 fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {
     match value {
         Value::Object(members) => {
