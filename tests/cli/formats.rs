@@ -593,11 +593,9 @@ fn all_formats_have_the_same_messages() {
                         .split(". Note: ")
                         .flat_map(|it| it.split(". Help: "))
                         .skip(1)
-                        // Related locations show both blocks, so the text has only their id.
+                        // Related locations show both blocks, so these formats have only their id.
                         .map(|it| match it.split_once(" manages the same object as ") {
-                            Some((_, other)) if format == "text" => {
-                                other.split_once(": ").unwrap().1
-                            }
+                            Some((_, other)) => other.split_once(": ").unwrap().1,
                             _ => it,
                         })
                     {

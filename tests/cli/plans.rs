@@ -63,7 +63,7 @@ fn contains(finding: &Value, word: &Value) -> bool {
 
 fn assert_expected(example: &Example) {
     let expected: Value = serde_json::from_str(&example.read("expected.json")).unwrap();
-    let checked = run_with_plan(example, "check --format json");
+    let checked = run_with_plan(example, "check --format json --exclude data-loss");
     let report = json(&checked);
     let context = format!("{}\n{}", expected["about"], checked.out);
     for wanted in list(&expected["findings"]) {

@@ -61,7 +61,7 @@ fn answers_outlive_the_database_and_the_session() {
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
     events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let is_outdated =
-        |it: &[Value]| message(it).contains("its last answer is less than a minute old");
+        |it: &[Value]| message(it).contains("Its last answer is less than a minute old");
 
     let mut first = start_with_pauses(&events, &reader, NEVER, SOON);
     assert!(!is_outdated(

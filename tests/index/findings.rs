@@ -212,7 +212,9 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
     events.commit(2_000_000_000);
     index.publish(&events, &[]);
     let report = check_edit(&index, &events, "live/sales", OUTPUT);
-    let alone = events.run("", &["check", "--format", "json"]).json();
+    let mut alone = events.run("", &["check", "--format", "json"]).json();
+    // The group also counts the victims in other repositories.
+    alone["findings"][0]["group"] = report["findings"][0]["group"].clone();
     assert_eq!(alone["findings"], json!([report["findings"][0]]));
     assert_eq!(
         titles(&report),

@@ -29,6 +29,8 @@ use crate::support::organization::{Index, Repository, topic, topic_attributes};
 /// `severity code: title` of each finding in the JSON of `check`.
 fn titles(report: &Value) -> Vec<String> {
     let findings = report["findings"].as_array().unwrap().iter();
+    // It needs no other repository.
+    let findings = findings.filter(|it| it["code"] != "data-loss");
     let title = |it: &Value| format!("{} {}: {}", it["severity"], it["code"], it["title"]);
     findings.map(|it| title(it).replace('"', "")).collect()
 }

@@ -53,10 +53,7 @@ fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
     let inputs = json!({ "baseline": "known.json", "plans": "\n live/b=plan.json\r\n\n", "sarif": "a.sarif" });
     let job = run(&workspace, inputs, 1);
     assert!(job.log.contains("\n::error file=live/b/"), "{}", job.log);
-    assert!(
-        job.summary()
-            .contains("| `live/a` | its object is **destroyed** | `live/b` |")
-    );
+    assert!(job.summary().contains("the next apply harms 1 stack"));
     assert!(workspace.read("a.sarif").contains("\"harm\": \"destroys\""));
     assert_eq!(job.expand("${{ outputs.exit-code }}"), "1");
     let file = job.expand("${{ outputs.summary-file }}");
@@ -87,7 +84,7 @@ fn inputs_stay_text() {
     assert!(
         run(&workspace, inputs, 1)
             .summary()
-            .contains("**destroyed**")
+            .contains("the next apply harms 1 stack")
     );
     assert!(in_directory(&format!("{name}.sarif")).exists());
     assert!(!in_directory("ran").exists());

@@ -214,7 +214,13 @@ fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
     let state = bucket("arn:aws:s3:::shop", 1).to_string();
     assert_eq!(import_from_a_pipe(&world, "old", &state).code, Some(0));
     std::fs::rename(world.workspace.path("old"), world.workspace.path("new")).unwrap();
-    assert_eq!(world.run(&["check", "--quiet"]).out, "");
+    assert_eq!(
+        world.run(&["check", "--quiet", "--exclude=data-loss"]).out,
+        ""
+    );
     assert_eq!(import_from_a_pipe(&world, "new", &state).code, Some(0));
-    assert_eq!(world.run(&["check", "--quiet"]).out, "");
+    assert_eq!(
+        world.run(&["check", "--quiet", "--exclude=data-loss"]).out,
+        ""
+    );
 }

@@ -86,8 +86,7 @@ fn refresh_pg_backend(tool: Tool) {
         ["a@nope: there is no workspace nope in a: it has default, dev"]
     );
     let checked = run(&["check"], &address);
-    let duplicate = "manages the same object as aws_s3_bucket.b of b: \
-                     arn:aws:s3:::shared";
+    let duplicate = "b also manages this bucket";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
     let refused = run(&["refresh", "b"], &login("wrong-password"));
     assert!(

@@ -154,8 +154,7 @@ fn refresh_http_backend(tool: Tool) {
     assert!(asked.iter().all(|it| it.starts_with("GET ")), "{asked:?}");
 
     let checked = run(tool, &world, &["check"]);
-    let duplicate = "aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
-                     arn:aws:s3:::shared";
+    let duplicate = "b also manages this bucket";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
     let status = run(tool, &world, &["status"]);
     let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";

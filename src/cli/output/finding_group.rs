@@ -13,7 +13,7 @@ use crate::engine::checks::{Finding, OutputBlockKey, Severity, group_by_key};
 use crate::engine::claims::{ConflictSubject, ObjectKey};
 use crate::inputs::project::StackId;
 
-/// One problem: all findings about one duplicate object, cycle, missing output or shared state, or
+/// One problem: all findings about one duplicate object, cycle, move, missing output or shared state, or
 /// any other finding alone.
 pub(super) struct FindingGroup<'a> {
     /// The first of its most severe findings. One in the stack that does the harm is preferred.
@@ -58,6 +58,8 @@ enum ProblemKey<'a> {
     Output(OutputBlockKey<'a>, Option<usize>),
     /// The first of the stacks that write the state.
     State(StackId),
+    /// The old and the new stack. With the title, because each may speak of another object.
+    Move(StackId, StackId, &'a str),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
@@ -86,7 +88,7 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, object_key)
 }
 
-/// Groups findings by object, by cycle, by shared state and by missing output.
+/// Groups findings by object, by cycle, by shared state, by move and by missing output.
 pub(super) fn group_for_reading<'a>(
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
@@ -105,6 +107,11 @@ pub(super) fn group_for_reading<'a>(
         }
         if let Some(stack) = state_key(finding) {
             return Some(ProblemKey::State(stack));
+        }
+        if let Some(ConflictSubject::Move { from, to, .. }) =
+            finding.conflict.as_ref().map(|it| &it.subject)
+        {
+            return Some(ProblemKey::Move(*from, *to, &finding.title));
         }
         match finding.output_block(snapshot) {
             Some(block) => Some(ProblemKey::Output(

@@ -55,25 +55,29 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         .collect()
 }
 
-/// `live/data updates aws_dynamodb_table.orders (hash_key), which live/shop uses`.
+/// `live/data updates aws_dynamodb_table.orders, which live/shop uses (edited: hash_key)`.
 pub(super) fn describe(object: &TouchedObject) -> String {
     let output = object.address.strip_prefix("output.");
     let verb = match object.action {
         Action::Destroy if output.is_some() => "removes",
         _ if output.is_some() => "changes",
         Action::Unknown => "may replace",
+        Action::Forget => "stops managing",
         action => action.third_person(),
     };
-    let name = match (output, &object.edits[..]) {
-        (Some(name), _) => format!("the output {name}"),
-        (None, []) => object.address.clone(),
-        (None, edits) => format!("{} ({})", object.address, join_briefly(edits.len(), edits)),
+    let name = output.map_or_else(
+        || object.address.clone(),
+        |name| format!("the output {name}"),
+    );
+    let edits = match &object.edits[..] {
+        [] => String::new(),
+        edits => format!(" (edited: {})", join_briefly(edits.len(), edits)),
     };
     let users = join_first(MAX_USERS, object.users.len(), &object.users);
     let use_verb = if output.is_some() { "read" } else { "use" };
     let ending = if object.users.len() == 1 { "s" } else { "" };
     format!(
-        "{} {verb} {name}, which {users} {use_verb}{ending}",
+        "{} {verb} {name}, which {users} {use_verb}{ending}{edits}",
         object.stack
     )
 }

@@ -226,6 +226,11 @@ impl<'a> UserSearch<'a> {
             objects.insert(&edit.address, object);
         }
         let parents = self.index_parents();
+        let created = edits
+            .resources
+            .iter()
+            .filter(|edit| edit.action == Action::Create);
+        let created = BTreeSet::from_iter(created.filter_map(|edit| edit.row));
         for edit in edits.resources.iter().filter(|edit| !is_only_tagged(edit)) {
             let uses = edit.row.map_or(&[][..], |row| {
                 overlap_uses_of_row(&self.stack.overlap_uses, row)
@@ -234,7 +239,8 @@ impl<'a> UserSearch<'a> {
             let parts = uses.iter().filter(|it| {
                 it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes
             });
-            for parent in BTreeSet::from_iter(parts.filter_map(|used| parents.get(&used.key))) {
+            let parents = parts.filter_map(|used| parents.get(&used.key));
+            for parent in BTreeSet::from_iter(parents.filter(|row| !created.contains(row))) {
                 let address = self.stack.rows[*parent].planned_address();
                 let object = objects
                     .entry(address)

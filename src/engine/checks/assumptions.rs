@@ -55,7 +55,7 @@ impl Finding {
             self.severity = self.severity.min(Severity::Warning);
         }
         self.add_note(format!(
-            "this holds if {} was applied: no state of {} is known",
+            "this is true if {} was applied: no state of {} is known",
             revision.name,
             join_briefly(assumed.len(), assumed.keys())
         ));

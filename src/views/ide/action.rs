@@ -36,10 +36,11 @@ pub(crate) fn actions<'a>(
             actions.push(OfferedFix { fix, finding });
         }
     };
-    let touching = findings.into_iter().filter(|finding| {
-        let location = &finding.location;
-        *location.path == *path && (touches(location.span) || named.contains(&location.span))
-    });
+    let in_file = Vec::from_iter(findings.into_iter().filter(|it| *it.location.path == *path));
+    let touching = in_file
+        .iter()
+        .copied()
+        .filter(|finding| touches(finding.location.span) || named.contains(&finding.location.span));
     let mut lister = FixLister::new(snapshot);
     for finding in touching {
         for fix in lister.fixes(finding.original()) {
@@ -52,7 +53,10 @@ pub(crate) fn actions<'a>(
     }
     if let Some(file) = snapshot.file(path) {
         for block in file.blocks() {
-            if block.resource().is_none() || !touches(block.header) {
+            let is_hidden =
+                |it: &&Finding| block.span.contains(it.location.span) && it.outlasts_opt_out();
+            if block.resource().is_none() || !touches(block.header) || in_file.iter().any(is_hidden)
+            {
                 continue;
             }
             let mut rows = snapshot.rows_of(file, block.id).into_iter();

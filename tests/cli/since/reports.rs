@@ -170,9 +170,9 @@ fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
 
 #[test]
 fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
-    let table =
-        "data updates aws_dynamodb_table.orders (read_capacity), which reports and shop use";
-    let bucket = "data updates aws_s3_bucket.files (aws_s3_bucket_policy.files), which web uses";
+    let table = "data updates aws_dynamodb_table.orders, which reports and shop use (edited: read_capacity)";
+    let bucket =
+        "data updates aws_s3_bucket.files, which web uses (edited: aws_s3_bucket_policy.files)";
     for (old, new, expected) in [
         ("capacity = 5", "capacity = 6", &[table][..]),
         ("s3:GetObject", "s3:ListBucket", &[bucket]),
@@ -210,7 +210,7 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     };
     assert_eq!(
         gap_lines(),
-        "  1 gap does not concern this change: `gantrycd-ls status` shows it"
+        "  1 thing that was not compared does not concern this change: `gantrycd-ls status` shows it"
     );
 
     repository.write("data/topic.tf", TOPIC);

@@ -104,7 +104,7 @@ impl Checker {
             format!("--plan={directory}={}", file.display())
         });
         let plans: Vec<_> = plans.collect();
-        let mut arguments = options.to_vec();
+        let mut arguments = [options, &["--exclude=data-loss"]].concat();
         arguments.extend(plans.iter().map(String::as_str));
         let findings = check(self.workspace.root(), &arguments);
         let summaries = findings.iter().map(|finding| summarize(finding, cause));

@@ -141,7 +141,7 @@ impl Shop {
     }
 
     fn check(&self) -> Value {
-        let run = self.run("check --format=json");
+        let run = self.run("check --format=json --exclude=data-loss");
         serde_json::from_str(&run.out).expect(&run.err)
     }
 

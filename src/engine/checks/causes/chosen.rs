@@ -13,7 +13,7 @@ use crate::engine::checks::Finding;
 use crate::language::eval::Location;
 
 use super::impact::DeletedBlock;
-use super::joined::join_group;
+use super::joined::{join_group, locate_line};
 
 /// The edit that a finding comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,7 +37,8 @@ struct Candidate {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum CauseKey {
-    Text(Location),
+    /// The start of a line. The elements of an edited list are one edit.
+    Line(Location),
     /// The location only stands in for the block.
     Deleted(DeletedBlock),
 }
@@ -104,7 +105,7 @@ fn list_candidates(snapshot: &Snapshot, finding: &Finding) -> Vec<Candidate> {
         let location = argument.unwrap_or(location).clone();
         let key = match deleted {
             Some(block) if is_block => CauseKey::Deleted(block.clone()),
-            _ => CauseKey::Text(location.clone()),
+            _ => CauseKey::Line(locate_line(snapshot, &location)),
         };
         Candidate {
             key,
@@ -148,12 +149,12 @@ fn list_candidates(snapshot: &Snapshot, finding: &Finding) -> Vec<Candidate> {
 /// The candidate at its edited line. `None` unless the change since a revision has edited it.
 fn find_edit(snapshot: &Snapshot, candidate: &Candidate) -> Option<Candidate> {
     let location = match &candidate.key {
-        CauseKey::Text(location) => locate_edit(snapshot, location)
+        CauseKey::Line(_) => locate_edit(snapshot, &candidate.location)
             .or_else(|| locate_edit(snapshot, candidate.header.as_ref()?))?,
         CauseKey::Deleted(block) => locate_deletion(snapshot, &block.directory, &block.header)?,
     };
     Some(Candidate {
-        key: CauseKey::Text(location.clone()),
+        key: CauseKey::Line(locate_line(snapshot, &location)),
         is_edited: true,
         location,
         header: None,
@@ -170,7 +171,9 @@ pub(crate) fn tell_at_cause<'a>(
     for finding in findings {
         let (candidate, mut copy) = (&finding.cause.as_ref()?.candidate, finding.at_cause());
         if copy.location != candidate.location {
-            comment_place = "this block";
+            if !finding.is_replaced_at(&candidate.location) {
+                comment_place = "this block";
+            }
             copy.location = candidate.location.clone();
         }
         copies.push(copy);

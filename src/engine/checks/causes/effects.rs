@@ -8,7 +8,7 @@ use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim}
 use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 
-use super::impact::{Impact, NamedChange};
+use super::impact::{ChangeVerb, Impact, NamedChange};
 
 /// A story has at most this many sentences about stacks.
 const MAX_SENTENCES: usize = 6;
@@ -24,6 +24,7 @@ const MAX_NOUNS: usize = 3;
 pub(super) enum Effect {
     Loses,
     CannotRead,
+    FindsEmpty,
     BlocksDeletion,
     AlreadyHas,
     AlsoCreates,
@@ -38,7 +39,8 @@ impl Effect {
     pub(super) fn verb(self, stacks: usize) -> &'static str {
         let (one, several) = match self {
             Self::Loses => ("loses", "lose"),
-            Self::CannotRead => ("can no longer read", "can no longer read"),
+            Self::CannotRead => ("can no longer find", "can no longer find"),
+            Self::FindsEmpty => ("then finds", "then find"),
             Self::BlocksDeletion => ("has", "have"),
             Self::AlreadyHas => ("already has", "already have"),
             Self::AlsoCreates => ("also creates", "also create"),
@@ -87,15 +89,15 @@ pub(super) struct ObjectList<'a>(BTreeMap<&'a str, BTreeSet<ObjectName<'a>>>);
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ObjectName<'a> {
     Resource(StackId, &'a str),
-    /// A single output is named, because its noun says nothing.
-    Output(&'a str),
+    /// A single output is named, because its noun says nothing. With whether the output stays.
+    Output(&'a str, bool),
     Victim(RowOrStack),
 }
 
 impl<'a> ObjectList<'a> {
     pub(super) fn add_change(&mut self, stack: StackId, change: &'a NamedChange) {
         let name = if change.is_output() {
-            ObjectName::Output(&change.name)
+            ObjectName::Output(&change.name, change.verb == ChangeVerb::Change)
         } else {
             ObjectName::Resource(stack, &change.name)
         };
@@ -116,15 +118,41 @@ impl<'a> ObjectList<'a> {
 
     /// `5 subnets, 2 security groups and a route table`.
     pub(super) fn describe(&self) -> String {
+        self.describe_with(|noun, names| match names.first() {
+            _ if names.len() > 1 => count_noun(names.len(), noun),
+            Some(ObjectName::Output(name, _)) => (*name).to_owned(),
+            _ => with_article(noun),
+        })
+    }
+
+    /// `the VPC and 2 of the subnets`, for some of `all` objects.
+    fn describe_among(&self, all: &Self) -> String {
+        self.describe_with(|noun, names| {
+            let total = all.0.get(noun).map_or(0, BTreeSet::len);
+            match (names.first(), names.len()) {
+                (Some(ObjectName::Output(name, true)), 1) => format!("a part of {name}"),
+                (Some(ObjectName::Output(name, false)), 1) => (*name).to_owned(),
+                (_, 1) if total == 1 => format!("the {noun}"),
+                (_, count) if count == total => format!("the {}", count_noun(count, noun)),
+                (_, count) => format!("{count} of the {}", count_noun(total, noun)),
+            }
+        })
+    }
+
+    /// `the VPC`, or `a subnet` if the list has several.
+    fn name_one(&self, noun: &str) -> String {
+        match self.0.get(noun).map_or(0, BTreeSet::len) {
+            1 => format!("the {noun}"),
+            _ => with_article(noun),
+        }
+    }
+
+    fn describe_with(&self, describe: impl Fn(&str, &BTreeSet<ObjectName>) -> String) -> String {
         let mut nouns = Vec::from_iter(&self.0);
         nouns.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
         let mut parts = Vec::new();
         for (noun, names) in nouns.iter().take(MAX_NOUNS) {
-            parts.push(match names.first() {
-                _ if names.len() > 1 => count_noun(names.len(), noun),
-                Some(ObjectName::Output(name)) => (*name).to_owned(),
-                _ => with_article(noun),
-            });
+            parts.push(describe(noun, names));
         }
         let omitted: usize = nouns
             .iter()
@@ -152,7 +180,10 @@ impl<'a> StackEffects<'a> {
             return;
         };
         for (position, victim) in conflict.victims.iter().enumerate() {
-            let effect = Effect::find(conflict, victim);
+            let effect = match Effect::find(conflict, victim) {
+                Effect::CannotRead | Effect::Uses if impact.is_emptied => Effect::FindsEmpty,
+                effect => effect,
+            };
             // Stacks that create one object are victims of each other, and can share one conflict.
             let party = match victim.party {
                 own if own != finding.parties[0] => own,
@@ -185,6 +216,12 @@ impl<'a> StackEffects<'a> {
         self.all().any(|it| it == effect)
     }
 
+    /// The noun of an object that cannot be deleted.
+    pub(super) fn blocked_noun(&self) -> Option<&str> {
+        let mut clauses = self.0.values().flat_map(BTreeMap::keys);
+        clauses.find_map(|(_, parent)| *parent)
+    }
+
     fn all(&self) -> impl Iterator<Item = Effect> {
         self.0
             .values()
@@ -205,12 +242,19 @@ impl<'a> StackEffects<'a> {
     }
 
     /// Stacks with equal effects share a sentence. The worst comes first.
-    pub(super) fn describe(&self) -> Vec<String> {
+    pub(super) fn describe(&self, changed: &ObjectList) -> Vec<String> {
         let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
         for (stack, effects) in &self.0 {
             let words = effects.iter().map(|((effect, parent), objects)| {
-                let place = parent.map(|noun| format!(" in the {noun}"));
-                (*effect, objects.describe() + &place.unwrap_or_default())
+                let words = match (effect, parent) {
+                    (_, Some(noun)) => {
+                        format!("{} in {}", objects.describe(), changed.name_one(noun))
+                    }
+                    (Effect::Loses, _) => objects.describe(),
+                    (Effect::FindsEmpty, _) => format!("{} empty", objects.describe_among(changed)),
+                    _ => objects.describe_among(changed),
+                };
+                (*effect, words)
             });
             by_words.entry(words.collect()).or_default().push(*stack);
         }
@@ -222,7 +266,13 @@ impl<'a> StackEffects<'a> {
                     .to_owned()
             });
             let names = join_first(MAX_STACKS, stacks.len(), stacks);
-            sentences.push(format!("{names} {}", join_clauses(clauses.collect())));
+            let has_own = matches!(words[0].0, Effect::Loses | Effect::BlocksDeletion);
+            let each = if has_own && stacks.len() > 1 {
+                " each"
+            } else {
+                ""
+            };
+            sentences.push(format!("{names}{each} {}", join_clauses(clauses.collect())));
         }
         let omitted = Vec::from_iter(by_words.values().skip(MAX_SENTENCES).flatten());
         if !omitted.is_empty() {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
-use crate::engine::claims::{Conflict, ConflictSubject, RowRef};
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
 use crate::engine::plan::causes::locate_replacing_argument;
 use crate::engine::plan::{Action, PlanReason, Stack, object_noun};
 use crate::identity::Address;
@@ -24,6 +24,8 @@ pub(in crate::engine::checks) struct Impact {
     pub(super) leader: Option<NamedChange>,
     /// The noun for each victim, if the harm is done to its own object.
     pub(super) victim_nouns: Vec<Box<str>>,
+    /// Whether an empty object gets the id of the removed one.
+    pub(super) is_emptied: bool,
 }
 
 /// The change of a resource or an output.
@@ -70,9 +72,14 @@ impl Impact {
         (stack, leader): (StackId, Option<RowRef>),
     ) -> Self {
         let conflict = finding.conflict.as_deref();
+        let is_emptied = |it: &Conflict| {
+            it.causing_row()
+                .is_some_and(|row| snapshot.claims_of(it).empties_object(row))
+        };
         Self {
             stack,
             own,
+            is_emptied: conflict.is_some_and(|it| it.harm == Some(Harm::Breaks) && is_emptied(it)),
             leader: leader.map(|row| NamedChange::for_row(snapshot, row)),
             victim_nouns: conflict.map_or_else(Vec::new, |it| list_victim_nouns(snapshot, it)),
         }

@@ -15,6 +15,7 @@ use crate::engine::checks::finding::Audience;
 use crate::engine::checks::{Finding, FindingsByFile, RelatedLocation, Severity, limit_related};
 use crate::engine::claims::Harm;
 use crate::inputs::project::StackId;
+use crate::language::eval::Location;
 
 use super::impact::DeletedBlock;
 use super::story::{sort_worst_first, tell};
@@ -37,8 +38,8 @@ enum EditKey<'a> {
 
 #[derive(PartialEq, Eq, Hash)]
 enum JoinKey<'a> {
-    /// All harm that one text causes. The location of a deleted block only stands in for it.
-    Cause(Span, Option<&'a DeletedBlock>),
+    /// All harm that one line causes. The location of a deleted block only stands in for it.
+    Cause(Location, Option<&'a DeletedBlock>),
     /// With the code and the severity.
     Edit(EditKey<'a>, &'static str, &'static str),
 }
@@ -146,7 +147,10 @@ pub(crate) fn join_findings<'a>(
                 .as_ref()
                 .and_then(|it| it.first().deleted.as_ref());
             let is_stand_in = !finding.is_at_cause_site() && !span.is_empty();
-            return Some(JoinKey::Cause(span, deleted.filter(|_| is_stand_in)));
+            return Some(JoinKey::Cause(
+                locate_line(snapshot, &finding.location),
+                deleted.filter(|_| is_stand_in),
+            ));
         }
         let severity = finding.severity_in_editor().as_str();
         Some(JoinKey::Edit(
@@ -171,6 +175,17 @@ pub(crate) fn join_findings<'a>(
             }
             join_group(snapshot, group, "this line")
         })
+}
+
+/// The start of the line of a location.
+pub(super) fn locate_line(snapshot: &Snapshot, location: &Location) -> Location {
+    let (path, offset) = (&location.path, location.span.start);
+    // A finding between stacks can be older than the text.
+    let source = snapshot
+        .source(path)
+        .filter(|it| offset as usize <= it.text().len());
+    let start = source.map_or(offset, |it| it.line_start(offset));
+    Location::new(path, Span::empty_at(start as usize))
 }
 
 /// The harm that a file causes, once for each cause.
@@ -201,7 +216,13 @@ pub(super) fn join_group<'a>(
         Cow::Owned(main.joined_with(others))
     };
     if let Some(stack) = joined.stack_in_shared_file(snapshot) {
-        joined.to_mut().title.insert_str(0, &format!("{stack}: "));
+        const APPLY: &str = "The next apply";
+        let title = &mut joined.to_mut().title;
+        if title.starts_with(APPLY) && !title[APPLY.len()..].starts_with(" of ") {
+            title.insert_str(APPLY.len(), &format!(" of {stack}"));
+        } else {
+            title.insert_str(0, &format!("{stack}: "));
+        }
     }
     joined
 }

@@ -176,6 +176,16 @@ impl Finding {
         let leader = Some(first).filter(|first| party.row() != Some(*first));
         let impact = Impact::new(snapshot, self, own, (stack.id, leader));
         let mut sources = find_change_sources(stack, first.row, &files).to_vec();
+        if !changes_object(stack, first.row) {
+            // No search explains a new tag, but it may come from a call.
+            let calls = stack
+                .module_call_locations(stack.address(first.row))
+                .into_iter();
+            sources.extend(calls.map(|location| ChangeSource {
+                location,
+                likelihood: Likelihood::Unlikely,
+            }));
+        }
         if snapshot.deletion_location(first).is_some() {
             // The user has just deleted the block, so no call is to blame.
             sources
@@ -274,6 +284,10 @@ impl Finding {
         &self,
         is_allowed_at: impl Fn(&Location) -> bool,
     ) -> bool {
+        if self.parties.len() == 1 && self.replacing_argument().is_some_and(&is_allowed_at) {
+            // A report underlines this line, although the finding is at the start of its block.
+            return true;
+        }
         let allowed = Vec::from_iter(
             self.cause_sites
                 .iter()
@@ -282,6 +296,14 @@ impl Finding {
         let parties = self.changing_parties.iter().map(|it| it.party);
         let mut all = parties.chain(self.cause_sites.iter().map(|site| site.party));
         !allowed.is_empty() && all.all(|party| allowed.iter().any(|site| site.party == party))
+    }
+
+    fn replacing_argument(&self) -> Option<&Location> {
+        self.impact.as_ref()?.first().argument.as_ref()
+    }
+
+    pub(super) fn is_replaced_at(&self, location: &Location) -> bool {
+        self.parties.len() == 1 && self.replacing_argument() == Some(location)
     }
 
     pub(crate) fn is_relocated(&self) -> bool {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use crate::base::text::{count_noun, join_briefly, name_stacks};
 use crate::engine::checks::conflict::MAX_NOTES;
 use crate::engine::checks::finding::FindingNote;
+use crate::engine::checks::fixes::keep_fix::MOVE_REMEDY;
 use crate::engine::checks::{Finding, RelatedLocation, limit_related};
 use crate::engine::claims::Harm;
 use crate::identity::overlap::OverlapRelation;
@@ -59,7 +60,9 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         [&(only, _)] => !has_many_victims(only) && std::ptr::eq(only, main),
         _ => false,
     };
-    let loss_note = describe_losses(&losses).filter(|_| !harms.is_empty());
+    let loss_note = harms
+        .first()
+        .and_then(|(_, harm)| describe_losses(&losses, harm));
     if is_single {
         return loss_note.map(|note| main.clone().with_note(note));
     }
@@ -74,7 +77,7 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         ..main.clone()
     }
     .with_notes(story.describe_followers())
-    .with_notes(story.effects.describe())
+    .with_notes(story.effects.describe(&story.changed_objects()))
     .with_notes(story.describe_failures())
     .with_notes(loss_note);
     told.notes.extend(story.caveats());
@@ -91,26 +94,51 @@ fn has_many_victims(finding: &Finding) -> bool {
     })
 }
 
-fn describe_losses(losses: &[&(&Finding, &Impact)]) -> Option<String> {
-    let mut objects = ObjectList::default();
-    for (_, impact) in losses {
-        objects.add_change(impact.stack, &impact.own);
-    }
+/// Names the objects that lose their contents, because the title has only those that others need.
+fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<String> {
+    let is_harm = |it: &Impact| (it.stack, &it.own.name) == (harm.stack, &harm.own.name);
     match losses {
-        [] => None,
-        [(only, _)] => only.notes.first().map(|note| note.text.clone()),
-        _ => Some(format!("the contents of {} are lost", objects.describe())),
+        [] => return None,
+        // The finding of an emptied object says so itself.
+        [(only, impact)] if is_harm(impact) => {
+            return only
+                .notes
+                .first()
+                .filter(|_| !harm.is_emptied)
+                .map(|note| note.text.clone());
+        }
+        _ => {}
     }
+    let names = losses.iter().map(|(_, it)| {
+        if it.stack == harm.stack {
+            it.own.name.to_string()
+        } else {
+            format!("{} of {}", it.own.name, it.stack)
+        }
+    });
+    Some(format!(
+        "the contents of {} are lost",
+        join_briefly(losses.len(), names)
+    ))
 }
 
 impl<'a> Story<'a> {
     fn new(parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
-        let verb = parts[0].1.first().verb;
+        // The title counts only the objects that other stacks need, if there are any.
+        let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
+        let may_lead = |finding: &Finding| finding.is_data_loss() != has_harm;
+        let verb = parts
+            .iter()
+            .find(|(it, _)| may_lead(it))
+            .unwrap_or(&parts[0])
+            .1
+            .first()
+            .verb;
         let (mut leaders, mut seen, mut effects) =
             (Vec::new(), HashSet::new(), StackEffects::default());
         for (finding, impact) in &parts {
             let first = impact.first();
-            if first.verb == verb && seen.insert((impact.stack, &first.name)) {
+            if may_lead(finding) && first.verb == verb && seen.insert((impact.stack, &first.name)) {
                 leaders.push((impact.stack, first));
             }
             effects.add(finding, impact);
@@ -124,6 +152,15 @@ impl<'a> Story<'a> {
 
     fn first(&self) -> &NamedChange {
         self.leaders[0].1
+    }
+
+    /// The objects whose changes reach other stacks.
+    fn changed_objects(&self) -> ObjectList<'a> {
+        let mut objects = ObjectList::default();
+        for (_, impact) in self.parts.iter().filter(|(it, _)| !it.is_data_loss()) {
+            objects.add_change(impact.stack, &impact.own);
+        }
+        objects
     }
 
     fn causing_stacks(&self) -> BTreeSet<StackId> {
@@ -197,6 +234,12 @@ impl<'a> Story<'a> {
                     .iter()
                     .all(|(_, it)| it.reason.as_ref() == Some(reason)) =>
             {
+                let reason = match names.len() {
+                    1 => reason.clone(),
+                    _ => reason
+                        .replace("its block is", "their blocks are")
+                        .replace("its key", "their keys"),
+                };
                 format!("{change}, because {reason}")
             }
             _ => change,
@@ -221,22 +264,23 @@ impl<'a> Story<'a> {
     }
 
     /// The results for the apply itself.
-    fn describe_failures(&self) -> Vec<&'static str> {
-        let mut notes = Vec::new();
-        if self.effects.contains(Effect::BlocksDeletion) {
-            notes.push(
-                "the apply fails halfway, because an object cannot be deleted while it is in use",
-            );
-        }
+    fn describe_failures(&self) -> Vec<String> {
+        let mut notes = Vec::from_iter(self.effects.blocked_noun().map(|noun| {
+            format!(
+                "the apply fails halfway, because the {noun} cannot be deleted while it is in use"
+            )
+        }));
         let collides = |harm: Harm| {
             let mut conflicts = self.parts.iter().filter_map(|(it, _)| it.conflict.as_ref());
             conflicts.any(|it| it.is_about_managed_object() && it.harm == Some(harm))
         };
         if collides(Harm::Fails) {
-            notes.push("an apply fails if it creates an object that exists");
+            notes.push("an apply fails if it creates an object that exists".to_owned());
         }
         if collides(Harm::TakesOver) {
-            notes.push("for some of these types, an apply takes over the object that exists");
+            notes.push(
+                "for some of these types, an apply takes over the object that exists".to_owned(),
+            );
         }
         notes
     }
@@ -257,11 +301,11 @@ impl<'a> Story<'a> {
             .parts
             .iter()
             .filter_map(|(finding, _)| finding.help.as_ref());
-        if let Some(help) = helps.find(|help| help.contains("with a `moved` block")) {
+        if let Some(help) = helps.find(|help| *help == MOVE_REMEDY) {
             return if is_one {
                 help.clone()
             } else {
-                "keep them with `moved` blocks".to_owned()
+                "keep them with `moved` blocks to their new addresses".to_owned()
             };
         }
         let (noun, old) = (
@@ -273,6 +317,9 @@ impl<'a> Story<'a> {
             },
         );
         match (self.effects.worst(), first.verb) {
+            (Some(Effect::FindsEmpty), _) => {
+                "undo the edit, or back up the data and restore it after the apply".to_owned()
+            }
             (None, _) => "undo the edit, or back up the contents before the apply".to_owned(),
             (Some(Effect::ComesFirst), _) => {
                 format!("apply {who}, and then run `gantrycd-ls refresh`")
@@ -292,7 +339,7 @@ impl<'a> Story<'a> {
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) => {
                 format!(
-                    "undo the edit, or add the new objects beside the old ones and move {who} to them first"
+                    "undo the edit, or add new ones beside the old ones and move {who} to them first"
                 )
             }
             (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
@@ -320,7 +367,7 @@ impl<'a> Story<'a> {
         let findings = self.parts.iter().filter(|(it, _)| !it.is_about_order());
         let codes = Vec::from_iter(BTreeSet::from_iter(findings.map(|(it, _)| it.code))).join(", ");
         Some(format!(
-            "to accept the change, write `# {ALLOW} {codes}` above {comment_place}"
+            "if you accept this harm, write `# {ALLOW} {codes}` above {comment_place}"
         ))
     }
 

@@ -22,6 +22,9 @@ const MAX_RELATED_ROWS: usize = 1000;
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
+/// The help if [`is_kept_by_move`].
+pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
+
 /// `None` if the apply would still destroy the object, or something that belongs to it.
 pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
@@ -59,7 +62,7 @@ pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
 fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
     let kept = KeptObjects::find(snapshot, row)?;
     let help = match (kept.is_moved, &snapshot.row(row).extras.refactoring_block) {
-        (true, _) => "keep it with a `moved` block",
+        (true, _) => MOVE_REMEDY,
         (false, Some(_)) => "keep it with `destroy = false` in the `removed` block",
         (false, None) => "keep it with a `removed` block and `destroy = false`",
     };
@@ -191,4 +194,28 @@ impl<'a> KeptObjects<'a> {
         };
         format!("Keep the object: {action}{related}")
     }
+}
+
+/// The help if one block gives several stacks the same recorded object. A `removed` block would make
+/// all of them forget it. `None` if the rows have different blocks.
+pub(in crate::engine::checks) fn describe_shared_block_remedy(
+    snapshot: &Snapshot,
+    mut rows: impl Iterator<Item = RowRef>,
+) -> Option<String> {
+    let directory = |row: RowRef| Some(&snapshot.stacks.get_lazy(row.stack)?.directory);
+    let first = rows.next().filter(|row| directory(*row).is_some())?;
+    let is_twin = |row: RowRef| {
+        row.stack != first.stack
+            && directory(row) == directory(first)
+            && snapshot.address(row) == snapshot.address(first)
+    };
+    let second = rows.next().filter(|row| is_twin(*row))?;
+    let address = snapshot.address(second).to_string();
+    rows.all(is_twin).then(|| {
+        format!(
+            "these stacks share one block. Run `{}` in all but one of them, and give the block \
+             another name or `count = 0` only there",
+            state_rm_command(snapshot.stack(second), &address)
+        )
+    })
 }

@@ -2,6 +2,7 @@
 //! harm.
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
 use crate::engine::checks::ignored_calls::{calls_download, rows_of_call};
 use crate::engine::claims::{Conflict, Harm, RowRef};
 use crate::identity::Mode;
@@ -26,6 +27,15 @@ pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockR
 pub(in crate::engine::checks) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
     let block = snapshot.block_at(location);
     block.is_none_or(|block| may_opt_out(snapshot, &block))
+}
+
+impl Finding {
+    /// Whether its harm stays after an opt-out, although the rows of its block do not show that: a move,
+    /// or a search of another stack.
+    pub(crate) fn outlasts_opt_out(&self) -> bool {
+        let conflict = self.conflict.as_ref();
+        conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
+    }
 }
 
 fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {

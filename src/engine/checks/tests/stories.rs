@@ -95,11 +95,11 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
         "The next apply replaces a VPC that 4 stacks need",
         "net replaces aws_vpc.main, because `cidr_block` changes",
         "this also replaces 2 subnets",
-        "a and b have a security group in the VPC",
-        "c has an instance in the subnet",
-        "d uses a subnet",
-        "the apply fails halfway, because an object cannot be deleted while it is in use",
-        "to accept the change, write `# gantrycd-ls: allow breaks-reader, destroys-parent` above this line",
+        "a and b each have a security group in the VPC",
+        "c has an instance in a subnet",
+        "d uses 1 of the 2 subnets",
+        "the apply fails halfway, because the VPC cannot be deleted while it is in use",
+        "if you accept this harm, write `# gantrycd-ls: allow breaks-reader, destroys-parent` above this line",
         "help: undo the edit, or add a second VPC and move these 4 stacks to it first",
     ];
     assert_eq!(diagnostics(&root_network(r#""10.9.0.0/16""#)), [expected]);

@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use rustc_hash::FxHasher;
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
-use crate::identity::Mode;
+use crate::identity::{Address, Mode};
 use crate::language::eval::Value;
 
 /// A policy document can include another one. Deeper data sources count only by their address.
@@ -17,60 +17,64 @@ const MAX_DEPTH: usize = 3;
 /// By the name of the argument or of the nested blocks. A null argument has none.
 pub(super) type ArgumentDigests = BTreeMap<Box<str>, u64>;
 
-pub(super) fn digest_arguments(
-    evaluation: &Evaluation,
-    resource: &BlockInstance,
-) -> ArgumentDigests {
-    digest_block(evaluation, resource, 0)
+pub(super) struct Digester<'a> {
+    pub(super) evaluation: &'a Evaluation<'a>,
+    /// The recorded address of each moved resource, so that a `moved` block changes no digest.
+    pub(super) old_addresses: BTreeMap<&'a Address, &'a Address>,
 }
 
-fn digest_block(evaluation: &Evaluation, block: &BlockInstance, depth: usize) -> ArgumentDigests {
-    let mut digests = ArgumentDigests::new();
-    for name in block.block.provider_arguments() {
-        if !block.block.may_ignore_path(&name)
-            && let Some(digest) = digest_argument(evaluation, block, &name, depth)
-        {
-            digests.insert(name, digest);
-        }
-    }
-    digests
-}
-
-/// `None` for null, which Terraform treats like a missing argument.
-pub(super) fn digest_argument(
-    evaluation: &Evaluation,
-    block: &BlockInstance,
-    name: &str,
-    depth: usize,
-) -> Option<u64> {
-    let (value, mut hasher) = (
-        evaluation.argument_or_blocks(block, name),
-        FxHasher::default(),
-    );
-    if value.is_null() {
-        return None;
-    }
-    hash_value(&value, &mut hasher);
-    if value.is_wholly_known() {
-        return Some(hasher.finish());
-    }
-    let sources = evaluation.find_sources(block, name);
-    sources.transforming_code.hash(&mut hasher);
-    sources
-        .known
-        .iter()
-        .for_each(|part| hash_value(part, &mut hasher));
-    for source in &sources.attributes {
-        source.path.hash(&mut hasher);
-        let is_followed = source.address.mode == Mode::Data && depth < MAX_DEPTH;
-        match evaluation.resource_at(&source.address) {
-            Some(data) if is_followed => {
-                digest_block(evaluation, &data, depth + 1).hash(&mut hasher)
+impl<'a> Digester<'a> {
+    /// `depth` is the number of data sources on the way to the block.
+    pub(super) fn digest_block(&self, block: &BlockInstance<'a>, depth: usize) -> ArgumentDigests {
+        let mut digests = ArgumentDigests::new();
+        for name in block.block.provider_arguments() {
+            if !block.block.may_ignore_path(&name)
+                && let Some(digest) = self.digest_argument(block, &name, depth)
+            {
+                digests.insert(name, digest);
             }
-            _ => source.address.hash(&mut hasher),
         }
+        digests
     }
-    Some(hasher.finish())
+
+    /// `None` for null, which Terraform treats like a missing argument.
+    pub(super) fn digest_argument(
+        &self,
+        block: &BlockInstance<'a>,
+        name: &str,
+        depth: usize,
+    ) -> Option<u64> {
+        let evaluation = self.evaluation;
+        let (value, mut hasher) = (
+            evaluation.argument_or_blocks(block, name),
+            FxHasher::default(),
+        );
+        if value.is_null() {
+            return None;
+        }
+        hash_value(&value, &mut hasher);
+        if value.is_wholly_known() {
+            return Some(hasher.finish());
+        }
+        let sources = evaluation.find_sources(block, name);
+        sources.transforming_code.hash(&mut hasher);
+        sources
+            .known
+            .iter()
+            .for_each(|part| hash_value(part, &mut hasher));
+        for source in &sources.attributes {
+            source.path.hash(&mut hasher);
+            let is_followed = source.address.mode == Mode::Data && depth < MAX_DEPTH;
+            match evaluation.resource_at(&source.address) {
+                Some(data) if is_followed => self.digest_block(&data, depth + 1).hash(&mut hasher),
+                _ => {
+                    let old = self.old_addresses.get(&source.address).copied();
+                    old.unwrap_or(&source.address).hash(&mut hasher);
+                }
+            }
+        }
+        Some(hasher.finish())
+    }
 }
 
 /// Leaves out locations and marks, and whether a collection was converted.

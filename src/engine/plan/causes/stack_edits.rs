@@ -14,7 +14,7 @@ use crate::identity::{Address, Mode};
 use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ResourceAction, SavedPlan};
 
-use super::argument_digests::{ArgumentDigests, digest_argument, digest_arguments};
+use super::argument_digests::{ArgumentDigests, Digester};
 
 #[derive(Default)]
 pub(crate) struct StackEdits {
@@ -179,6 +179,17 @@ impl StackDigests {
             return Self::default();
         };
         let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+        let moved = stack
+            .rows
+            .unpack_all()
+            .iter()
+            .filter(|row| *row.planned_address() != row.address);
+        let digester = Digester {
+            evaluation: &evaluation,
+            old_addresses: moved
+                .map(|row| (row.planned_address(), &row.address))
+                .collect(),
+        };
         let mut digests = Self::default();
         for (node, called) in tree.nodes().iter_enumerated() {
             let modules = evaluation.module_instances(node);
@@ -193,13 +204,13 @@ impl StackDigests {
                     let resource = resource.unwrap_or_else(|| evaluation.any_resource_instance(id));
                     digests
                         .resources
-                        .insert(address, (id, digest_arguments(&evaluation, &resource)));
+                        .insert(address, (id, digester.digest_block(&resource, 0)));
                 }
             }
         }
         for name in tree.root_module().outputs.names() {
-            let digest = output_block(stack, name)
-                .and_then(|it| digest_argument(&evaluation, &it, "value", 0));
+            let digest =
+                output_block(stack, name).and_then(|it| digester.digest_argument(&it, "value", 0));
             digests.outputs.insert(name.into(), digest);
         }
         digests

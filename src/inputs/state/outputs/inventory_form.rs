@@ -1,4 +1,4 @@
-//! Writes and reads `output_shapes` of an inventory. `docs/reference/json.md` describes the form.
+//! Writes and reads `output_shapes` of an inventory. `docs/contributing/stored-files.md` describes the form.
 
 use std::cell::LazyCell;
 

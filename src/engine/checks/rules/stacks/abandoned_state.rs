@@ -86,8 +86,8 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
-const COPY_STEPS: &str = "to copy a state, run `state pull` at the old address and `state push` at the \
-                          new one, each after `init -reconfigure`. Then run `gantrycd-ls refresh --all`";
+const COPY_STEPS: &str = "to copy a state, run `init -reconfigure` and `state pull` with the old backend, and \
+                          then `init -reconfigure` and `state push` with the new one. Then run `gantrycd-ls refresh --all`";
 
 /// The start of a described address in `cloud` or in the `remote` backend.
 const SERVICE_PREFIX: &str = "remote:";
@@ -147,7 +147,7 @@ impl<'a> AddressChange<'a> {
         match self {
             Self::Move => &[
                 COPY_STEPS,
-                "read the next plan, because Terraform destroys each resource of the copied state that has no block",
+                "read the next plan, because Terraform destroys each resource that is in the copied state but not in the code",
             ],
             Self::Split => &[
                 COPY_STEPS,

@@ -77,10 +77,12 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         let content = known.loses.unwrap_or("its data");
         (
             format!("which loses {content}"),
-            format!("the {noun} loses {content}"),
+            format!("the {noun} loses {content} for good"),
         )
     };
-    let help = if is_replaced {
+    let help = if is_replaced && known.holds_data {
+        format!("undo the edit, or add a second {noun} and copy the data to it first")
+    } else if is_replaced {
         format!("undo the edit, or add a second {noun} beside this one")
     } else {
         format!(

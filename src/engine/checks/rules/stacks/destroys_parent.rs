@@ -109,13 +109,13 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             format!("{deletion}, unless `{setting}` makes the apply fail")
         }
         _ if used.effect == OverlapEffect::DeletesOrFails => {
-            format!("{deletion}, or the apply fails")
+            format!("{deletion}, unless the cloud refuses and the apply fails")
         }
         _ => deletion,
     };
     let key = wording.key_after("with");
     let finding = wording
-        .finding(&CHECK, title, &format!("is in the {noun}"))
+        .finding(&CHECK, title, &format!("belongs to the {noun}"))
         .with_summary(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_note(result)
         .with_help(wording.describe_removal_remedy());

@@ -191,7 +191,7 @@ fn state_findings(
         count @ 1.. => (
             format!("{owner} had the state {name}, but its backend has changed"),
             format!(
-                "read the new address of {} once the state is there, or restore its backend",
+                "point this block to the new state of {} once it is there, or restore its backend",
                 join_briefly(count, &former.heirs)
             ),
         ),
@@ -213,11 +213,14 @@ fn state_findings(
             .finding(snapshot.location(row)?, title)
             .with_row(snapshot, row)
             .with_label(&label)
-            .with_note("its outputs become outdated, and the plan fails once that state is deleted")
+            .with_note(format!(
+                "{} keeps reading the old outputs, and its plan fails once that state is deleted",
+                row.stack
+            ))
             .with_notes(
                 former
                     .revision
-                    .map(|it| format!("this holds if {it} was applied")),
+                    .map(|it| format!("this is true if {it} was applied")),
             )
             .with_help(&help);
         let stored = former.revision.is_none().then_some(owner);
@@ -245,7 +248,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(used.location.clone(), format!("{user} {verb} {object} of the deleted stack {owner}"))
             .with_label(format!("{result} once {owner} is destroyed"))
-            .with_note(format!("this holds if {} was applied", revision.name))
+            .with_note(format!("this is true if {} was applied", revision.name))
             .with_notes(used.is_scope_assumed.then_some(ASSUMED_SCOPE))
             .with_notes(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));

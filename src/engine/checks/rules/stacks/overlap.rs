@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::keep_fix;
+use crate::engine::checks::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
 use crate::engine::checks::{Check, Finding};
 use crate::engine::claims::{Conflict, RowOrStack, RowRef};
 use crate::engine::plan::{Action, OverlapUse, object_noun};
@@ -163,6 +163,9 @@ impl<'a> OverlapWording<'a> {
     /// The help if the victims need an object that the cause removes.
     pub(super) fn describe_removal_remedy(&self) -> String {
         let action = match self.snapshot.row(self.cause).change.action {
+            Action::Destroy if is_kept_by_move(self.snapshot, self.cause) => {
+                return MOVE_REMEDY.to_owned();
+            }
             Action::Destroy => Action::Destroy,
             // An edit of its key has the same effect.
             _ => Action::Replace,

@@ -1,4 +1,4 @@
-//! A resource has a gantrycd tag or label, but the state has none for this resource type.
+//! A resource has a gantrycd tag or label, but its type takes none.
 //!
 //! The tag has no effect: it sets no id and no realm, and does not opt out. To exclude the
 //! resource, use an ignore comment. If the resource has no identity anyway, the message says why,

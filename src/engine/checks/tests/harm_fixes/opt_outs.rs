@@ -39,6 +39,19 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
 }
 
 #[test]
+fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
+    let pasted = format!(
+        "#- b/terraform.tfstate\noutput.x\n#- b/main.tf\n$0{}",
+        bucket("bucket = 'shop-files'")
+    );
+    let offered = actions(&workspace("", BUCKET, &pasted));
+    assert!(
+        matches!(&offered[..], [only] if only.starts_with("Finish the move")),
+        "{offered:?}"
+    );
+}
+
+#[test]
 fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
     let renamed = bucket("bucket = 'new'");
     let in_owner = actions(&workspace(&format!("$0{renamed}"), BUCKET, READS_BUCKET));

@@ -3,7 +3,7 @@
 use crate::base::text::{join_briefly, name_stacks, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::{is_kept_by_move, keep_fix};
+use crate::engine::checks::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
 use crate::engine::checks::rules::stacks::harm_wording::{
     describe_change, describe_removal_remedy,
 };
@@ -105,9 +105,9 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let describe = |victim: &Victim| describe_use(snapshot, victim);
     let users = name_stacks(&stacks);
     let is_created_again = is_emptied || is_unbound || is_held && has_successor;
-    let is_moved = is_created_again && is_kept_by_move(snapshot, owner);
+    let is_moved = is_kept_by_move(snapshot, owner);
     let help = if is_moved {
-        "keep it with a `moved` block".to_owned()
+        MOVE_REMEDY.to_owned()
     } else if is_emptied {
         "undo the edit, or back up the data and restore it after the apply".to_owned()
     } else if is_unbound {

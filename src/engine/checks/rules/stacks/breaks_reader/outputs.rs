@@ -90,7 +90,7 @@ pub(crate) fn owner_finding(
 fn advise_on_removal(snapshot: &Snapshot, output: &MissingOutput, users: &str) -> String {
     match find_new_name(snapshot, output) {
         Some(new) => format!(
-            "keep the output until no stack reads it. If {new} is its new name, update {users} and apply {} first",
+            "keep the output until no stack reads it. If you renamed it to `{new}`, keep both names, apply {}, and then change {users}",
             output.owner
         ),
         None => format!("keep the output, or change {users} first"),

@@ -3,7 +3,7 @@
 use crate::base::text::{join_briefly, with_article};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
+use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
 use crate::engine::checks::rules::stacks::harm_wording::{
     describe_change, describe_collision_remedy, describe_rename_remedy,
 };
@@ -166,9 +166,13 @@ impl DuplicateWording<'_> {
         let finding = self.titled(self.also_managed()).with_notes(next_apply);
         match self.emulator_advice {
             Some(advice) => finding.with_note(&advice.reason).with_help(advice.help),
-            None => finding
-                .with_detail(self.texts.consequence)
-                .with_help(self.texts.help),
+            None => {
+                let rows = self.group.claimants().rows.iter().copied();
+                let help = describe_shared_block_remedy(self.snapshot, rows);
+                finding
+                    .with_detail(self.texts.consequence)
+                    .with_help(help.unwrap_or_else(|| self.texts.help.to_owned()))
+            }
         }
     }
 

@@ -31,7 +31,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_note("the apply fails, or creates an empty object beside the old one")
         .with_notes(others)
         .with_note(format!(
-            "this holds if {revision} was applied: no state of {from} is known"
+            "this is true if {revision} was applied: no state of {from} is known"
         ))
         .with_help(merged.describe_remedy(revision));
     let victims = created.iter().map(|address| Victim {

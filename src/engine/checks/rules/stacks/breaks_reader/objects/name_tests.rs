@@ -244,7 +244,11 @@ resource "google_project_iam_member" "m" { member = data.google_service_account.
         panic!("{findings:#?}");
     };
     let help = finding.help.as_deref();
-    assert_eq!(help, Some("keep it with a `moved` block"), "{finding:#?}");
+    assert_eq!(
+        help,
+        Some("keep it with a `moved` block to its new address"),
+        "{finding:#?}"
+    );
 }
 
 #[test]
