@@ -300,8 +300,13 @@ impl Module {
         })
     }
 
-    /// Whether all blocks are known, so that a missing one does not exist.
+    /// Whether all its text is known, so that a missing argument or reference does not exist.
     pub fn is_complete(&self) -> bool {
+        self.missing_files.is_none() && self.files.iter().all(|file| file.is_complete())
+    }
+
+    /// Whether a missing block does not exist. The body of a block may be half-typed.
+    pub(crate) fn has_all_blocks(&self) -> bool {
         self.missing_files.is_none() && self.files.iter().all(|file| file.has_all_blocks())
     }
 

@@ -119,7 +119,7 @@ impl<'a> Evaluations<'a> {
             }
         }
         let mut modules = self.tree.with_callers(node).map(|node| &node.module);
-        match modules.find(|module| !module.is_complete() || module.has_invalid_blocks) {
+        match modules.find(|module| !module.has_all_blocks() || module.has_invalid_blocks) {
             Some(module) => Doubt::for_incomplete_module(self.stack, module),
             None => Doubt::for_outdated_module(self.stack, node),
         }
@@ -249,7 +249,7 @@ impl<'a> Evaluations<'a> {
                 is_outdated,
                 ..
             } = &self.tree.nodes()[node];
-            if *is_outdated || !module.is_complete() || module.has_invalid_blocks {
+            if *is_outdated || !module.has_all_blocks() || module.has_invalid_blocks {
                 return false;
             }
             if let Some((call, _)) = steps.get(length)

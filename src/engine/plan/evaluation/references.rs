@@ -189,7 +189,7 @@ impl Evaluation<'_> {
                 let value = self.symbol_value(inner, ModuleSymbol::Output(name.into()));
                 ValueEntry::new(name, value.unwrap_or_else(Value::unknown))
             });
-            if module.is_complete() {
+            if module.has_all_blocks() {
                 Value::object(outputs.collect())
             } else {
                 Value::partial(outputs.collect(), true)

@@ -211,7 +211,7 @@ fn declares_no_unseen_output(stack: &StackContext) -> bool {
         Some(unit) => {
             !unit.further_outputs.is_unknown && root.files.iter().all(|it| it.is_complete())
         }
-        None => root.is_complete(),
+        None => root.has_all_blocks(),
     };
     has_all_files && !root.has_invalid_blocks && !depends_on_unknown_tool
 }

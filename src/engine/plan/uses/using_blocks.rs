@@ -217,7 +217,9 @@ impl UsingBlock<'_> {
         for (node, module_node) in evaluations.tree.nodes().iter_enumerated() {
             let module = &module_node.module;
             let mut calls = module.calls.names();
-            if !module.is_complete() || calls.any(|it| Doubt::for_call(stack, node, it).is_some()) {
+            if !module.has_all_blocks()
+                || calls.any(|it| Doubt::for_call(stack, node, it).is_some())
+            {
                 return false;
             }
             for resource in module.resources().iter().chain(&module.ephemeral_blocks) {

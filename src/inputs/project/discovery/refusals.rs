@@ -156,7 +156,7 @@ impl ModuleTree {
             return None;
         }
         if !address.starts_in(&node.module) {
-            return node.module.is_complete().then_some(false);
+            return node.module.has_all_blocks().then_some(false);
         }
         address.inside_first_call().is_none().then_some(true)
     }
