@@ -90,8 +90,10 @@ fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 
 #[test]
 fn each_type_is_forgotten_and_read_as_data() {
-    if cloud::can_test(FEATURE) {
-        with_each_tool(FEATURE, read_each_type_as_data);
+    // The types belong to the provider, so one tool is enough. The other tests of fixes use both.
+    let tool = Tool::Terraform;
+    if cloud::can_test(FEATURE) && tool.can_test(FEATURE) {
+        read_each_type_as_data(tool);
     }
 }
 

@@ -154,6 +154,7 @@ fn recorded_changes_get_right_answers() {
 }
 
 #[test]
+#[ignore = "takes a minute, and changes only with the versions of the tools"]
 fn the_real_tools_confirm_recorded_harms() {
     if !can_record() {
         return;
