@@ -46,7 +46,7 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
             "warning: {WORKSPACE_FILE} has errors, so some settings are ignored. `gantrycd-ls check` shows them"
         ));
     }
-    let mut proposal = Proposal::new(&before);
+    let mut proposal = find_proposal(&before).map_err(|it| it.to_string())?;
     let (edit, after) = propose(&mut proposal, &before).map_err(|it| it.to_string())?;
     let result = if edit.blocks.is_empty() {
         format!("Nothing to add to {WORKSPACE_FILE}.\n")
@@ -77,6 +77,20 @@ fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
             .is_err(),
     };
     is_readable.then_some(()).ok_or(InitError::Unreadable)
+}
+
+/// The directories that become stacks can need further settings, such as variable files.
+fn find_proposal(before: &Snapshot) -> Result<Proposal, InitError> {
+    let mut stacks = Proposal::default();
+    stacks.add_unnamed_stacks(before);
+    let edit = stacks.edit(before);
+    let mut proposal = if edit.blocks.is_empty() {
+        Proposal::new(before)
+    } else {
+        Proposal::new(&analyze_edit(before, &edit)?)
+    };
+    proposal.add_unnamed_stacks(before);
+    Ok(proposal)
 }
 
 /// The new settings, and the workspace with them.

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::base::text::{escape_control_characters, join_names};
 use crate::engine::analysis::{Snapshot, find_state_gap};
-use crate::inputs::project::INVENTORY_DIRECTORY;
+use crate::inputs::project::{INVENTORY_DIRECTORY, LikelyRole};
 use crate::inputs::settings::Settings;
 
 use super::LoadedWorkspace;
@@ -24,13 +24,25 @@ pub(super) enum MissingStates {
          with root modules or Terragrunt units"
     )]
     NoStack,
+    #[error(
+        "--require-states needs a state of every stack. These directories have resources, but no \
+         backend and no caller:\n    {}\n  \
+         Add them as stacks with `gantrycd-ls init`, or list them in `exclude` in gantrycd.hcl",
+        join_names(.0.iter().map(|it| escape_control_characters(it)), "\n    ")
+    )]
+    UnnamedStacks(Vec<Box<str>>),
 }
 
 /// # Errors
-/// There is no stack, a stack has no current state, or the states of an `external` block may be
-/// missing.
+/// There is no stack, a stack has no current state, or stacks or the states of an `external` block
+/// may be missing.
 pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStates> {
     let snapshot = &loaded.snapshot;
+    let unnamed = snapshot.list_unused(LikelyRole::Stack);
+    if !unnamed.is_empty() {
+        // Their blocks change which stacks exist, so they come before all states.
+        return Err(MissingStates::UnnamedStacks(unnamed));
+    }
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {

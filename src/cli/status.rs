@@ -5,10 +5,10 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{escape_control_characters, join_briefly};
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{GapReason, Stack};
-use crate::inputs::project::WORKSPACE_FILE;
+use crate::inputs::project::{LikelyRole, WORKSPACE_FILE};
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::state::{InventoryFact, merge_objects};
 use crate::network::fetch::stack_states_json;
@@ -41,6 +41,14 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     });
     super::print(&String::from_iter(lines))?;
     super::print_coverage(&coverage);
+    let modules = snapshot.list_unused(LikelyRole::Module);
+    if !modules.is_empty() {
+        super::print_message(format!(
+            "note: these directories count as modules or examples, and nothing calls them: {}. To \
+             check one as a stack, add `stack \"DIRECTORY\" {{}}` to {WORKSPACE_FILE}",
+            join_briefly(modules.len(), &modules)
+        ));
+    }
     let without_address = snapshot
         .stacks
         .iter_lazy()
@@ -70,8 +78,8 @@ pub(super) fn describe_status(
 ) -> String {
     let mut status = describe(snapshot, stack, settings);
     let coverage = CoverageReport::for_stack(advisor, stack.id);
-    for (cause, command) in find_steps(snapshot, advisor, stack, &coverage) {
-        status += &format!("; {cause}: run `{command}`");
+    for step in find_steps(snapshot, advisor, stack, &coverage) {
+        status += &format!("; {}: {}", step.cause, step.clause);
     }
     if let Some(block) = find_first_scope(stack) {
         status += &format!(
@@ -108,24 +116,39 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
 pub(super) fn next_step_json(snapshot: &Snapshot, advisor: &Advisor, stack: &Stack) -> Value {
     let coverage = CoverageReport::for_stack(advisor, stack.id);
     let step = find_steps(snapshot, advisor, stack, &coverage).next();
-    let step = step.map(|(cause, command)| json!({ "cause": cause, "command": command }));
+    let step = step.map(|it| json!({ "cause": it.cause, "command": it.command }));
     json!({ "next_step": step, "unknown_apply": unit_gap(stack), "coverage": coverage })
 }
 
-/// The commands that fetch the state and install the modules of a stack, as pairs of cause and
-/// command.
+struct StackStep {
+    cause: String,
+    /// For people. It can name a setting in place of the command.
+    clause: String,
+    command: String,
+}
+
+/// The steps that fetch the state and install the modules of a stack.
 fn find_steps(
     snapshot: &Snapshot,
     advisor: &Advisor,
     stack: &Stack,
     coverage: &CoverageReport,
-) -> impl Iterator<Item = (String, String)> + use<> {
+) -> impl Iterator<Item = StackStep> + use<> {
     let fetch = advisor.next_step(snapshot.stacks.lazy(stack.id));
-    let fetch = fetch.map(|step| (step.describe_cause(stack), step.command(stack)));
+    let fetch = fetch.map(|step| StackStep {
+        cause: step.describe_cause(stack),
+        clause: advisor.describe_step(step, stack),
+        command: step.command(stack),
+    });
     // The gap of a Terragrunt unit already names a command.
     let install = (coverage.gap(GapReason::ModuleNotInstalled))
         .filter(|_| unit_gap(stack).is_none())
-        .and_then(|gap| Some(("a module is not installed".to_owned(), gap.command.clone()?)));
+        .and_then(|gap| gap.command.clone())
+        .map(|command| StackStep {
+            cause: "a module is not installed".to_owned(),
+            clause: format!("run `{command}`"),
+            command,
+        });
     fetch.into_iter().chain(install)
 }
 

@@ -59,6 +59,8 @@ pub(crate) struct ResourceType {
     pub(super) id_lacks: Vec<PlacementPart>,
     /// The result of creating an object whose id exists. `None` if it is not known.
     on_conflict: Option<OnConflict>,
+    /// Why no rule needs to look for a second resource with the same arguments.
+    pub second_resource: Option<SecondResource>,
     /// If this argument is true, the provider adopts an object or takes a slot that exists.
     pub(super) adopts_with: Option<&'static str>,
     /// The arguments in the id whose change renames the object. A change of the others replaces it.
@@ -145,6 +147,16 @@ pub(crate) struct ResourceType {
     pub(super) scope_attribute: Option<&'static str>,
 }
 
+/// A harmless result of two resources with the same arguments.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum SecondResource {
+    /// Each creation makes an object with a new id, and no argument must be unique.
+    Separate,
+    /// The creation changes nothing, and teams often repeat it on purpose.
+    Repeats,
+}
+
 /// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
 pub(crate) fn object_noun(resource_type: &str) -> &str {
     let word = resource_type.rsplit('_').next().unwrap_or_default();
@@ -172,6 +184,7 @@ impl ResourceType {
         self.id_from = self.id_from.take().or_else(|| general.id_from.clone());
         self.import = self.import.take().or_else(|| general.import.clone());
         self.carries_id |= general.carries_id;
+        self.second_resource = self.second_resource.or(general.second_resource);
         self.further_ids.extend(general.further_ids.clone());
         self.names.extend(&general.names);
         self.binds = self.binds.take().or_else(|| general.binds.clone());
@@ -580,6 +593,9 @@ mod tests {
         let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
         nouns.sort_unstable();
         nouns.dedup();
-        assert_eq!(nouns, ["DNS record", "alias", "rule priority", "stage"]);
+        assert_eq!(
+            nouns,
+            ["DNS record", "alias", "port", "rule priority", "stage"]
+        );
     }
 }

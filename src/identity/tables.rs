@@ -172,7 +172,11 @@ impl TypeTables {
         // `*` sorts before each type, so the rows to inherit from are complete.
         for (name, mut row) in file.types {
             row.complete(provider, self.find_ending(provider, &name));
-            for rule in take(&mut row.overlaps).leak() {
+            let mut rules = take(&mut row.overlaps);
+            rules.extend(Vec::from_iter(
+                rules.iter().filter_map(OverlapRule::for_larger_ranges),
+            ));
+            for rule in rules.leak() {
                 rule.complete(provider.scope_name(), &name, &file.scopes);
                 row.keys
                     .add_rule(RuleId((self.first_rule + self.rules.len()) as u16), rule);

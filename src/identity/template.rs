@@ -83,6 +83,29 @@ impl ValueTemplate {
         })
     }
 
+    /// The template with a further form at the end of each input.
+    pub(super) fn with_form(&self, form: NormalForm) -> Self {
+        let mut template = self.clone();
+        for term in Arc::make_mut(&mut template.0).iter_mut().flatten() {
+            if let TemplateTerm::Input(_, forms) = term {
+                forms.push(form);
+            }
+        }
+        template
+    }
+
+    /// Whether it can have a value for a new object, whose id is unknown. `is_set` gets the names of
+    /// top-level arguments.
+    pub(super) fn may_have_value(&self, is_set: &impl Fn(&str) -> bool) -> bool {
+        self.terms().any(|term| match term {
+            TemplateTerm::Input(KeyInput::Attribute(path) | KeyInput::Written(path), _) => {
+                is_set(split_path(path).0)
+            }
+            TemplateTerm::Input(KeyInput::Id, _) | TemplateTerm::Generated(_) => false,
+            _ => true,
+        })
+    }
+
     /// Ends the forms of each input with `hash`. A constant is hashed too, so that it can equal an input.
     pub(super) fn hash_attributes(&mut self) {
         for term in Arc::make_mut(&mut self.0).iter_mut().flatten() {

@@ -103,7 +103,7 @@ fn stacks_without_a_state_are_counted() {
     let format_finding = |done: Run| done.out.lines().next().unwrap().to_owned();
     assert_eq!(
         format_finding(run(example.root(), &["check"])),
-        "0 errors, 0 warnings, 0 notes in 2 stacks, 1 without a state. Compared 0 of 1 resource."
+        "0 errors, 0 warnings, 0 notes in 2 stacks, 1 without a state. Compared 1 of 1 resource."
     );
     let status = run(example.root(), &["status"]);
     assert!(status.out.starts_with("a: no state; "));

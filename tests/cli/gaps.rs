@@ -224,6 +224,82 @@ fn a_checkout_that_lacks_directories_is_a_gap() {
 }
 
 #[test]
+fn directories_without_a_backend_are_a_gap_until_init_names_them() {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    write_stack(&workspace, "bootstrap", BUCKET);
+    import_state(&workspace, "bootstrap", None, &["shop-logs"]);
+    let bucket = "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
+    for directory in ["stacks/a", "stacks/b", "modules/unused"] {
+        workspace.write(&format!("{directory}/main.tf"), bucket);
+    }
+    // Without values, they may be modules.
+    assert_eq!(reasons(&workspace), ["possible-stack"]);
+    assert_eq!(
+        run(workspace.root(), &["check", "--require-states"]).code,
+        Some(0)
+    );
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .contains("Not decided: stacks/a, stacks/b")
+    );
+
+    for stack in ["a", "b"] {
+        workspace.write(
+            &format!("stacks/{stack}/values.tfvars"),
+            "name = \"uploads\"\n",
+        );
+    }
+    assert_eq!(coverage(&workspace)["total"], 3);
+    let refused = run(workspace.root(), &["check", "--require-states"]);
+    assert!(
+        refused.code == Some(2) && refused.err.contains("stacks/b"),
+        "{refused:?}"
+    );
+    assert!(
+        run(workspace.root(), &["status"])
+            .err
+            .contains("nothing calls them: modules/unused")
+    );
+
+    run(workspace.root(), &["init"]);
+    let settings = workspace.read("gantrycd.hcl");
+    assert!(settings.contains("stack \"stacks/*\" {}"), "{settings}");
+    assert!(!reasons(&workspace).contains(&"possible-stack".to_owned()));
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .contains("Nothing to add")
+    );
+}
+
+#[test]
+fn an_unreadable_variable_file_is_no_unset_value() {
+    let workspace = Example::empty();
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"a\" { var_files = [\"prod.tfvars\"] }\n",
+    );
+    write_stack(
+        &workspace,
+        "a",
+        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n",
+    );
+    import_state(&workspace, "a", None, &[]);
+    workspace.write("a/prod.tfvars", b"\xff\xfe#\0\n\0");
+    let checked = run(workspace.root(), &["check"]);
+    assert_eq!(checked.code, Some(1));
+    assert!(
+        checked
+            .out
+            .contains("The values in 1 file cannot be read (a/prod.tfvars)"),
+        "{checked:?}"
+    );
+    assert!(!checked.out.contains("var_files"), "{checked:?}");
+}
+
+#[test]
 fn a_module_at_an_absolute_path_needs_no_download() {
     let (workspace, outside) = (Example::empty(), Example::empty());
     let source = outside.path("m").display().to_string().replace('\\', "/");

@@ -66,7 +66,7 @@ terraform {{
                 r"it has no remote backend and no readable state file: run `gantrycd-ls import-state 'it'\''s local' FILE`"
             ),
             Some(
-                "the backend lacks `bucket`, and has an unknown `key`: run `gantrycd-ls import-state partial FILE`"
+                r#"the backend lacks `bucket`, and has an unknown `key`: in gantrycd.hcl, add `stack "partial" { backend_config = { bucket = "BUCKET", key = "KEY" } }`"#
             ),
             Some(
                 "it may be in other Terraform workspaces: run `gantrycd-ls refresh tagged --all-workspaces`"

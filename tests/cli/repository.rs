@@ -64,8 +64,7 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
     assert_eq!(
         run(workspace.root(), &["check"]).out,
-        "0 errors, 0 warnings, 0 notes in 1 stack. Compared 0 of 1 resource.\n  \
-         1 resource has no known id (aws_vpc)\n"
+        "0 errors, 0 warnings, 0 notes in 1 stack. Compared 1 of 1 resource.\n"
     );
 }
 

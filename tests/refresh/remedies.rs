@@ -189,9 +189,19 @@ fn get_states(user: &mut User) {
     });
 
     user.open(&format!("#- a/main.tf\n{partial}"));
-    user.follow("with `backend_config`", |user, _| {
-        user.write("#- gantrycd.hcl\nstack \"a\" { backend_config = { bucket = \"states\" } }\n");
+    user.follow("`-backend-config` of each stack", |user, message| {
+        let block = find_code(message, "stack \"a\"");
+        user.files
+            .write("gantrycd.hcl", block.replace("BUCKET", "states"));
         user.run_command("gantrycd-ls refresh --all");
+    });
+
+    user.open_stack(BUCKET);
+    let mut legacy = logs_state();
+    legacy["resources"][0]["provider"] = "provider.aws".into();
+    user.import("a", &legacy);
+    user.follow("Terraform 0.13", |user, _| {
+        user.import("a", &states::bucket("arn:aws:s3:::logs", 2))
     });
 
     user.open(&format!("#- atmos.yaml\n#- a/main.tf\n{BUCKET}"));
@@ -255,6 +265,16 @@ fn get_files(user: &mut User) {
         user.files.write("a/main.tf", BUCKET);
     });
 
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{QUEUE}"));
+    user.run_command("gantrycd-ls init");
+    user.open_stack(&format!(
+        "{BUCKET}#- b/main.tf\nvariable \"name\" {{}}\n{QUEUE}"
+    ));
+    user.follow("if you apply one", |user, message| {
+        user.files
+            .write("gantrycd.hcl", find_code(message, "stack \"b\""));
+    });
+
     // The command replaces the file by its plain text.
     user.open_stack("\0GITCRYPT\0");
     user.edit("git-crypt unlock", &format!("#- a/main.tf\n{BUCKET}"));
@@ -314,6 +334,17 @@ fn complete_units(user: &mut User) {
 fn name_scopes(user: &mut User) {
     user.open_stack(&format!("{REGION}{QUEUE}"));
     user.paste("stack \"a\"");
+
+    // One block reaches all Terraform workspaces of a directory.
+    user.open_stack(&format!("{REGION}{QUEUE}"));
+    for stack in ["a", "a@sandbox"] {
+        user.import(
+            stack,
+            &json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [] }),
+        );
+    }
+    user.paste("stack \"{a,a@*}\"");
+    assert_eq!(user.gaps(), [Value::Null; 0]);
 
     user.open_stack(&format!(
         "provider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = \"shop\"\n}}\n{QUEUE}"

@@ -10,7 +10,7 @@ use std::time::SystemTime;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{GapExtent, GapReason, LazyStack};
 use crate::identity::overlap::RuleId;
-use crate::inputs::project::StackId;
+use crate::inputs::project::{LikelyRole, StackId, UnreadContent};
 use crate::inputs::settings::StateSettings;
 use crate::inputs::state::InventoryFact;
 
@@ -134,6 +134,10 @@ impl CoverageSum<'_> {
             // The stack stands for a Terraform workspace that does not exist.
             return;
         }
+        if state_gap.is_none() && stack.is_unused_default_workspace() {
+            // Nobody plans to create its resources.
+            return;
+        }
         let coverage = &stack.outline.coverage;
         for (reason, extent) in &coverage.gaps {
             let sum = self.gap(*reason, Some(stack.id));
@@ -208,8 +212,11 @@ impl CoverageSum<'_> {
             self.gap(reason, None).add_cause(&snapshot.relative(path));
         };
         let missing = &snapshot.missing_content;
-        for path in snapshot.unread_paths.keys() {
-            add(GapReason::UnreadableFile, path);
+        for (path, unread) in snapshot.unread_paths.iter() {
+            match unread.content {
+                UnreadContent::Values => add(GapReason::UnreadableValues, path),
+                _ => add(GapReason::UnreadableFile, path),
+            }
         }
         for path in &missing.encrypted_files {
             add(GapReason::EncryptedFile, path);
@@ -225,6 +232,15 @@ impl CoverageSum<'_> {
         }
         if missing.is_sparse {
             self.gap(GapReason::SparseCheckout, None);
+        }
+        for unused in snapshot.unused_directories.iter() {
+            let gap = match unused.role() {
+                LikelyRole::Stack => self.gap(GapReason::UnnamedStack, None),
+                LikelyRole::Unclear => self.gap(GapReason::StackOrModule, None),
+                LikelyRole::Module => continue,
+            };
+            gap.resources += unused.count_resources();
+            gap.add_cause(&snapshot.relative(&unused.module.directory));
         }
     }
 

@@ -23,7 +23,7 @@ use crate::inputs::github::repository::GithubRepositories;
 use crate::inputs::packages::PackageStore;
 use crate::inputs::project::{
     InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
-    UnreadPath, is_editable, relative,
+    UnreadPath, UnusedDirectory, is_editable, relative,
 };
 use crate::inputs::settings::Settings;
 use crate::inputs::terragrunt::DeclaredDependency;
@@ -74,9 +74,11 @@ pub struct Snapshot {
     pub(super) sources: Arc<InputSources>,
     pub(super) outputs: SharedOutputs,
     pub(super) overview: Arc<Overview>,
-    /// The module files and directories that could not be read.
+    /// The files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub(crate) missing_content: Arc<MissingContent>,
+    /// Sorted by path.
+    pub(crate) unused_directories: Arc<[UnusedDirectory]>,
     pub(super) units: Arc<UnitIndex>,
     pub(crate) packages: Arc<PackageStore>,
     /// See [`Self::is_skipped`].

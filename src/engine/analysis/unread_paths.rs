@@ -1,19 +1,33 @@
-//! Keeps the lists of the files and directories that could not be read.
+//! Keeps the lists of the files and directories that were not analysed.
 
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::inputs::project::Workspace;
+use crate::inputs::project::{LikelyRole, UnreadContent, Workspace};
 
 use super::{Snapshot, SnapshotDiff};
 
 impl Snapshot {
     /// The configuration files that are unreadable or encrypted.
     pub(crate) fn unread_files(&self) -> impl Iterator<Item = &Arc<Path>> {
-        let unread = self.unread_paths.iter().filter(|(_, it)| !it.is_directory);
+        let unread = self
+            .unread_paths
+            .iter()
+            .filter(|(_, it)| it.content == UnreadContent::Resources);
         unread
             .map(|(path, _)| path)
             .chain(&self.missing_content.encrypted_files)
+    }
+
+    /// The unused directories with a role, relative to the root.
+    pub(crate) fn list_unused(&self, role: LikelyRole) -> Vec<Box<str>> {
+        let unused = self
+            .unused_directories
+            .iter()
+            .filter(|it| it.role() == role);
+        unused
+            .map(|it| self.relative(&it.module.directory))
+            .collect()
     }
 
     /// Adds a path to the diff if its problem may have changed.
@@ -31,7 +45,7 @@ impl Snapshot {
         let mut files = diff.files.iter();
         let is_outdated = has_new_listing
             || files.any(|it| {
-                self.unread_paths.contains_key(it) || workspace.is_unread_module_file(it)
+                self.unread_paths.contains_key(it) || workspace.find_unread_content(it).is_some()
             });
         if !is_outdated {
             return;

@@ -106,7 +106,7 @@ impl Analyzer {
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes, &inputs);
         let facts = cache.plan_stacks(workspace, &changes, &inputs, stacks);
         cache.update_unit_index(workspace, &mut changes, &previous, &facts);
-        let has_new_listing = cache.is_new || changes.states_or_listing;
+        let has_new_listing = cache.is_new || changes.states_or_listing || changes.layout;
         cache.is_new = false;
         let mut diff = cache.snapshot.update_indexes(&previous, facts);
         cache
@@ -177,6 +177,7 @@ impl AnalysisCache {
                 overview: Arc::default(),
                 unread_paths: Arc::default(),
                 missing_content: Arc::default(),
+                unused_directories: Arc::default(),
                 skipped_files: Arc::default(),
                 units: Arc::default(),
                 packages: Arc::default(),

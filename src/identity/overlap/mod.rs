@@ -15,7 +15,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use super::tables::TypeTables;
-use super::template::ValueTemplate;
+use super::template::{NormalForm, ValueTemplate, split_path};
 
 pub(crate) use super::template::{KeyInput, KeySource, KeyValues};
 pub(crate) use key::{ListEntry, MissingPart, OverlapKey, is_value};
@@ -166,6 +166,10 @@ pub(crate) struct OverlapRule {
     /// The parts of the key and of the scope form one path, so that `a/b`, `c` meets `a`, `b/c`.
     #[serde(default)]
     pub(super) joins_paths: bool,
+    /// For a slot: the last part of the key is a range of addresses, which also meets each range
+    /// that contains it.
+    #[serde(default)]
+    pub is_range: bool,
     /// For a slot: the result of a second resource, if it is not the usual one.
     pub note: Option<&'static str>,
     /// For a list: the argument or the nested blocks with its entries.
@@ -212,6 +216,39 @@ impl OverlapRule {
             key: [key, &self.key].concat(),
             ..self.clone()
         }
+    }
+
+    /// For a range: the rule that puts it into the slots of all larger ranges. Two ranges inside of a
+    /// larger one have equal entries there, so they do not meet.
+    pub(super) fn for_larger_ranges(&self) -> Option<Self> {
+        let (range, parent) = self.key.split_last().filter(|_| self.is_range)?;
+        let entry = ValueTemplate::try_from("=inside").expect("a constant is a template");
+        Some(Self {
+            key: [parent, &[range.with_form(NormalForm::Supernets)]].concat(),
+            entry: vec![entry],
+            ..self.clone()
+        })
+    }
+
+    /// Whether its keys are those of [larger ranges](Self::for_larger_ranges), which other objects
+    /// have too.
+    pub(crate) fn is_for_larger_ranges(&self) -> bool {
+        self.is_range && self.has_entries()
+    }
+
+    /// Whether its key meets that of a second resource for the same object.
+    pub(crate) fn finds_second_resource(&self) -> bool {
+        match self.role {
+            OverlapRole::Slot => !self.has_entries(),
+            OverlapRole::List => true,
+            _ => false,
+        }
+    }
+
+    /// Whether a new resource can have a key. `is_set` gets the names of top-level arguments.
+    pub(crate) fn may_have_key(&self, is_set: impl Fn(&str) -> bool) -> bool {
+        self.key.iter().all(|part| part.may_have_value(&is_set))
+            && self.when.keys().all(|path| is_set(split_path(path).0))
     }
 
     /// The rule with the defaults of a provider file.

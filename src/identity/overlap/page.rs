@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::identity::provider::is_type_without_objects;
+use crate::identity::resource_type::SecondResource;
 use crate::identity::tables::TABLES;
 use crate::identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 
@@ -51,6 +52,7 @@ fn the_page_of_types_is_up_to_date() {
             ProviderRules::for_type(name).name == provider.name
                 && (row.has_predictable_id()
                     || own_rules(name, row).next().is_some()
+                    || row.second_resource.is_some()
                     || has_own_import(row, general)
                     || !row.deletion.describe().is_empty())
         });
@@ -117,7 +119,7 @@ fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static Ov
         .iter()
         .chain(&row.keys.readers)
         .map(|id| id.rule());
-    rules.filter(move |rule| *rule.resource_type == *name)
+    rules.filter(move |rule| *rule.resource_type == *name && !rule.is_for_larger_ranges())
 }
 
 fn counterparts(rule: &OverlapRule) -> impl Iterator<Item = &'static OverlapRule> {
@@ -128,6 +130,13 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
     let cell = |roles: &[OverlapRole]| {
         let rules = own_rules(name, row).filter(|rule| roles.contains(&rule.role));
         let mut texts: Vec<_> = rules.map(describe_rule).collect();
+        let second = row
+            .second_resource
+            .filter(|_| roles.contains(&OverlapRole::Slot));
+        texts.extend(second.map(|second| match second {
+            SecondResource::Separate => "a second one is a separate object".to_owned(),
+            SecondResource::Repeats => "a second one repeats it".to_owned(),
+        }));
         texts.dedup();
         texts.join("; ")
     };
@@ -227,6 +236,7 @@ fn describe_rule(rule: &OverlapRule) -> String {
                     .map(String::from),
             );
             let effect = match rule.effect {
+                OverlapEffect::Fails if rule.is_range => "fails, also if the ranges overlap",
                 OverlapEffect::Fails => "fails",
                 OverlapEffect::AdoptsIfEqual => "takes over or fails",
                 OverlapEffect::Shares => "shared until destroyed",

@@ -63,7 +63,10 @@ impl RuleId {
     /// A hash of the type, the role, the group, the list and the user's file.
     pub(crate) fn stable_id(self) -> u32 {
         let rule = self.rule();
-        let (role, list) = (rule.role.as_str(), rule.list.unwrap_or_default());
+        let list = rule
+            .list
+            .or(rule.is_for_larger_ranges().then_some("larger ranges"));
+        let (role, list) = (rule.role.as_str(), list.unwrap_or_default());
         stable_hash(
             rule.user_file,
             &[&rule.resource_type, role, &rule.group, list],

@@ -148,6 +148,11 @@ impl ProviderFile {
                 "A rule needs a `key` or a `scope`",
             )?,
         }
+        require(
+            !rule.is_range,
+            at,
+            "The values of a provider file are hashed, so it cannot compare ranges",
+        )?;
         let is_list = rule.role == OverlapRole::List;
         require(
             rule.list.is_some() == is_list,

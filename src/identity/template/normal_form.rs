@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use ipnet::Ipv4Net;
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use serde::de::value::Error as FormError;
@@ -57,6 +58,8 @@ pub(in crate::identity) enum NormalForm {
     Path,
     /// The paths above a path: `a` and `a/b` for `a/b/c`.
     Prefixes,
+    /// The IPv4 ranges that contain a range, up to a /8.
+    Supernets,
     /// A name in place of a number is unknown.
     Number,
     /// A number in place of a name is unknown.
@@ -182,6 +185,11 @@ impl NormalForm {
                     .map(|(end, _)| known(&text[..end]))
                     .collect();
             }
+            Self::Supernets => {
+                return list_supernets(text)
+                    .map(|it| known(&it.to_string()))
+                    .collect();
+            }
             Self::Number => known(text).filter(|_| text.parse::<u64>().is_ok()),
             Self::NoNumber => known(text).filter(|_| text.parse::<u64>().is_err()),
             Self::NoArn => known(text).filter(|_| !text.starts_with("arn:")),
@@ -215,6 +223,12 @@ impl NormalForm {
         };
         smallvec![value]
     }
+}
+
+/// An IPv6 subnet nearly always has one size, so equal ranges are enough for it.
+fn list_supernets(range: &str) -> impl Iterator<Item = Ipv4Net> {
+    let first = range.parse::<Ipv4Net>().ok().and_then(|it| it.supernet());
+    std::iter::successors(first, Ipv4Net::supernet).take_while(|it| it.prefix_len() >= 8)
 }
 
 fn name_in_arn(arn: &str) -> Option<&str> {

@@ -40,6 +40,7 @@ pub(crate) use discovery::stack_trees::StackTrees;
 pub(crate) use discovery::tool::{StackTool, Toolchain, lock_file_tool, version_file_tool};
 pub(crate) use discovery::tree::{ModuleNode, ResourceId};
 pub use discovery::tree::{ModuleTree, NodeId, ProviderLookup};
+pub(crate) use discovery::unused_directories::{LikelyRole, UnusedDirectory};
 pub(crate) use loading::disk::{list_all_files, real_path};
 pub(crate) use loading::file_patterns::PatternMatcher;
 pub(crate) use loading::missing_content::MissingContent;
@@ -51,7 +52,7 @@ pub(crate) use loading::schemas::{
     LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
 };
 pub(crate) use loading::state_cache::cache_inventory;
-pub(crate) use loading::unread::UnreadPath;
+pub(crate) use loading::unread::{UnreadContent, UnreadPath};
 pub(crate) use states::address_outputs::AddressOutputs;
 pub(crate) use states::assumptions::{AssumedState, Assumptions};
 pub(crate) use states::given_plans::GivenPlan;

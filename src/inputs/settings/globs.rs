@@ -53,10 +53,21 @@ pub(crate) struct InvalidGlob(#[from] globset::Error);
 
 /// Parses a glob that selects stacks by name.
 pub(crate) fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
-    Ok(parse_glob(text)?.compile_matcher())
+    // `**` crosses directories only as a whole step, and the name of an environment ends that step.
+    Ok(parse_glob(&text.replace("**@", "**/*@"))?.compile_matcher())
 }
 
 /// Whether a glob can match a path relative to the workspace root.
 pub(super) fn is_below_root(glob: &str) -> bool {
     !glob.split('/').any(|part| matches!(part, "" | "." | ".."))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn two_stars_before_an_environment_cross_directories() {
+        let glob = super::compile_glob("src/**@dev").unwrap();
+        assert!(glob.is_match("src/x@dev") && glob.is_match("src/x/y@dev"));
+        assert!(!glob.is_match("src/x/y@prod") && !glob.is_match("other/x@dev"));
+    }
 }

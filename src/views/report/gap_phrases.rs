@@ -17,12 +17,15 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         GapReason::ModuleNotFound => "its module is missing, excluded or unknown",
         GapReason::UnitFiles(gap) => return gap.to_string(),
         GapReason::UnreadableFile
+        | GapReason::UnreadableValues
         | GapReason::EncryptedFile
         | GapReason::UnreadUnits
         | GapReason::UnreadFormat
         | GapReason::DeletedStack
         | GapReason::EmptySubmodule
         | GapReason::SparseCheckout => "a file cannot be read",
+        GapReason::UnnamedStack | GapReason::StackOrModule => "its directory is no known stack",
+        GapReason::LegacyProvider => "its state is from Terraform 0.12",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
             "its account, project or subscription is unknown"
         }

@@ -147,10 +147,10 @@ impl CoverageReport {
         match others.count() {
             0 => {}
             1 => lines.push(
-                "1 gap does not concern this change: `gantrycd-ls status` shows it".to_owned(),
+                "1 thing that was not compared does not concern this change: `gantrycd-ls status` shows it".to_owned(),
             ),
             count => lines.push(format!(
-                "{count} gaps do not concern this change: `gantrycd-ls status` lists them"
+                "{count} things that were not compared do not concern this change: `gantrycd-ls status` lists them"
             )),
         }
         lines
@@ -272,6 +272,14 @@ fn describe_size(gap: &Gap) -> String {
                 ),
             )
         }
+        GapReason::UnreadableValues => {
+            return format!("The values in {} cannot be read", causes("file"));
+        }
+        GapReason::UnnamedStack => (
+            IN,
+            format!("{} without a backend or a caller", causes("directory")),
+        ),
+        GapReason::StackOrModule => (IN, format!("{} that nothing calls", causes("directory"))),
         GapReason::EmptySubmodule => (IN, causes("empty submodule")),
         GapReason::SparseCheckout => (IN, "directories that this sparse checkout lacks".into()),
         GapReason::UnreadFormat => (IN, "files that gantrycd-ls does not read".into()),
@@ -285,6 +293,10 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnconfirmedDefault => (DEPEND, "defaults that the pipeline may override".into()),
         GapReason::InvalidTag => (HAVE, "an invalid gantrycd tag".into()),
         GapReason::UnsupportedProvider => (HAVE, "a provider without rules".into()),
+        GapReason::LegacyProvider => (
+            IN,
+            "a state of Terraform 0.12, which names no provider source".into(),
+        ),
         GapReason::NoRule => (HAVE, "no known id".into()),
     };
     match gap.extent.resources {

@@ -2,6 +2,7 @@
 
 use crate::engine::analysis::Gap;
 use crate::engine::plan::{GapReason, LazyStack};
+use crate::inputs::project::{UnreadContent, is_loaded_automatically};
 use crate::inputs::settings::Tool;
 use crate::inputs::terragrunt::{UnitGap, UnreadOutputs};
 use crate::language::syntax::string_literal;
@@ -35,7 +36,12 @@ impl Advisor<'_> {
                 Remedy::InitSubmodules
             }
             GapReason::ModuleNotFound => Remedy::CorrectSource,
-            GapReason::UnreadableFile => Remedy::CorrectFiles,
+            GapReason::UnreadableFile | GapReason::UnreadableValues => Remedy::CorrectFiles,
+            GapReason::UnnamedStack => Remedy::AddStacks,
+            GapReason::StackOrModule => {
+                Remedy::NameOrExclude(string_literal(gap.extent.causes.first()?))
+            }
+            GapReason::LegacyProvider => Remedy::UpgradeState,
             GapReason::EncryptedFile => Remedy::Decrypt,
             GapReason::UnitFiles(unit_gap) => self.find_unit_remedy(gap, unit_gap),
             GapReason::EmptySubmodule => Remedy::InitSubmodules,
@@ -51,6 +57,9 @@ impl Advisor<'_> {
             GapReason::UnknownRegion => Remedy::SetPlacement("region"),
             GapReason::UnknownZone => Remedy::SetPlacement("zone"),
             GapReason::UnknownValue if !has_variable(gap) => Remedy::Plan,
+            GapReason::UnknownValue if self.stacks_in(gap).all(|it| self.has_unread_values(it)) => {
+                Remedy::CorrectFiles
+            }
             GapReason::UnknownValue | GapReason::UnconfirmedDefault => Remedy::SetVariables,
             GapReason::UnreadUnits
             | GapReason::UnreadFormat
@@ -59,6 +68,17 @@ impl Advisor<'_> {
             | GapReason::NoRule => return None,
         };
         Some(remedy.into())
+    }
+
+    /// Whether the stack gets a variable file or a backend file that cannot be read.
+    pub(super) fn has_unread_values(&self, stack: &LazyStack) -> bool {
+        let unread = self.snapshot.unread_paths.iter();
+        let mut files = unread.filter(|(_, it)| it.content == UnreadContent::Values);
+        files.any(|(path, _)| {
+            let mut passed = stack.var_files.iter().flatten().chain(&stack.backend_files);
+            passed.any(|it| it == path)
+                || path.parent() == Some(&stack.directory) && is_loaded_automatically(path)
+        })
     }
 
     fn find_unit_remedy(&self, gap: &Gap, unit_gap: UnitGap) -> Remedy {
@@ -109,7 +129,7 @@ impl Advisor<'_> {
                 .get(&gap.reason)?
                 .causes
                 .first()?;
-            Some(ScopeExample::new(stack.id, key, placeholder))
+            Some(ScopeExample::new(stack, key, placeholder))
         })
     }
 

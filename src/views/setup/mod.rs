@@ -29,6 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
+use crate::inputs::project::LikelyRole;
 use crate::inputs::settings::Tool;
 
 pub(crate) use coverage_report::{CoverageReport, GapReport};
@@ -126,6 +127,20 @@ impl Proposal {
         add_directory_placeholders(&mut proposal.settings);
         proposal.keep_environment_blocks(snapshot);
         proposal
+    }
+
+    /// Adds a block for each directory that is probably a stack, although it has no backend.
+    pub(crate) fn add_unnamed_stacks(&mut self, snapshot: &Snapshot) {
+        for name in snapshot.list_unused(LikelyRole::Stack) {
+            self.settings
+                .entry(StackSelector::new(&name, ""))
+                .or_default();
+        }
+        for name in snapshot.list_unused(LikelyRole::Unclear) {
+            let question = "Nothing calls it, and no file gives its variables values. If you apply it, add \
+                            `stack \"DIRECTORY\" {}`. If it is a module, list it in `exclude`";
+            self.ask(question, &name);
+        }
     }
 
     /// The proposal, if it completes a backend. Reads no file if all backends are complete.

@@ -9,14 +9,16 @@ use crate::engine::analysis::{Snapshot, find_state_gap};
 use crate::engine::plan::LazyStack;
 use crate::identity::{Mode, ProviderRules, ResourceType};
 use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, StackId, StackInput, WrittenStates};
+use crate::inputs::project::{
+    AddressGap, DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
+};
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
 use crate::views::report::describe_gap;
 
 use super::Proposal;
 use super::generators::GeneratorSearch;
-use super::remedy::{Advice, Remedy, ScopeExample};
+use super::remedy::{Advice, BackendExample, Remedy, ScopeExample};
 use super::scopes::ScopeEvidence;
 
 /// The step that gives a stack a current state.
@@ -142,13 +144,45 @@ impl<'a> Advisor<'a> {
             Some(NextStep::Refresh) => (0, Remedy::RefreshAll),
             Some(NextStep::RefreshWorkspaces) => (0, Remedy::RefreshWorkspaces),
             Some(NextStep::ImportGenerated(tool)) => (1, Remedy::ImportGenerated(tool)),
-            Some(NextStep::Import) if lacks_arguments(stack) => (2, Remedy::DescribeBackend),
-            Some(NextStep::Import) => match find_first_scope(stack) {
-                Some(example) => (3, Remedy::DeclareDeployment(example)),
-                None => (4, Remedy::Import),
-            },
-            Some(NextStep::DeleteCopy) => (5, Remedy::DeleteCopy),
+            Some(NextStep::Import) => self.find_remedy_without_address(stack),
+            Some(NextStep::DeleteCopy) => (6, Remedy::DeleteCopy),
         })
+    }
+
+    fn find_remedy_without_address(&self, stack: &LazyStack) -> (u8, Remedy) {
+        match (self.find_backend_example(stack), find_first_scope(stack)) {
+            (Some(_), _) if self.has_unread_values(stack) => (2, Remedy::CorrectFiles),
+            (Some(example), _) => (3, Remedy::DescribeBackend(example)),
+            (None, Some(example)) => (4, Remedy::DeclareDeployment(example)),
+            (None, None) => (5, Remedy::Import),
+        }
+    }
+
+    /// `None` unless `backend_config` can complete the backend.
+    fn find_backend_example(&self, stack: &StackInput) -> Option<BackendExample> {
+        let takes_arguments = stack.unit.is_none() && stack.backend.as_ref()?.takes_files();
+        let AddressGap::Arguments { missing, unknown } =
+            stack.address_gap().filter(|_| takes_arguments)?
+        else {
+            return None;
+        };
+        let block = stack.origin.find_block(&self.snapshot.settings().stack);
+        Some(BackendExample {
+            arguments: [missing, unknown].concat(),
+            label: block.map_or_else(|| stack.name.to_string(), |it| it.label.clone()),
+            has_block: block.is_some(),
+        })
+    }
+
+    /// A step of one stack, as a clause in the imperative. The summary has the same step for all.
+    pub(crate) fn describe_step(&self, step: NextStep, stack: &StackInput) -> String {
+        match self
+            .find_backend_example(stack)
+            .filter(|_| step == NextStep::Import)
+        {
+            Some(example) => format!("in {WORKSPACE_FILE}, {example}"),
+            None => format!("run `{}`", step.command(stack)),
+        }
     }
 }
 
@@ -166,7 +200,7 @@ pub(crate) fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
         *mode == Mode::Managed && ResourceType::find(resource_type).has_predictable_id()
     })?;
     let key = ProviderRules::for_type(resource_type).scope_name();
-    Some(ScopeExample::new(stack.id, key, "ID"))
+    Some(ScopeExample::new(stack, key, "ID"))
 }
 
 fn has_older_copy(stack: &LazyStack) -> bool {
@@ -188,13 +222,6 @@ pub(crate) fn environment_advice<'a>(
     let names = BTreeSet::from_iter(incomplete.flat_map(|unit| &unit.unknown_variables));
     let list = join_names(names.iter(), ", ");
     (!names.is_empty()).then_some(Remedy::SetEnvironment(list))
-}
-
-/// Whether `backend_config` can complete the backend.
-fn lacks_arguments(stack: &StackInput) -> bool {
-    stack.unit.is_none()
-        && stack.backend.as_ref().is_some_and(|it| it.takes_files())
-        && matches!(stack.address_gap(), Some(AddressGap::Arguments { .. }))
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {

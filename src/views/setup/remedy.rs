@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use crate::base::text::count_noun;
 use crate::engine::checks::scope_fix::format_key;
 use crate::engine::plan::ScopeKey;
-use crate::inputs::project::StackId;
+use crate::inputs::github::inputs::SiblingStacks;
+use crate::inputs::project::StackDefinition;
 use crate::language::syntax::string_literal;
 
 /// One step, as a clause in the imperative.
@@ -26,11 +27,8 @@ pub(crate) enum Remedy {
     /// Holds the kind of the options, and the number of directories.
     #[error("run `gantrycd-ls init` to add the {0} of {1}")]
     AddBackendOptions(&'static str, String),
-    #[error(
-        "describe the options `-backend-config` with `backend_config` in gantrycd.hcl \
-         (`gantrycd-ls status` lists the missing arguments)"
-    )]
-    DescribeBackend,
+    #[error("write the options `-backend-config` of each stack into gantrycd.hcl: {0}")]
+    DescribeBackend(BackendExample),
     #[error("import each state with `gantrycd-ls import-state`, or check a plan with `--plan`")]
     Import,
     /// Holds the tool that generates the backends.
@@ -68,6 +66,15 @@ pub(crate) enum Remedy {
     CorrectSource,
     #[error("correct the findings of `gantrycd-ls check --only syntax,unreadable-file`")]
     CorrectFiles,
+    #[error("run `gantrycd-ls init` to add them as stacks, or list them in `exclude`")]
+    AddStacks,
+    /// Holds one directory, in quotes.
+    #[error(
+        "if you apply one, add it to gantrycd.hcl, as in `stack {0} {{}}`. List modules in `exclude`"
+    )]
+    NameOrExclude(String),
+    #[error("apply the stack with Terraform 0.13, and get its state again")]
+    UpgradeState,
     #[error("run `git-crypt unlock`")]
     Decrypt,
     #[error("run `git submodule update --init`")]
@@ -121,9 +128,18 @@ pub(crate) enum RefreshScope {
 /// A `stack` block to paste. A top-level `scopes` would put all environments into one account.
 #[derive(Clone, Debug)]
 pub(crate) struct ScopeExample {
-    stack: StackId,
+    label: String,
     key: ScopeKey,
     placeholder: &'static str,
+}
+
+/// The setting that completes the backend of one stack.
+#[derive(Clone, Debug)]
+pub(crate) struct BackendExample {
+    pub(super) arguments: Vec<&'static str>,
+    pub(super) label: String,
+    /// A new block with the name of the stack would hide the other settings of that block.
+    pub(super) has_block: bool,
 }
 
 /// The remedies for one gap, each with the number of stacks that need it. It has at least one.
@@ -137,8 +153,8 @@ impl Remedy {
             Self::RefreshWorkspaces => "gantrycd-ls refresh --all --all-workspaces",
             Self::RefreshChanged => "gantrycd-ls refresh --changed",
             Self::RefreshModules => "gantrycd-ls refresh --modules",
-            Self::AddBackendOptions(..) | Self::AddScopes => "gantrycd-ls init",
-            Self::DescribeBackend => "gantrycd-ls status",
+            Self::AddBackendOptions(..) | Self::AddScopes | Self::AddStacks => "gantrycd-ls init",
+            Self::DescribeBackend(_) => "gantrycd-ls status",
             Self::Import | Self::ImportGenerated(_) | Self::DeclareDeployment(_) => {
                 "gantrycd-ls import-state STACK FILE"
             }
@@ -157,6 +173,8 @@ impl Remedy {
             Self::DisableSparseCheckout => "git sparse-checkout disable",
             Self::SetEnvironment(_)
             | Self::CorrectUnit
+            | Self::UpgradeState
+            | Self::NameOrExclude(_)
             | Self::RevealName
             | Self::FetchOlderState
             | Self::SetScope(_)
@@ -192,9 +210,15 @@ impl RefreshScope {
 }
 
 impl ScopeExample {
-    pub(super) fn new(stack: StackId, key: &str, placeholder: &'static str) -> Self {
+    pub(super) fn new(stack: &StackDefinition, key: &str, placeholder: &'static str) -> Self {
+        // The name of a directory does not reach its other Terraform workspaces.
+        let label = if stack.siblings == SiblingStacks::OtherWorkspaces {
+            format!("{{{0},{0}@*}}", globset::escape(stack.base_name()))
+        } else {
+            stack.name.to_string()
+        };
         Self {
-            stack,
+            label,
             key: ScopeKey::new(key, None),
             placeholder,
         }
@@ -203,12 +227,31 @@ impl ScopeExample {
 
 impl fmt::Display for ScopeExample {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (label, key) = (string_literal(self.stack.name()), format_key(&self.key));
+        let (label, key) = (string_literal(&self.label), format_key(&self.key));
         let value = self.placeholder;
         write!(
             out,
             "stack {label} {{ scopes = {{ {key} = \"{value}\" }} }}"
         )
+    }
+}
+
+impl fmt::Display for BackendExample {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let arguments = self
+            .arguments
+            .iter()
+            .map(|name| format!("{name} = \"{}\"", name.to_uppercase()));
+        let setting = format!(
+            "backend_config = {{ {} }}",
+            Vec::from_iter(arguments).join(", ")
+        );
+        let label = string_literal(&self.label);
+        if self.has_block {
+            write!(out, "add `{setting}` to the block `stack {label}`")
+        } else {
+            write!(out, "add `stack {label} {{ {setting} }}`")
+        }
     }
 }
 

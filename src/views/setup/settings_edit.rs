@@ -239,7 +239,10 @@ impl BlockEditor<'_> {
         for line in content.settings.lines(&keys) {
             body += &format!("\n  {line}");
         }
-        format!("{{{body}\n}}")
+        if !body.is_empty() {
+            body.push('\n');
+        }
+        format!("{{{body}}}")
     }
 
     /// The label, the body and the number of directories of each block.

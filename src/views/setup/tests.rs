@@ -430,3 +430,30 @@ fn new_keys_join_a_block_that_has_only_scopes() {
         "{text}"
     );
 }
+
+#[test]
+fn an_unrelated_file_does_not_stop_a_clear_guess() {
+    check(
+        "net/\nnet/dev.hcl: bucket key\nnet/prod.hcl: bucket key\n#- net/.terraform.lock.hcl\n#- net/.tflint.hcl\n",
+        &["net { backend_files = [*.hcl] }"],
+    );
+    let files = "live/net/ var.size
+         live/net/env/dev/backend.tfvars: bucket key
+         live/net/env/dev/terraform.tfvars: size
+         live/net/env/prod/backend.tfvars: bucket key
+         live/net/env/prod/terraform.tfvars: size";
+    check(
+        &format!("{files}\nlive/sql/DEV-shop/terraform.tfvars: size"),
+        &[
+            "live/net { backend_files = [env/*/backend.tfvars] var_files = [env/*/terraform.tfvars] }",
+        ],
+    );
+    // No file beside the backend files has this name, so the stacks may get it too.
+    check(
+        &format!("{files}\nlive/sql/DEV-shop/large.tfvars: size"),
+        &[
+            "live/net { backend_files = [env/*/backend.tfvars] }",
+            "live/net? It is not clear which stacks get these variable files: ../sql/DEV-shop/large.tfvars",
+        ],
+    );
+}

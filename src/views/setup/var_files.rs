@@ -149,6 +149,7 @@ impl VariableSearch<'_> {
                 .iter()
                 .any(|files| files.contains(*it))
         });
+        unclear.retain(|it| !self.has_nearer_namesake(it));
         if !unclear.is_empty() {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
             return Err(FileQuestion::UnassignedVariableFiles(names));
@@ -159,6 +160,20 @@ impl VariableSearch<'_> {
             .map(|(.., path)| path)
             .chain(backend_files)
             .collect())
+    }
+
+    /// Whether a file of another directory has the name of a file beside each backend file. That one
+    /// is meant.
+    fn has_nearer_namesake(&self, file: &Path) -> bool {
+        let has_namesake = |(name, backend): (&str, &Path)| {
+            let namesake = backend.with_file_name(file_name(file));
+            !name.is_empty()
+                && namesake.starts_with(self.directory.path)
+                && self.repository.file(&namesake).is_some()
+        };
+        !file.starts_with(self.directory.path)
+            && self.backend_files().next().is_some()
+            && self.backend_files().all(has_namesake)
     }
 
     /// Whether a directory without named environments may still have several, of which only one

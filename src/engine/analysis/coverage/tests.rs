@@ -1,5 +1,6 @@
 mod names;
 mod removed_inputs;
+mod sweep;
 
 use std::time::SystemTime;
 
@@ -135,9 +136,11 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
     ] {
         assert_eq!(describe(&configuration, None), expected, "{configuration}");
     }
+    assert_eq!(describe(&(jobs + vpc), Some(QUEUE_ROW)), "3/3");
+    let zone = "resource \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n";
     assert_eq!(
-        describe(&(jobs + vpc), Some(QUEUE_ROW)),
-        "1/3; no-rule 2 aws_vpc"
+        describe(zone, Some(RANDOM_ROW)),
+        "0/1; no-rule 1 aws_route53_zone"
     );
 }
 

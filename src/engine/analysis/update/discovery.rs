@@ -1,5 +1,6 @@
 //! Lists the stacks that a change may affect.
 
+use crate::inputs::project::discover::Discovery;
 use crate::inputs::project::{
     ModuleTree, PendingChanges, StackDefinition, StackId, StackTrees, Workspace, discover,
 };
@@ -59,7 +60,20 @@ impl AnalysisCache {
             self.update_terragrunt_modules(workspace);
             return self.rediscover_stacks(workspace, changes, module_changes);
         }
+        self.update_unused_directories(&module_changes.directories);
         self.find_changed_stacks(workspace, changes, &module_changes.directories, inputs)
+    }
+
+    /// Gives them their edited modules. The list itself only changes with the stacks.
+    fn update_unused_directories(&mut self, changed: &BTreeSet<Arc<Path>>) {
+        let unused = &mut self.snapshot.unused_directories;
+        for directory in changed {
+            if let Ok(position) = unused.binary_search_by_key(&directory, |it| &it.module.directory)
+                && let Some(module) = self.modules.get(directory)
+            {
+                Arc::make_mut(unused)[position].module = module.clone();
+            }
+        }
     }
 
     /// Selects among the stacks of the last snapshot. `changed_modules` are directories.
@@ -119,7 +133,7 @@ impl AnalysisCache {
     }
 
     fn rediscover_stacks(
-        &self,
+        &mut self,
         workspace: &Workspace,
         changes: &PendingChanges,
         module_changes: &ModuleChanges,
@@ -130,10 +144,16 @@ impl AnalysisCache {
                 trees.reuse_if_current(stack);
             }
         }
-        let mut stacks = discover::discover(workspace, &self.modules);
+        let Discovery {
+            mut stacks,
+            mut unused_directories,
+        } = discover::discover(workspace, &self.modules);
         if self.is_partial {
+            // Their states and their callers may not be loaded yet.
+            unused_directories.clear();
             stacks.retain(|stack| workspace.priority_directories.contains(&*stack.directory));
         }
+        self.snapshot.unused_directories = unused_directories.into();
         trees.build_missing(&stacks);
         let updates = stacks.into_iter().map(|stack| {
             let tree = trees.get(&stack);

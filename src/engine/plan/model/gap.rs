@@ -30,11 +30,17 @@ pub(crate) enum GapReason {
     ModuleInDownload,
     /// A file has a syntax error, or cannot be opened.
     UnreadableFile,
+    /// A variable file or a backend file cannot be opened.
+    UnreadableValues,
     EncryptedFile,
     /// Terragrunt may give Terraform other files than those that were read.
     UnitFiles(UnitGap),
     /// A Terragrunt stack file may have more units than were found.
     UnreadUnits,
+    /// A directory with resources is probably applied, but nothing shows that it is a stack.
+    UnnamedStack,
+    /// The same, but it may also be a module without a caller.
+    StackOrModule,
     EmptySubmodule,
     SparseCheckout,
     /// Files of another tool define stacks or dependencies.
@@ -67,6 +73,8 @@ pub(crate) enum GapReason {
     /// A gantrycd tag has an error, so that the resource has no identity.
     InvalidTag,
     UnsupportedProvider,
+    /// The state names its provider without a source.
+    LegacyProvider,
     /// No rule gives the type an identity or a key, or predicts the id of a new object.
     NoRule,
 }
@@ -104,10 +112,11 @@ impl GapReason {
             Self::NoConfiguration => "no-configuration",
             Self::ModuleNotInstalled => "module-not-installed",
             Self::ModuleNotFound | Self::ModuleInDownload => "module-not-found",
-            Self::UnreadableFile => "unreadable-file",
+            Self::UnreadableFile | Self::UnreadableValues => "unreadable-file",
             Self::EncryptedFile => "encrypted-file",
             Self::UnitFiles(_) => "unknown-unit-files",
             Self::UnreadUnits => "unread-units",
+            Self::UnnamedStack | Self::StackOrModule => "possible-stack",
             Self::EmptySubmodule => "empty-submodule",
             Self::SparseCheckout => "sparse-checkout",
             Self::UnreadFormat => "unread-format",
@@ -124,7 +133,7 @@ impl GapReason {
             Self::UnknownId | Self::HiddenParent => "unknown-id",
             Self::DeletedStack => "deleted-stack",
             Self::InvalidTag => "invalid-tag",
-            Self::UnsupportedProvider => "unsupported-provider",
+            Self::UnsupportedProvider | Self::LegacyProvider => "unsupported-provider",
             Self::NoRule => "no-rule",
         }
     }

@@ -27,11 +27,6 @@ impl Planner<'_> {
         instance: &BlockInstance,
     ) -> IdentityGap {
         let known = ResourceType::find(&address.resource_type);
-        let overlaps = OverlapType::find(&address.resource_type);
-        let mut rules = overlaps.into_iter().flat_map(|it| &it.rules);
-        // The key of a parent or a list is usually the id of the new object.
-        let has_keys =
-            rules.any(|id| !matches!(id.rule().role, OverlapRole::Parent | OverlapRole::List));
         let lacks_state = self.stack.state.is_none() && !self.stack.is_never_applied();
         if known.has_predictable_id() && self.stack.completeness.is_deployed() {
             let object = self.evaluation.object(instance.clone());
@@ -49,10 +44,30 @@ impl Planner<'_> {
         }
         IdentityGap::from(if lacks_state {
             GapReason::NoState
-        } else if known.has_predictable_id() || has_keys {
+        } else if known.has_predictable_id() || self.needs_key(address, instance) {
             GapReason::UnknownValue
         } else {
             GapReason::NoRule
+        })
+    }
+
+    /// Whether a new resource would be compared, if only its arguments were known.
+    fn needs_key(&self, address: &Address, instance: &BlockInstance) -> bool {
+        let is_harmless = ResourceType::find(&address.resource_type)
+            .second_resource
+            .is_some();
+        let object = self.evaluation.object(instance.clone());
+        let ids = OverlapType::find(&address.resource_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        ids.map(|id| id.rule()).any(|rule| {
+            let is_enough = match rule.role {
+                OverlapRole::Child | OverlapRole::Content => is_harmless,
+                // The key of a list is usually the id of the new object.
+                OverlapRole::List => rule.clears,
+                _ => rule.finds_second_resource(),
+            };
+            is_enough && rule.may_have_key(|name| !object.argument(name).is_null())
         })
     }
 

@@ -1,6 +1,7 @@
 //! Counts the resources of one stack that are compared, and gives a reason for each other one.
 //!
-//! A resource is compared if it has an identity or a key, and its next apply is predicted.
+//! A resource is compared if it has an identity or a key, and its next apply is predicted. The key of
+//! a new resource must also show a second resource for its object, unless that would be harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +16,9 @@ use crate::engine::plan::model::{
     overlap_uses_of_row,
 };
 use crate::identity::overlap::RuleId;
-use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
+use crate::identity::{
+    Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, ResourceType, Support,
+};
 use crate::inputs::config::{ConfigFile, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, ResourceId, RowId, is_editable, relative};
 
@@ -93,15 +96,7 @@ impl StackCoverage {
             }
         }
         for instances in &stack.unidentified {
-            if let Some(reason) = stack.block_coverage(instances.block, registry).gap() {
-                let resource_type = stack.resource_type(instances.block);
-                let count = stack.count_without_row(instances);
-                coverage.add_resources(reason, resource_type, count);
-                if count > 0 && reason == instances.gap.reason {
-                    let gap = coverage.gap(reason);
-                    (instances.gap.causes.iter()).for_each(|cause| gap.add_cause(cause));
-                }
-            }
+            coverage.add_new_instances(stack, instances, registry);
         }
         for (address, import) in &stack.imports.by_address {
             if stack.is_unconfirmed(import) {
@@ -126,6 +121,26 @@ impl StackCoverage {
             }
         }
         coverage
+    }
+
+    fn add_new_instances(
+        &mut self,
+        stack: &Stack,
+        instances: &UnidentifiedInstances,
+        registry: &IdentityRegistry,
+    ) {
+        let count = stack.count_without_row(instances);
+        match stack.block_coverage(instances.block, registry) {
+            ResourceCoverage::Compared => self.compared += count,
+            ResourceCoverage::NotCompared(reason) => {
+                self.add_resources(reason, stack.resource_type(instances.block), count);
+                if count > 0 && reason == instances.gap.reason {
+                    let gap = self.gap(reason);
+                    (instances.gap.causes.iter()).for_each(|cause| gap.add_cause(cause));
+                }
+            }
+            ResourceCoverage::LeftOut => {}
+        }
     }
 
     fn gap(&mut self, reason: GapReason) -> &mut GapExtent {
@@ -206,6 +221,9 @@ impl Stack {
         // Its cluster alone does not show a second resource for the same object.
         let uses = overlap_uses_of_row(&self.overlap_uses, id).iter();
         let uses = uses.filter(|used| !used.rule().is_for_host() && !used.is_further_key());
+        // Nor does the parent of a new resource.
+        let is_untested = record.is_none() && !has_harmless_second(&row.address.resource_type);
+        let uses = uses.filter(|used| !is_untested || used.rule().finds_second_resource());
         let has_id =
             row.recorded_claim().or(row.planned_claim()).is_some() || row.extras.short_id.is_some();
         let has_only_lookups = !has_id && uses.clone().all(|used| used.has_lookup());
@@ -221,7 +239,15 @@ impl Stack {
                     return ResourceCoverage::LeftOut;
                 }
                 (Support::NoRules, _) => {
-                    return ResourceCoverage::NotCompared(GapReason::UnsupportedProvider);
+                    // Terraform 0.12 recorded `provider.aws` in place of a source.
+                    let is_legacy = !source.contains('/')
+                        && ProviderRules::for_type(resource_type).has_identities();
+                    let reason = if is_legacy {
+                        GapReason::LegacyProvider
+                    } else {
+                        GapReason::UnsupportedProvider
+                    };
+                    return ResourceCoverage::NotCompared(reason);
                 }
                 (Support::Rules, Some(NoIdentity::OlderInventory)) => Some(GapReason::OldState),
                 (
@@ -231,6 +257,7 @@ impl Stack {
                 (Support::Rules, _) => match self.key_gaps.by_row.get(&id) {
                     Some(None) => return ResourceCoverage::LeftOut,
                     Some(reason) => *reason,
+                    None if record.is_none() => self.explain_new_row(row),
                     None => Some(GapReason::NoRule),
                 },
             };
@@ -248,6 +275,20 @@ impl Stack {
         gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
+    /// The gap of a new row that no key compares.
+    fn explain_new_row(&self, row: &ResolvedRow) -> Option<GapReason> {
+        let instances = row.resource_id.and_then(|id| self.find_unidentified(id));
+        let reason = instances.map_or(GapReason::NoRule, |it| it.gap.reason);
+        unless_harmless(reason, &row.address.resource_type)
+    }
+
+    fn find_unidentified(&self, block: ResourceId) -> Option<&UnidentifiedInstances> {
+        let position = self
+            .unidentified
+            .binary_search_by_key(&block, |it| it.block);
+        Some(&self.unidentified[position.ok()?])
+    }
+
     /// Without a state, the import is probably applied, and the stack has a gap anyway.
     fn is_unconfirmed(&self, import: &PendingImport) -> bool {
         !import.risks.unconfirmed.is_empty() && self.knows_all_rows()
@@ -259,20 +300,23 @@ impl Stack {
         id: ResourceId,
         registry: &IdentityRegistry,
     ) -> ResourceCoverage {
-        let position = self.unidentified.binary_search_by_key(&id, |it| it.block);
-        let Some(position) = position.ok().filter(|_| !self.is_ignored(Some(id))) else {
+        let Some(instances) = self
+            .find_unidentified(id)
+            .filter(|_| !self.is_ignored(Some(id)))
+        else {
             return ResourceCoverage::LeftOut;
         };
         let resource_type = self.resource_type(id);
         let source = self.provider_source(Some(id), resource_type);
-        ResourceCoverage::NotCompared(match registry.support(resource_type, &source) {
+        let gap = match registry.support(resource_type, &source) {
             Support::NothingToCompare => return ResourceCoverage::LeftOut,
-            Support::NoRules => GapReason::UnsupportedProvider,
+            Support::NoRules => Some(GapReason::UnsupportedProvider),
             Support::Rules if self.resource(id).is_complete() => {
-                self.unidentified[position].gap.reason
+                unless_harmless(instances.gap.reason, resource_type)
             }
-            Support::Rules => GapReason::UnreadableFile,
-        })
+            Support::Rules => Some(GapReason::UnreadableFile),
+        };
+        gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
     }
 
     fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
@@ -300,6 +344,15 @@ impl Stack {
         };
         source.unwrap_or_else(implied).into()
     }
+}
+
+fn has_harmless_second(resource_type: &str) -> bool {
+    ResourceType::find(resource_type).second_resource.is_some()
+}
+
+/// A new resource needs no rule if a second one would do no harm.
+fn unless_harmless(reason: GapReason, resource_type: &str) -> Option<GapReason> {
+    (reason != GapReason::NoRule || !has_harmless_second(resource_type)).then_some(reason)
 }
 
 /// Parsing a whole downloaded module is slow, so only its data sources are checked here. A broken

@@ -38,7 +38,8 @@ pub(crate) enum InputsGap {
     MayBeModule,
     /// The pipeline passes other values for each backend file, and `var_files` does not name them.
     MissingVarFiles,
-    /// It is one of several environments of a directory, `DIRECTORY@NAME`.
+    /// It is one of several environments of a directory, `DIRECTORY@NAME`, and no variable file is
+    /// known to tell them apart.
     Environment,
     /// A pipeline completes the backend, or a service runs the stack. They usually
     /// set variables too.
@@ -141,24 +142,27 @@ fn find_missing_inputs(
 /// A pattern such as `../backends/*.hcl` gives a directory each environment of the repository,
 /// although a script may apply it in only one.
 fn has_only_shared_file(stack: &StackDefinition) -> bool {
-    let is_specific = |path: &Path| {
-        let name = stack.origin.suffix().unwrap_or_default();
-        let mut steps = path.iter().skip(common_depth(path, &stack.directory));
-        steps.any(|step| step.to_string_lossy().contains(name))
-    };
     let mut files = stack
         .backend_files
         .iter()
-        .filter(|path| is_specific(path))
+        .filter(|path| names_environment(stack, path))
         .peekable();
     stack.origin.is_backend_file()
         && files.peek().is_some()
         && files.all(|path| !path.starts_with(&stack.directory))
-        && !stack
-            .var_files
-            .iter()
-            .flatten()
-            .any(|path| is_specific(path))
+        && !has_own_var_file(stack)
+}
+
+/// Whether `var_files` has a file for the environment of the stack alone.
+fn has_own_var_file(stack: &StackDefinition) -> bool {
+    let mut files = stack.var_files.iter().flatten();
+    files.any(|path| names_environment(stack, path))
+}
+
+fn names_environment(stack: &StackDefinition, path: &Path) -> bool {
+    let name = stack.origin.suffix().unwrap_or_default();
+    let mut steps = path.iter().skip(common_depth(path, &stack.directory));
+    steps.any(|step| step.to_string_lossy().contains(name))
 }
 
 /// Whether a backend file has the most specific argument, such as `key`. It then serves one directory.
@@ -201,7 +205,7 @@ fn find_overriding_inputs(
     backend: Option<&BackendConfig>,
     variables: &InputVariables,
 ) -> Option<InputsGap> {
-    if stack.origin.suffix().is_some() {
+    if stack.origin.suffix().is_some() && !has_own_var_file(stack) {
         Some(InputsGap::Environment)
     } else if stack.state.is_some() {
         // The recorded rows are better evidence. The planner compares them with the defaults.

@@ -23,7 +23,7 @@ use crate::inputs::project::states::state_files::{
     DirectoryStates, default_state, states_by_directory, to_stack_state,
 };
 use crate::inputs::project::{
-    StackDefinition, StackId, StackOrigin, StackState, UnreadableState, Workspace,
+    StackDefinition, StackId, StackOrigin, StackState, UnreadableState, UnusedDirectory, Workspace,
 };
 
 /// A possible stack. It may still get another state, or turn out to be a copy.
@@ -119,11 +119,18 @@ impl DirectoryStacks {
     }
 }
 
-/// All stacks of a workspace, sorted by name.
+/// Each directory with resources is in one of these lists, unless a module or a unit uses it.
+pub(crate) struct Discovery {
+    /// Sorted by name.
+    pub(crate) stacks: Vec<StackDefinition>,
+    /// Sorted by path.
+    pub(crate) unused_directories: Vec<UnusedDirectory>,
+}
+
 pub(crate) fn discover(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
-) -> Vec<StackDefinition> {
+) -> Discovery {
     let mut states = states_by_directory(workspace, modules);
     let root_modules = RootModules::new(workspace, modules);
     let mut directories: BTreeSet<Arc<Path>> = states.keys().cloned().collect();
@@ -132,10 +139,10 @@ pub(crate) fn discover(
 
     let mut stacks = Vec::new();
     let mut errored = Vec::new();
-    for directory in directories {
-        let mut states = states.remove(&directory).unwrap_or_default();
-        let module = find_root_module(workspace, modules, &directory);
-        let is_root = workspace.unit(&directory).is_some()
+    for directory in &directories {
+        let mut states = states.remove(directory).unwrap_or_default();
+        let module = find_root_module(workspace, modules, directory);
+        let is_root = workspace.unit(directory).is_some()
             || module.is_some_and(|it| root_modules.contains(it));
         let is_module = !is_root && module.is_none_or(|it| root_modules.is_called(it));
         // `show -json` beside a called module belongs to one of its callers.
@@ -143,12 +150,12 @@ pub(crate) fn discover(
             states.show_json.clear();
         }
         stacks.extend(find_in_directory(
-            workspace, &directory, module, is_root, &states,
+            workspace, directory, module, is_root, &states,
         ));
         errored.extend(states.errored.map(|(path, file)| {
-            let origin = StackOrigin::Directory(relative(&workspace.root, &directory));
+            let origin = StackOrigin::Directory(relative(&workspace.root, directory));
             let (state, _) = to_stack_state(path, file);
-            FoundStack::new(origin, &directory, module, (state, Vec::new()))
+            FoundStack::new(origin, directory, module, (state, Vec::new()))
         }));
     }
     attach_inventories(workspace, modules, &mut stacks);
@@ -165,7 +172,15 @@ pub(crate) fn discover(
     for stack in &mut stacks {
         stack.unit = stack.unit.as_ref().map(|it| stack.view_unit(it).clone());
     }
-    stacks
+    for stack in stacks.iter().filter(|it| it.root_module.is_some()) {
+        directories.remove(&stack.directory);
+    }
+    let others = directories.iter().filter_map(|it| modules.get(it));
+    let unused = others.filter_map(|it| UnusedDirectory::new(workspace, &root_modules, it));
+    Discovery {
+        stacks,
+        unused_directories: unused.collect(),
+    }
 }
 
 /// The stacks of one directory: its own, and one for each backend file, Terraform workspace and

@@ -18,3 +18,4 @@ pub(super) mod stack_trees;
 mod state_copies;
 pub(super) mod tool;
 pub(super) mod tree;
+pub(super) mod unused_directories;

@@ -1,5 +1,6 @@
 //! Decides which directories without a state are root modules, and so are stacks.
 
+use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use crate::inputs::project::Workspace;
 use crate::inputs::project::loading::paths::is_editable;
 
 /// The directories with these names, and those below them, show or test modules.
-const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testdata"];
+pub(super) const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testdata"];
 
 /// The facts about one module that decide whether it is a root module.
 #[derive(PartialEq)]
@@ -56,10 +57,16 @@ pub(super) struct RootModules<'a> {
     linked: HashSet<&'a Path>,
     /// The directories that collect called modules.
     libraries: HashSet<PathBuf>,
+    modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    /// The labels of the `stack` blocks that match a directory with a backend.
+    backend_labels: OnceCell<HashSet<&'a str>>,
 }
 
 impl<'a> RootModules<'a> {
-    pub(crate) fn new(workspace: &'a Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Self {
+    pub(crate) fn new(
+        workspace: &'a Workspace,
+        modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    ) -> Self {
         let has_backend =
             |module: &Arc<Module>| module.backend().is_some() && is_editable(&module.directory);
         let called = called_directories(modules);
@@ -67,6 +74,8 @@ impl<'a> RootModules<'a> {
         let links = links.filter(|(link, target)| link.parent() != target.parent());
         Self {
             workspace,
+            modules,
+            backend_labels: OnceCell::new(),
             linked: links.filter_map(|(_, target)| target.parent()).collect(),
             libraries: find_libraries(&workspace.root, modules, &called),
             called,
@@ -97,8 +106,10 @@ impl<'a> RootModules<'a> {
         }
         let name = relative(root, &module.directory);
         let block = layout.stack_blocks.find(&[&name]);
-        // A glob that completes backends says nothing about a directory without a backend.
-        let block = block.filter(|it| *it.label == *name || !it.completes_backend());
+        // A glob that completes the backends of others says nothing about a directory without one.
+        let block = block.filter(|it| {
+            *it.label == *name || !it.completes_backend() || !self.matches_backend(&it.label)
+        });
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
         let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)
@@ -109,6 +120,24 @@ impl<'a> RootModules<'a> {
         block.is_some_and(|block| *block.label == *name)
             || layout.stack_blocks.has_scopes_for(&name)
             || may_be_applied && evidence.has_resources && !self.is_called(module)
+    }
+
+    fn matches_backend(&self, label: &str) -> bool {
+        let Workspace { root, layout, .. } = self.workspace;
+        let labels = self.backend_labels.get_or_init(|| {
+            let mut labels = HashSet::new();
+            for module in self.modules.values().filter(|it| it.backend().is_some()) {
+                let name = relative(root, &module.directory);
+                labels.extend(
+                    layout
+                        .stack_blocks
+                        .for_directory(&name)
+                        .map(|it| &*it.label),
+                );
+            }
+            labels
+        });
+        labels.contains(label)
     }
 
     /// Whether its path or its files mark a directory as an example, or as a module of a library.
@@ -123,7 +152,7 @@ impl<'a> RootModules<'a> {
     }
 
     /// Whether a directory has files for other stacks, or lies among called modules.
-    fn is_shared(&self, directory: &Path) -> bool {
+    pub(super) fn is_shared(&self, directory: &Path) -> bool {
         self.linked.contains(directory)
             || directory
                 .parent()

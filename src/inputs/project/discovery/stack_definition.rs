@@ -70,6 +70,13 @@ impl StackDefinition {
         self.state.is_none() && self.absent_state.is_some()
     }
 
+    /// Whether it was never applied, while its directory has other Terraform workspaces.
+    pub(crate) fn is_unused_default_workspace(&self) -> bool {
+        self.is_never_applied()
+            && self.origin.suffix().is_none()
+            && self.siblings == SiblingStacks::OtherWorkspaces
+    }
+
     /// Whether `refresh` has found that the backend contradicts the inventory of the stack.
     pub(crate) fn has_outdated_copy(&self) -> bool {
         let copy = self.state.as_ref().or(self.absent_state.as_ref());

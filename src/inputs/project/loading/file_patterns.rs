@@ -58,7 +58,9 @@ impl<'a> PatternMatcher<'a> {
         let count = entries[start..].partition_point(|entry| entry.starts_with(prefix));
         (start..start + count).filter_map(move |position| {
             let name = entries[position][prefix.len()..].strip_suffix(suffix)?;
-            (!name.is_empty()).then(|| name.to_owned())
+            // As in a shell, `*.hcl` skips hidden files, such as the lock file.
+            let is_hidden = prefix.is_empty() && name.starts_with('.');
+            (!name.is_empty() && !is_hidden).then(|| name.to_owned())
         })
     }
 

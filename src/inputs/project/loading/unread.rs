@@ -8,13 +8,23 @@ use crate::base::files::relative;
 use crate::inputs::github::cache::GithubCache;
 
 use super::paths::{is_editable, is_module_file};
-use crate::inputs::project::{WORKSPACE_FILE, Workspace};
+use crate::inputs::project::{WORKSPACE_FILE, Workspace, is_loaded_automatically};
 
-/// A file or a directory in which resources or whole stacks may be hidden.
+/// A file or a directory that a stack may need.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct UnreadPath {
     pub(crate) reason: String,
-    pub(crate) is_directory: bool,
+    pub(crate) content: UnreadContent,
+}
+
+/// What an unread path may hide.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum UnreadContent {
+    /// It is a directory.
+    Stacks,
+    Resources,
+    /// It is a variable file or a backend file.
+    Values,
 }
 
 impl Workspace {
@@ -33,38 +43,36 @@ impl Workspace {
         directories.map(|(path, reason)| (&**path, &**reason))
     }
 
-    /// The user's module files and directories that could not be read at all.
+    /// The user's directories and needed files that could not be read at all.
     pub(crate) fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
         let files = self
             .problems()
-            .filter(|(path, _)| self.is_unread_module_file(path))
-            .map(|file| (file, false));
-        let directories = self.unreadable_directories().map(|it| (it, true));
-        let paths = files
-            .chain(directories)
-            .map(|((path, reason), is_directory)| {
-                let reason = reason.to_owned();
-                (
-                    path.into(),
-                    UnreadPath {
-                        reason,
-                        is_directory,
-                    },
-                )
-            });
+            .filter_map(|file| Some((file, self.find_unread_content(file.0)?)));
+        let directories = self
+            .unreadable_directories()
+            .map(|it| (it, UnreadContent::Stacks));
+        let paths = files.chain(directories).map(|((path, reason), content)| {
+            let reason = reason.to_owned();
+            (path.into(), UnreadPath { reason, content })
+        });
         paths.collect()
     }
 
-    pub(crate) fn is_unread_module_file(&self, path: &Path) -> bool {
-        let tracked = self.config_files.get(path);
-        tracked.is_some_and(|tracked| tracked.file().is_none() && tracked.problem.is_some())
-            && (is_module_file(path)
-                || self
-                    .units
-                    .iter()
-                    .any(|it| it.broken_files().contains_key(path)))
-            && is_editable(path)
-            && still_exists(path)
+    /// `None` if the file was read, or if no stack is known to need it.
+    pub(crate) fn find_unread_content(&self, path: &Path) -> Option<UnreadContent> {
+        let tracked = self.config_files.get(path)?;
+        let is_unread = tracked.file().is_none() && tracked.problem.is_some();
+        if !is_unread || !is_editable(path) || !still_exists(path) {
+            return None;
+        }
+        let mut units = self.units.iter();
+        if is_module_file(path) || units.any(|it| it.broken_files().contains_key(path)) {
+            return Some(UnreadContent::Resources);
+        }
+        let passed = &self.listing.passed_files;
+        // Provider files have a finding of their own.
+        let is_passed = passed.paths.contains(path) && !passed.provider_files.contains(path);
+        (is_passed || is_loaded_automatically(path)).then_some(UnreadContent::Values)
     }
 
     /// One line for each thing that was not read, except states, and for each path in the settings

@@ -25,8 +25,8 @@ pub(super) struct VariableFiles {
     manual: OrdMap<Arc<Path>, Arc<ConfigFile>>,
     /// The variables that these files set, and how often.
     manual_names: HashMap<Box<str>, usize>,
-    /// Such files that git-crypt has locked.
-    encrypted: Vec<Arc<Path>>,
+    /// Such files that cannot be read, or that git-crypt has locked.
+    unread: Vec<Arc<Path>>,
 }
 
 impl VariableFiles {
@@ -44,7 +44,9 @@ impl VariableFiles {
                 }
                 (Some(_), None) => _ = files.unreadable_directories.insert(directory.into()),
                 (None, Some(file)) => _ = files.insert_manual(file),
-                (None, None) if tracked.is_encrypted => files.encrypted.push(path.clone()),
+                (None, None) if tracked.is_encrypted || tracked.problem.is_some() => {
+                    files.unread.push(path.clone())
+                }
                 (None, None) => {}
             }
         }
@@ -136,7 +138,7 @@ impl VariableFiles {
             VariableLayer::Unknown(below.flat_map(|it| variable_names(it)).collect()),
             VariableLayer::MayOverride(elsewhere.map(Box::from).collect()),
         ];
-        if self.encrypted.iter().any(|it| it.starts_with(directory)) {
+        if self.unread.iter().any(|it| it.starts_with(directory)) {
             layers.push(VariableLayer::Unreadable);
         }
         layers

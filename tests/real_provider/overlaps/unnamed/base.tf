@@ -15,3 +15,7 @@ resource "aws_sns_topic" "base" {
 resource "aws_sqs_queue" "base" {
   name = "base"
 }
+
+resource "aws_s3_bucket" "base" {
+  bucket = "base"
+}

@@ -1,4 +1,4 @@
-# Both stacks have these resources. AWS returns an existing object, or takes the default VPC.
+# Both stacks have these resources. No id shows that they are for one object.
 
 resource "aws_customer_gateway" "slot" {
   bgp_asn    = 65000
@@ -19,4 +19,29 @@ resource "aws_sns_topic_subscription" "slot" {
 resource "aws_vpc_peering_connection" "slot" {
   vpc_id      = aws_vpc.base.id
   peer_vpc_id = aws_vpc.other.id
+}
+
+resource "aws_cloudformation_stack" "slot" {
+  name          = "slot"
+  template_body = jsonencode({ Resources = { Topic = { Type = "AWS::SNS::Topic" } } })
+}
+
+resource "aws_flow_log" "slot" {
+  vpc_id               = aws_vpc.base.id
+  traffic_type         = "ALL"
+  log_destination_type = "s3"
+  log_destination      = aws_s3_bucket.base.arn
+}
+
+# The range of the second stack contains that of the first.
+resource "aws_subnet" "slot" {
+  vpc_id     = aws_vpc.base.id
+  cidr_block = "10.0.4.0/${25 - local.n}"
+}
+
+resource "aws_vpc_endpoint" "private_DNS" {
+  vpc_id              = aws_vpc.base.id
+  service_name        = "com.amazonaws.eu-west-1.sqs"
+  vpc_endpoint_type   = "Interface"
+  private_dns_enabled = true
 }

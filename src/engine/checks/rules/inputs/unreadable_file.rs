@@ -1,6 +1,8 @@
-//! A configuration file or a directory cannot be read.
+//! A file or a directory cannot be read.
 //!
-//! Its resources and stacks are unknown, so gantrycd-ls cannot find the harm that they do or suffer.
+//! Its resources, stacks or values are unknown, so gantrycd-ls cannot find the harm that they do or
+//! suffer. A variable file or a backend file counts if Terraform reads it by itself, or if
+//! `gantrycd.hcl` names it.
 //! Without this finding, a pipeline would pass although it checked only a part of the repository.
 //!
 //! - If the permission is denied, run gantrycd-ls as a user who may read the path.
@@ -31,6 +33,7 @@ use std::sync::Arc;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::inputs::project::UnreadContent;
 use crate::language::eval::Location;
 
 pub(crate) const CHECK: Check = Check {
@@ -45,16 +48,16 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     let Some(unread) = snapshot.unread_paths.get(path) else {
         return Vec::new();
     };
-    let (noun, content) = if unread.is_directory {
-        ("directory", "stacks and states")
-    } else {
-        ("file", "resources")
+    let (noun, note) = match unread.content {
+        UnreadContent::Stacks => ("directory", "the stacks and states in it are not checked"),
+        UnreadContent::Resources => ("file", "the resources in it are not checked"),
+        UnreadContent::Values => ("file", "nothing that depends on its values is checked"),
     };
     let title = format!("The {noun} {} cannot be read", snapshot.relative(path));
     let finding = CHECK
         .finding(Location::new(path, Span::empty_at(0)), title)
         .with_label(unread.reason.clone())
-        .with_note(format!("the {content} in it are not checked"));
+        .with_note(note);
     vec![finding]
 }
 
@@ -67,16 +70,25 @@ mod tests {
 
     #[test]
     fn the_finding_comes_and_goes_with_the_problem() {
-        let fixture = Fixture::new("#- a/main.tf\nlocals {}\n#- a/more.tf\nlocals {}\n");
+        let fixture = Fixture::new(
+            "#- a/terraform.tfstate\naws_vpc.v id=x\n#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/more.tf\nlocals {}\n",
+        );
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
         let settings = Settings::default();
         let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
         for (file, content, expected) in [
             ("a/more.tf", &b"\xff\xfe#\0\n\0"[..], 1),
-            // Its values are unknown, but it hides no resource.
-            ("a/terraform.tfvars", b"\xff\xfe#\0\n\0", 1),
             // Terraform accepts such a comment.
             ("a/more.tf", b"# \xe9\n", 0),
+            // Nothing shows that a stack gets this file.
+            ("a/prod.tfvars", b"\xff\xfe#\0\n\0", 0),
+            (
+                "gantrycd.hcl",
+                b"stack \"a\" { var_files = [\"prod.tfvars\"] }\n",
+                1,
+            ),
+            ("a/terraform.tfvars", b"\xff\xfe#\0\n\0", 2),
+            ("a/prod.tfvars", b"", 1),
         ] {
             std::fs::write(fixture.path(file), content).unwrap();
             workspace.reload();

@@ -4,6 +4,8 @@
 //! notification configuration, and a zone has one record for each name and type. A second resource
 //! makes the apply fail, or overwrites the first one, although its plan shows only a creation.
 //!
+//! The IPv4 range of a subnet is a slot too: no other range in its network may overlap it.
+//!
 //! Stacks can share some slots, such as a grant of Google Cloud or an enabled API. These are reported
 //! when one stack destroys its resource, because the other stack loses the grant too.
 //!
@@ -44,14 +46,17 @@
 //! }
 //! ```
 
+use std::iter::once;
+
 use crate::base::text::with_article;
 use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
+use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
 use crate::engine::plan::Action;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 
+use super::duplicate_identity;
 use super::overlap::{self, OverlapWording};
 
 pub(crate) const CHECK: Check = Check {
@@ -66,6 +71,9 @@ pub(crate) const CHECK: Check = Check {
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (used, noun) = (wording.used, wording.noun());
+    if used.rule().is_range && used.action == Action::Create {
+        return Some(range_finding(wording));
+    }
     let verb = if wording.has_recorded_victim() {
         "manages it"
     } else {
@@ -77,9 +85,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .with_notes(used.rule().note.map(String::from));
 
     let finding = if used.is_further_key() {
-        finding
-            .with_severity(Severity::Warning)
-            .with_note("a data source gives both stacks the same value, unless its result has changed since the last apply")
+        with_lookup_doubt(finding)
     } else {
         finding
     };
@@ -98,10 +104,38 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             .with_help(describe_slot_remedy(wording)),
         _ => finding
             .with_detail("each apply in one stack overwrites the changes of the other")
-            .with_help(
-                "replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
-            ),
+            .with_help(describe_ending(wording)),
     })
+}
+
+fn describe_ending(wording: &OverlapWording) -> String {
+    let rows = once(wording.cause).chain(wording.conflict.victim_rows());
+    describe_shared_block_remedy(wording.snapshot, rows)
+        .unwrap_or_else(|| duplicate_identity::TEXTS.help.to_owned())
+}
+
+fn range_finding(wording: &OverlapWording) -> Finding {
+    let (_, stacks) = wording.stack_names();
+    let apply = if wording.has_recorded_victim() {
+        "next"
+    } else {
+        "second"
+    };
+    let title = format!("The {apply} apply fails, because this range overlaps one of {stacks}");
+    let finding = wording
+        .finding(&CHECK, title, "has a range that overlaps")
+        .with_summary(format!("it overlaps the range of {}", wording.row_names()))
+        .with_help("choose a range that no other subnet of the network has");
+    if wording.used.is_further_key() {
+        return with_lookup_doubt(finding);
+    }
+    finding
+}
+
+fn with_lookup_doubt(finding: Finding) -> Finding {
+    finding
+        .with_severity(Severity::Warning)
+        .with_note("a data source gives both stacks the same value, unless its result has changed since the last apply")
 }
 
 /// A slot can be a name or a setting, and a setting has no name to change.

@@ -962,11 +962,14 @@ resource "aws_sqs_queue" "q" {
     fn default_is_unknown_beside_an_unreadable_tfvars_file() {
         let text = "#- main.tf\nvariable \"realm\" {\n  default = \"a/b\"\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n#- terraform.tfvars\n";
         let fixture = Fixture::new(text);
-        let count = || crate::engine::checks::run(&fixture.snapshot(), &Default::default()).len();
-        assert_eq!(count(), 1);
+        let codes = || {
+            let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
+            Vec::from_iter(findings.iter().map(|it| it.code))
+        };
+        assert_eq!(codes(), ["malformed-realm"]);
         // UTF-16
         std::fs::write(fixture.path("terraform.tfvars"), b"\xff\xfer\0e\0").unwrap();
-        assert_eq!(count(), 0);
+        assert_eq!(codes(), ["unreadable-file"]);
     }
 
     #[test]

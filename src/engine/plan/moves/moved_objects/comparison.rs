@@ -280,6 +280,7 @@ fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
     let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
     uses.filter(|used| {
         matches!(used.role(), OverlapRole::Slot | OverlapRole::Content)
+            && !used.rule().is_for_larger_ranges()
             && !used.has_label()
             && !used.has_lookup()
     })
