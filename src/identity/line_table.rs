@@ -60,13 +60,36 @@ impl<Line> LineTable<Line> {
     where
         Line: Deserialize<'static>,
     {
+        self.find_with(resource_type, |_| {})
+    }
+
+    /// Like [`Self::find`]. `complete` can change the line once, after it is parsed.
+    pub fn find_with(&self, resource_type: &str, complete: impl FnOnce(&mut Line)) -> Option<&Line>
+    where
+        Line: Deserialize<'static>,
+    {
         let (text, line) = self.types.get(resource_type)?;
-        let parse = || serde_json::from_str(text).expect("the table ships with the build");
-        Some(line.get_or_init(parse))
+        Some(line.get_or_init(|| {
+            let mut line = parse_line(text);
+            complete(&mut line);
+            line
+        }))
+    }
+
+    /// A copy of a line, which the table does not keep.
+    pub fn parse(&self, resource_type: &str) -> Option<Line>
+    where
+        Line: Deserialize<'static>,
+    {
+        Some(parse_line(self.types.get(resource_type)?.0))
     }
 
     #[cfg(test)]
     pub fn types(&self) -> impl Iterator<Item = &'static str> {
         self.types.keys().copied()
     }
+}
+
+fn parse_line<Line: Deserialize<'static>>(text: &'static str) -> Line {
+    serde_json::from_str(text).expect("the table ships with the build")
 }

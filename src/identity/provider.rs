@@ -58,6 +58,8 @@ pub struct ProviderRules {
     pub(super) sources: &'static [&'static str],
     /// The text of its `types.json`.
     pub(super) types: fn() -> &'static str,
+    /// The text of its `ids.json`.
+    pub(super) id_forms: fn() -> &'static str,
     /// The text of its `replaces.json`.
     pub(super) replaces: fn() -> &'static str,
     /// The text of its `imports.json`.
@@ -93,6 +95,7 @@ impl ProviderRules {
             name,
             sources,
             types: || "{}",
+            id_forms: || "{}",
             replaces: || "{}",
             imports: || "{}",
             rules: &[],

@@ -50,7 +50,7 @@ pub(crate) struct ResourceType {
     pub(super) has_foreign_account: bool,
 
     /// The forms of its id. For a new object, the first one that fits the arguments counts.
-    id: Vec<IdForm>,
+    pub(super) id: Vec<IdForm>,
     /// The form of the full id, if an import takes only the part that the cloud generates (`id`).
     generated_id: Option<Box<IdForm>>,
     /// The id that an `import` block takes, or why the type must not be imported.
@@ -140,6 +140,9 @@ pub(crate) struct ResourceType {
 
     #[serde(skip)]
     pub(super) keys: OverlapType,
+    /// Whether `id` is from `ids.json`, which says nothing about the data source.
+    #[serde(skip)]
+    pub(super) has_generated_form: bool,
     #[serde(skip)]
     tag_scheme: Option<&'static TagScheme>,
     /// The attribute with the project of its object, if no form of its id has that.
@@ -175,6 +178,15 @@ impl ResourceType {
     /// An unknown type has an empty row.
     pub(crate) fn find(resource_type: &str) -> &'static Self {
         TypeTables::find(resource_type)
+    }
+
+    /// Takes the form from its line in `ids.json`, unless the row has its own.
+    pub(super) fn add_generated_form(&mut self, line: Self) {
+        if self.id.is_empty() {
+            self.id = line.id;
+            self.on_conflict = self.on_conflict.or(line.on_conflict);
+            self.has_generated_form = true;
+        }
     }
 
     /// Fills in the values from the provider, and from the `general` row for the ending of the type.
@@ -311,7 +323,9 @@ impl ResourceType {
             .data_source
             .as_ref()
             .is_some_and(|data| !data.lookup.is_empty());
-        self.has_predictable_id() || self.reads.is_some() || has_lookup && self.has_random_suffix()
+        self.has_predictable_id() && !self.has_generated_form
+            || self.reads.is_some()
+            || has_lookup && self.has_random_suffix()
     }
 
     pub(super) fn has_random_suffix(&self) -> bool {

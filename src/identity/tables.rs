@@ -1,4 +1,4 @@
-//! Loads `types.json` of each cloud, and the files of the other providers.
+//! Loads `types.json` and `ids.json` of each cloud, and the files of the other providers.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
+use super::line_table::CloudTables;
 use super::mention::IdSuffix;
 use super::overlap::{OverlapRule, PROVIDER_ATTRIBUTE, RuleId, Scopes};
 use super::provider_file::ProviderFile;
@@ -31,6 +32,17 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
     tables.types.extend(rows);
     tables
 });
+
+/// The generated id forms. For a type that `types.json` lacks, its line is the whole row.
+static ID_FORMS: CloudTables<Box<ResourceType>> = CloudTables::new(|cloud| (cloud.id_forms)());
+
+/// The types that have a line in an `ids.json`.
+#[cfg(test)]
+pub(super) fn types_with_generated_form() -> impl Iterator<Item = &'static str> {
+    let clouds = CLOUDS.iter();
+    let tables = clouds.filter_map(|cloud| ID_FORMS.for_type(cloud.name));
+    tables.flat_map(|table| table.types())
+}
 
 /// Starts to load the tables. Otherwise all threads would wait for the first one that needs them.
 pub(crate) fn preload_tables() {
@@ -128,13 +140,21 @@ impl TypeTables {
             return Some(row);
         }
         let mut providers = CLOUDS.iter().chain(&self.file_providers);
-        Some(self.find_ending(
-            providers.find(|it| it.has_type(resource_type))?,
-            resource_type,
-        ))
+        let provider = providers.find(|it| it.has_type(resource_type))?;
+        let general = || self.find_ending(provider, resource_type);
+        let generated = ID_FORMS.for_type(resource_type).and_then(|table| {
+            table.find_with(resource_type, |row| {
+                row.has_generated_form = true;
+                row.complete(provider, general());
+            })
+        });
+        match generated {
+            Some(row) => Some(row.as_ref()),
+            None => Some(general()),
+        }
     }
 
-    /// All rows, each with its type or ending.
+    /// All written rows, each with its type or ending. A type that only `ids.json` has is left out.
     pub(super) fn rows(&self) -> impl Iterator<Item = (&str, &ResourceType)> {
         let endings = self.endings.iter().map(|(_, ending, row)| (ending, row));
         self.types
@@ -171,6 +191,9 @@ impl TypeTables {
         }
         // `*` sorts before each type, so the rows to inherit from are complete.
         for (name, mut row) in file.types {
+            if let Some(line) = ID_FORMS.for_type(&name).and_then(|it| it.parse(&name)) {
+                row.add_generated_form(*line);
+            }
             row.complete(provider, self.find_ending(provider, &name));
             let mut rules = take(&mut row.overlaps);
             rules.extend(Vec::from_iter(

@@ -21,6 +21,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "aws",
     sources: &["hashicorp/aws"],
     types: || include_str!("types.json"),
+    id_forms: || "{}",
     replaces: || include_str!("replaces.json"),
     imports: || include_str!("imports.json"),
     rules: RULES,

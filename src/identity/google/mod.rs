@@ -13,6 +13,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
     sources: &["hashicorp/google", "hashicorp/google-beta"],
     types: || include_str!("types.json"),
+    id_forms: || include_str!("ids.json"),
     replaces: || include_str!("replaces.json"),
     imports: || include_str!("imports.json"),
     rules: RULES,

@@ -1,7 +1,9 @@
 use crate::engine::plan::{Action, IdentityAfter};
 use crate::fixture::{Fixture, check};
-use crate::identity::template::{KeyInput, at_path, split_path};
-use crate::identity::{Arn, RecordedNames, ResourceType};
+use crate::identity::replacement::ComparedArgument;
+use crate::identity::tables::types_with_generated_form;
+use crate::identity::template::{KeyInput, NormalForm, at_path, split_path};
+use crate::identity::{Arn, Mode, RecordedNames, ResourceType};
 use crate::language::eval::{Type, Value, ValueEntry};
 
 use super::IdForm;
@@ -129,6 +131,41 @@ monitor_diagnostic_setting name = "d"; target_resource_id = "RG/KeyVault/vaults/
 management_lock name = "l"; scope = "SUB" => SUB/providers/Microsoft.Authorization/locks/l
 "#;
     check_ids("azurerm", AZURE, table);
+}
+
+#[test]
+fn generated_forms_give_ids_with_and_without_a_written_row() {
+    let azure = r#"
+eventgrid_system_topic name = "t"; resource_group_name = "rg" => RG/EventGrid/systemTopics/t
+eventgrid_system_topic name = "t"; resource_group_name = var.x => -
+mssql_firewall_rule name = "r"; server_id = "RG/Sql/servers/s" => RG/Sql/servers/s/firewallRules/r
+mssql_firewall_rule name = "r"; server_id = "RG/KeyVault/vaults/s" => -
+"#;
+    check_ids("azurerm", AZURE, azure);
+    let google = r#"
+compute_region_disk name = "d" => projects/acme-prod/regions/eu1/disks/d
+pubsub_schema name = "s" => projects/acme-prod/schemas/s
+monitoring_alert_policy display_name = "p" => -
+"#;
+    check_ids("google", GOOGLE, google);
+}
+
+#[test]
+fn a_generated_form_has_replacing_arguments_and_known_parents() {
+    for name in types_with_generated_form() {
+        let known = ResourceType::find(name);
+        assert!(known.has_predictable_id(), "{name}");
+        assert!(known.foreign_id.is_none() && !known.carries_id, "{name}");
+        let replacing = ComparedArgument::list(Mode::Managed, name);
+        let templates = known.id.iter().flat_map(IdForm::templates);
+        for (path, forms) in templates.flat_map(|template| template.attributes()) {
+            assert!(replacing.iter().any(|it| it.path == path), "{name}.{path}");
+            if let [NormalForm::Id(parent)] = forms {
+                let has_form = ResourceType::find(parent).has_predictable_id();
+                assert!(has_form || *parent == "*", "{name}.{path}");
+            }
+        }
+    }
 }
 
 #[test]

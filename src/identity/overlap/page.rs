@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::identity::provider::is_type_without_objects;
 use crate::identity::resource_type::SecondResource;
-use crate::identity::tables::TABLES;
+use crate::identity::tables::{TABLES, types_with_generated_form};
 use crate::identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
@@ -48,6 +48,7 @@ fn the_page_of_types_is_up_to_date() {
             page += &describe_type("*", general);
         }
         let mut rows = Vec::from_iter(TABLES.rows());
+        rows.extend(types_with_generated_form().map(|name| (name, ResourceType::find(name))));
         rows.retain(|(name, row)| {
             ProviderRules::for_type(name).name == provider.name
                 && (row.has_predictable_id()
@@ -57,6 +58,7 @@ fn the_page_of_types_is_up_to_date() {
                     || !row.deletion.describe().is_empty())
         });
         rows.sort_by_key(|(name, _)| *name);
+        rows.dedup_by_key(|(name, _)| *name);
         page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
     }
     page += "\n## Types without a cloud object\n\n| type | import id |\n|---|---|\n";
