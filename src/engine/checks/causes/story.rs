@@ -60,9 +60,8 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         [&(only, _)] => !has_many_victims(only) && std::ptr::eq(only, main),
         _ => false,
     };
-    let loss_note = harms
-        .first()
-        .and_then(|(_, harm)| describe_losses(&losses, harm));
+    let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output());
+    let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
     if is_single {
         return loss_note.map(|note| main.clone().with_note(note));
     }
@@ -341,6 +340,15 @@ impl<'a> Story<'a> {
                 format!(
                     "undo the edit, or add new ones beside the old ones and move {who} to them first"
                 )
+            }
+            // Keeping the destroyed objects would leave the others replaced.
+            (_, ChangeVerb::Destroy)
+                if self
+                    .parts
+                    .iter()
+                    .any(|(_, it)| it.first().verb == ChangeVerb::Replace) =>
+            {
+                format!("undo the edit, or change {who} first")
             }
             (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
                 format!("keep {old}, or change {who} first")
