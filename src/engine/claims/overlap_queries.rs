@@ -114,15 +114,16 @@ impl ClaimIndex {
                 .any(has_shared_parent)
     }
 
-    /// Leaves out an overlap that the same rows also have through a smaller key.
+    /// Leaves out an overlap that the same rows also have through an earlier rule or a smaller key.
+    /// For example, two equal CNAME records share both their name and their id.
     fn distinct_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Conflict> {
+        let rank = |overlap: &Conflict| overlap.overlap_use().map(|used| (used.rule, used.key));
         self.overlaps_of_key(key).iter().filter(move |overlap| {
-            let rule = overlap.overlap_use().map(|used| used.rule);
             let causes = overlap.causing_row().into_iter();
             let mut others = causes.flat_map(|cause| self.overlaps_caused_by(cause));
             !others.any(|other| {
-                let used = other.overlap_use();
-                used.is_some_and(|used| used.key < key && Some(used.rule) == rule)
+                rank(other) < rank(overlap)
+                    && other.relation() == overlap.relation()
                     && other.harm == overlap.harm
                     && other.victim_rows().eq(overlap.victim_rows())
             })

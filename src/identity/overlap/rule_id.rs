@@ -18,7 +18,7 @@ static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> = LazyLock::new(|| {
 });
 
 /// The position of a rule in the tables, which a release can change.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct RuleId(pub(in crate::identity) u16);
 
 impl RuleId {
