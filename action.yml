@@ -90,7 +90,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/.github/action/copy-sources"
     - name: Restore the binary
       if: steps.install.outputs.needs-build && steps.cache.outputs.restore-binary
-      uses: actions/cache/restore@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.sources.outputs.directory }}
         key: ${{ steps.sources.outputs.key }}
@@ -106,13 +106,13 @@ runs:
     # The binary is saved before `refresh`, which runs programs of the repository.
     - name: Save the binary
       if: steps.build.outputs.is-new && steps.cache.outputs.save
-      uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.sources.outputs.directory }}
         key: ${{ steps.sources.outputs.key }}
     - name: Restore the cache
       if: steps.cache.outputs.key
-      uses: actions/cache/restore@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.cache.outputs.directory }}
         key: ${{ steps.cache.outputs.key }}
@@ -139,7 +139,7 @@ runs:
         CACHE_DIRECTORY: ${{ steps.cache.outputs.directory }}
     - name: Save the cache
       if: always() && steps.cache.outputs.key && steps.cache.outputs.save && steps.check.outputs.summary-file
-      uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.cache.outputs.directory }}
         key: ${{ steps.cache.outputs.key }}

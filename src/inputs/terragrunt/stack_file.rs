@@ -181,9 +181,20 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     let components = Value::object(vec![by_name("unit"), by_name("stack")]);
     scope.components.get_or_init(|| components);
     scope.inspect();
-    let components = blocks()
-        .map(|block| Component::read(&scope, block))
-        .collect();
+    let mut components = Vec::new();
+    for block in blocks() {
+        let mut component = Component::read(&scope, block);
+        match scope
+            .attribute(&block.body, "enabled")
+            .map_or(Some(true), |it| it.as_bool())
+        {
+            Some(true) => {}
+            Some(false) => continue,
+            // Like an unknown path, this makes it an unread component.
+            None => component.path = None,
+        }
+        components.push(component);
+    }
     Some(if scope.is_template() {
         Vec::new()
     } else {

@@ -25,7 +25,7 @@ use crate::language::eval::{Type, Value};
 
 use super::ids::{IdComparison, NameProof, compare_id, has_other_id, predict_attributes};
 use super::lookup_names::is_instantiated;
-use super::removal::lifecycle_flag;
+use super::removal::find_destroy_flag;
 use super::{Planner, with_evaluations};
 
 /// The rows that the state has after the first apply of some new resources.
@@ -160,7 +160,7 @@ fn assume_row(
         ..with_id.unwrap_or_default()
     };
     let mut assumed = StateRow {
-        skip_destroy: !lifecycle_flag(evaluations, id, ("destroy", true))?,
+        skip_destroy: !find_destroy_flag(evaluations, id)?,
         ..StateRow::new(address.clone(), source.into(), attributes)
     };
     if takes_tags(evaluations.stack, &address.resource_type, source) != Some(false)

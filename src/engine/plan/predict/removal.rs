@@ -3,7 +3,7 @@
 use crate::engine::plan::evaluation::Evaluations;
 use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
 use crate::identity::{Address, Mode, ResourceType};
-use crate::inputs::config::BlockRef;
+use crate::inputs::config::{BlockRef, MergedBlock};
 use crate::inputs::project::ResourceId;
 use crate::inputs::settings::Tool;
 use crate::inputs::state::RecordedRow;
@@ -115,7 +115,7 @@ impl Planner<'_> {
         removal: Action,
     ) -> Option<bool> {
         if let Some(block) = block
-            && !lifecycle_flag(self.evaluations, block, ("destroy", true))?
+            && !find_destroy_flag(self.evaluations, block)?
         {
             return Some(false);
         }
@@ -129,6 +129,25 @@ impl Planner<'_> {
     /// The tool that applies the stack. `None` if only `PATH` decides.
     fn tool(&self) -> Option<Tool> {
         Some(self.stack.tool()?.tool)
+    }
+}
+
+/// The value of `destroy` in the `lifecycle` of a resource. Terraform ignores it in an override file.
+pub(super) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
+    const FLAG: (&str, bool) = ("destroy", true);
+    let (block, evaluation) = (evaluations.resource(id), evaluations.with_defaults);
+    let merged = lifecycle_flag(evaluations, id, FLAG);
+    if !block.has_overrides() {
+        return merged;
+    }
+    let base = MergedBlock::new(block.base().clone());
+    let own = evaluation.lifecycle_flag(evaluation.any_instance(id.module_node), &base, FLAG);
+    if own == merged {
+        return merged;
+    }
+    match evaluations.stack.tool()?.tool {
+        Tool::Terraform => own,
+        Tool::Tofu => merged,
     }
 }
 
@@ -388,5 +407,15 @@ mod tests {
             let snapshot = Fixture::new(&[file, &stack].concat()).snapshot();
             assert_eq!(snapshot.stacks[0].rows[0].change.action, expected, "{file}");
         }
+    }
+
+    #[test]
+    fn terraform_ignores_destroy_in_an_override_file() {
+        let block = "resource \"aws_sqs_queue\" \"q\" {\n";
+        let configuration = format!(
+            "{block}count = 0\n}}\n#- override.tf\n{block}lifecycle {{ destroy = false }}\n}}"
+        );
+        let row = QUEUE.replacen(".q ", ".q[0] ", 1);
+        assert_eq!(effects(&configuration, &row), [Forget, Destroy, Unknown]);
     }
 }

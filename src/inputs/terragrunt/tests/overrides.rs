@@ -127,6 +127,23 @@ fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
 }
 
 #[test]
+fn a_unit_exists_only_if_it_is_enabled() {
+    for (enabled, stacks, unread) in [("true", 1, 0), ("false", 0, 0), ("get_env(\"X\")", 0, 1)] {
+        let text = format!(
+            "#- s/terragrunt.stack.hcl\nunit \"a\" {{\nsource = \"../unit\"\npath = \"a\"\n\
+             enabled = {enabled}\n}}\n#- unit/terragrunt.hcl\n#- unit/main.tf\n"
+        );
+        let snapshot = Fixture::new(&text).snapshot();
+        let generated = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.name.starts_with("s/"));
+        let found = (generated.count(), snapshot.unread_stack_files().len());
+        assert_eq!(found, (stacks, unread), "{enabled}");
+    }
+}
+
+#[test]
 fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
     for (command, is_harmless) in [
         ("aws s3 cp s3://c/a.auto.tfvars .", false),
