@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::base::text::{Position, Source, Span};
+use crate::base::text::{Position, Source, Span, TextChange};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, Finding, Findings, FindingsByFile, join_findings};
 use crate::inputs::settings::Settings;
@@ -74,14 +74,40 @@ impl AnalysisView {
 
     /// The diagnostics of a file.
     pub(super) fn diagnostics(&self, session: &Session, path: &Path) -> Vec<lsp::Diagnostic> {
+        let shown = session.documents.get(path).map(|it| it.source.clone());
+        let outdated = shown.filter(|_| self.outdated_documents.contains(path));
         let mut diagnostics = Vec::new();
         for workspace in &self.workspaces {
+            let start = diagnostics.len();
             let findings = workspace.shown_findings(path);
             diagnostics.extend(
                 findings.filter_map(|it| convert::diagnostic(session, &workspace.snapshot, &it)),
             );
+            if let Some((shown, saved)) = outdated.as_ref().zip(workspace.snapshot.source(path)) {
+                move_ranges(session, &mut diagnostics[start..], [saved, shown]);
+            }
         }
         diagnostics
+    }
+}
+
+/// The findings of an outdated document come from the disk, but a client knows only its own text.
+/// A range that this text lacks goes to the first line that differs.
+fn move_ranges(
+    session: &Session,
+    diagnostics: &mut [lsp::Diagnostic],
+    [saved, shown]: [&Source; 2],
+) {
+    let encoding = session.capabilities().encoding;
+    let change = TextChange::new(saved.text(), shown.text());
+    let offset =
+        |lsp::Position { line, character }| saved.offset(Position { line, character }, encoding);
+    for diagnostic in diagnostics {
+        let span = (offset(diagnostic.range.start)..offset(diagnostic.range.end)).into();
+        let moved = change
+            .move_span(span)
+            .unwrap_or_else(|| Span::empty_at(shown.line_start(change.new.start) as usize));
+        diagnostic.range = convert::range(shown, moved, encoding);
     }
 }
 

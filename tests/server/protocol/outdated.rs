@@ -22,6 +22,31 @@ fn a_deleted_file_counts_only_with_an_unsaved_edit() {
 }
 
 #[test]
+fn a_finding_of_the_disk_is_placed_in_the_text_of_the_client() {
+    let (example, mut client) = open_main();
+    let text = std::fs::read_to_string(example.path("main.tf")).unwrap();
+    let params = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
+    let list_ranges = |client: &mut Client| {
+        let report = client.request("textDocument/diagnostic", params.clone());
+        let items = report["items"].as_array().unwrap().iter();
+        Vec::from_iter(items.map(|it| it["range"].clone()))
+    };
+    let before = list_ranges(&mut client);
+
+    example.write(
+        "main.tf",
+        &format!("# gantrycd-ls: allow nothing\n\n\n{text}"),
+    );
+    client.disk_changed("main.tf");
+    tools::wait_until("the new finding is there", || {
+        list_ranges(&mut client).len() == 2
+    });
+    let start = json!({ "line": 0, "character": 0 });
+    let expected = [json!({ "start": start, "end": start }), before[0].clone()];
+    assert_eq!(list_ranges(&mut client), expected);
+}
+
+#[test]
 fn the_finding_of_a_deleted_block_leaves_its_file_when_that_is_saved() {
     let example = Example::empty();
     write_files(example.root(), include_str!("../../editors/session.txt"));
