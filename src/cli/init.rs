@@ -11,7 +11,7 @@ use crate::engine::analysis::{Snapshot, analyze};
 use crate::engine::checks::has_settings_errors;
 use crate::inputs::project::WORKSPACE_FILE;
 use crate::language::syntax::realign;
-use crate::views::setup::{Advisor, Proposal, SettingsEdit};
+use crate::views::setup::{Advisor, CoverageReport, Proposal, SettingsEdit};
 
 /// Arguments of `init`.
 #[derive(clap::Args)]
@@ -165,8 +165,9 @@ fn describe_stacks(snapshot: &Snapshot) -> String {
         known.len(),
         unknown.len()
     );
-    if let Some(advice) = Advisor::new(snapshot).describe_missing_states() {
-        _ = writeln!(out, "{advice}");
+    let advisor = Advisor::new(snapshot);
+    if let Some(step) = CoverageReport::new(&advisor).recommend(&advisor) {
+        _ = write!(out, "{step}");
     }
     out
 }

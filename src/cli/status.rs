@@ -66,6 +66,9 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
             .flat_map(|it| it.lines())
             .for_each(super::print_message);
     }
+    if let Some(step) = coverage.recommend(&advisor) {
+        step.to_string().lines().for_each(super::print_message);
+    }
     Ok(ExitCode::SUCCESS)
 }
 

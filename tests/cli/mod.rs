@@ -35,6 +35,7 @@ mod plans;
 mod provider_files;
 mod providers;
 mod pull_request_formats;
+mod recommendation;
 mod released;
 mod released_stores;
 mod remote_state;

@@ -390,6 +390,13 @@ fn give_values(user: &mut User) {
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
     user.edit("unknown values (var.v): set", settings);
 
+    user.open_stack(&format!(
+        "variable \"v\" {{}}\n{provider}{QUEUE}#- a/prod.tfvars\nv = \"eu-west-1\"\n\
+         #- Makefile\napply:\n\tterraform -chdir=a apply -var-file=prod.tfvars\n"
+    ));
+    user.files.remove("gantrycd.hcl");
+    user.run_command("gantrycd-ls init");
+
     // HCP Terraform usually sets variables, so no default counts.
     user.open(&format!(
         "#- a/main.tf\nterraform {{\ncloud {{}}\n}}\nvariable \"v\" {{ default = \"eu-west-1\" }}\n\

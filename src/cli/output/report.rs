@@ -8,7 +8,7 @@ use crate::cli::plans::remove_sensitive_fixes;
 use crate::cli::since::SinceSummary;
 use crate::engine::analysis::{ChangeReach, Snapshot, TouchedObject};
 use crate::engine::checks::{Finding, Fix, list_fixes};
-use crate::views::setup::{Advisor, CoverageReport};
+use crate::views::setup::{Advisor, CoverageReport, Recommendation};
 
 use super::finding_group::ProblemCounts;
 use super::problem::Problem;
@@ -24,6 +24,8 @@ pub(in crate::cli) struct CheckReport<'a> {
     pub(super) gap_lines: Vec<String>,
     /// Whether one of these gaps can hide a problem.
     pub(super) has_gaps: bool,
+    /// Whether `gap_lines` are those of a change.
+    is_review: bool,
     pub(super) touched: Vec<TouchedObject>,
     pub(super) summary: CheckSummary,
 }
@@ -57,6 +59,7 @@ impl<'a> CheckReport<'a> {
             problems: Problem::list(snapshot, findings),
             gap_lines,
             has_gaps,
+            is_review: change.is_some() && workspace.review.is_some(),
             touched: change.map_or_else(Vec::new, |change| change.touched),
             summary: CheckSummary::new(
                 workspace,
@@ -65,6 +68,16 @@ impl<'a> CheckReport<'a> {
                 outside_paths,
             ),
         }
+    }
+
+    /// `None` for the report of a change, because its author does not set up the workspace.
+    pub(super) fn recommend(&self) -> Option<Recommendation> {
+        if self.is_review {
+            return None;
+        }
+        self.summary
+            .coverage
+            .recommend(&Advisor::new(&self.workspace.snapshot))
     }
 
     /// The fixes of each finding that may be printed.

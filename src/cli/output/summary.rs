@@ -7,12 +7,17 @@ use super::report::CheckReport;
 
 /// The summary line, and its notes below it.
 pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
-    let gaps = report
-        .gap_lines
+    let step = report.recommend();
+    let lines = match step {
+        Some(_) => &report.summary.coverage.lines_above_step(),
+        None => &report.gap_lines,
+    };
+    let gaps = lines
         .iter()
         .map(|line| format!("  {}\n", escape_control_characters(line)));
     let omitted = describe_omitted(report).map(|note| note + "\n");
-    summary_line(report, problems) + &String::from_iter(gaps.chain(omitted))
+    let rest = gaps.chain(step.map(|step| step.to_string())).chain(omitted);
+    summary_line(report, problems) + &String::from_iter(rest)
 }
 
 pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {

@@ -34,6 +34,44 @@ pub(crate) struct Gap {
     pub extent: GapExtent,
     /// Sorted by name.
     pub stacks: Vec<StackId>,
+    /// The same stacks. The one with the most resources in the gap comes first.
+    pub main_stacks: Vec<StackId>,
+    /// The causes, by the resources of their stacks. Empty if most resources have no known cause.
+    pub main_causes: Vec<Box<str>>,
+}
+
+impl Gap {
+    fn new(
+        snapshot: &Snapshot,
+        reason: GapReason,
+        extent: GapExtent,
+        stacks: Vec<StackId>,
+    ) -> Self {
+        let find_part = |id: &StackId| snapshot.stacks.lazy(*id).outline.coverage.gaps.get(&reason);
+        let (mut weights, mut without_cause) = (BTreeMap::<&str, usize>::new(), 0);
+        for part in stacks.iter().filter_map(find_part) {
+            if part.causes.is_empty() {
+                without_cause += part.resources;
+            }
+            for cause in &part.causes {
+                *weights.entry(cause).or_default() += part.resources;
+            }
+        }
+        let mut main_causes = Vec::new();
+        if 2 * without_cause <= extent.resources {
+            main_causes.extend(extent.causes.iter().cloned());
+            main_causes.sort_by_key(|cause| Reverse(weights.get(&**cause).copied()));
+        }
+        let mut main_stacks = stacks.clone();
+        main_stacks.sort_by_cached_key(|id| Reverse(find_part(id).map(|part| part.resources)));
+        Self {
+            reason,
+            extent,
+            stacks,
+            main_stacks,
+            main_causes,
+        }
+    }
 }
 
 impl Coverage {
@@ -86,7 +124,7 @@ pub(crate) fn count_reviewed_coverage(
         sum.gap(GapReason::DeletedStack, None)
             .add_cause(deleted.name());
     }
-    sum.finish()
+    sum.finish(snapshot)
 }
 
 pub(crate) fn count_stack_coverage(
@@ -102,7 +140,7 @@ pub(crate) fn count_stack_coverage(
         state_gap_reason(snapshot, stack, settings, now),
     );
     sum.add_unknown_reads(snapshot, stack.id);
-    sum.finish()
+    sum.finish(snapshot)
 }
 
 fn state_gap_reason(
@@ -256,13 +294,11 @@ impl CoverageSum<'_> {
         extent
     }
 
-    fn finish(self) -> Coverage {
-        let gaps = self.gaps.into_iter().map(|(reason, (extent, stacks))| Gap {
-            reason,
-            extent,
-            stacks,
-        });
-        let mut gaps = Vec::from_iter(gaps);
+    fn finish(self, snapshot: &Snapshot) -> Coverage {
+        let gaps = self.gaps.into_iter();
+        let mut gaps = Vec::from_iter(
+            gaps.map(|(reason, (extent, stacks))| Gap::new(snapshot, reason, extent, stacks)),
+        );
         gaps.sort_by_key(|gap| Reverse(gap.extent.resources));
         Coverage {
             compared: self.compared,

@@ -67,7 +67,7 @@ pub(crate) struct KeyMeaning {
     /// Whether the ids and names at any depth below it are no mentions.
     pub is_ignored: bool,
     pub is_secret: bool,
-    pub(super) is_setting: bool,
+    pub is_setting: bool,
     /// Whether it says that its value is a name or an id.
     pub takes_name: bool,
     /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.

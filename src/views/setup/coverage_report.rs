@@ -11,7 +11,7 @@ use crate::engine::analysis::{
 use crate::engine::plan::GapReason;
 use crate::inputs::project::StackId;
 
-use super::{Advisor, RefreshScope};
+use super::{Advisor, Recommendation, RefreshScope};
 
 /// A summary prints at most this many gaps.
 const MAX_GAPS: usize = 3;
@@ -26,6 +26,8 @@ pub(crate) struct CoverageReport {
     pub total: usize,
     /// The gap with the most resources comes first.
     pub gaps: Vec<GapReport>,
+    #[serde(skip)]
+    coverage: Coverage,
 }
 
 #[derive(Serialize)]
@@ -42,6 +44,8 @@ pub(crate) struct GapReport {
     pub refresh: Option<RefreshScope>,
     /// The size, the cause and the remedy, as a sentence without its full stop.
     pub message: String,
+    #[serde(skip)]
+    without_remedy: String,
 }
 
 fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<S::Ok, S::Error> {
@@ -80,6 +84,7 @@ impl CoverageReport {
                 command: proposal.remedy().command(),
                 refresh: None,
                 message: format!("Stacks are missing: {}", proposal.remedy()),
+                without_remedy: "Stacks are missing".to_owned(),
             });
         }
         report
@@ -99,7 +104,13 @@ impl CoverageReport {
             compared: coverage.compared,
             total: coverage.total(),
             gaps: gaps.collect(),
+            coverage: coverage.clone(),
         }
+    }
+
+    /// It may plan some stacks again.
+    pub(crate) fn recommend(&self, advisor: &Advisor) -> Option<Recommendation> {
+        Recommendation::find(advisor, &self.coverage)
     }
 
     pub(crate) fn gap(&self, reason: GapReason) -> Option<&GapReport> {
@@ -127,10 +138,25 @@ impl CoverageReport {
     /// The messages of the largest gaps. Missing states are always among them, because a state can
     /// have any number of further resources.
     pub(crate) fn summary_lines(&self) -> Vec<String> {
+        self.summarize(|gap| &gap.message)
+    }
+
+    /// The same above a [`Recommendation`], which takes the place of the remedies for the set-up.
+    pub(crate) fn lines_above_step(&self) -> Vec<String> {
+        self.summarize(|gap| {
+            if gap.reason.is_of_setup() {
+                &gap.without_remedy
+            } else {
+                &gap.message
+            }
+        })
+    }
+
+    fn summarize(&self, describe: impl Fn(&GapReport) -> &String) -> Vec<String> {
         let is_state = |gap: &GapReport| gap.reason == GapReason::NoState;
         let room = MAX_GAPS - usize::from(self.gaps.iter().skip(MAX_GAPS).any(is_state));
         let shown = (self.gaps.iter().enumerate()).filter(|(at, gap)| *at < room || is_state(gap));
-        let mut lines = Vec::from_iter(shown.map(|(_, gap)| gap.message.clone()));
+        let mut lines = Vec::from_iter(shown.map(|(_, gap)| describe(gap).clone()));
         if let omitted @ 1.. = self.gaps.len() - lines.len() {
             let reasons = count_noun(omitted, "more reason");
             lines.push(format!("`gantrycd-ls status` lists {reasons}"));
@@ -160,13 +186,13 @@ impl CoverageReport {
 impl GapReport {
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
         let stack_names = Vec::from_iter(gap.stacks.iter().map(|stack| stack.name()));
-        let mut message = describe_size(gap);
-        let causes = gap.extent.causes.iter();
-        if causes.len() > 0 {
+        let (mut message, causes) = (describe_size(gap), &gap.main_causes);
+        if !causes.is_empty() {
             message += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
-        } else if !stack_names.is_empty() {
-            message += &format!(" ({})", join_briefly(stack_names.len(), &stack_names));
+        } else if !gap.stacks.is_empty() {
+            message += &format!(" ({})", join_briefly(gap.stacks.len(), &gap.main_stacks));
         }
+        let without_remedy = message.clone();
         let advice = advisor.advise(gap);
         if let Some(advice) = &advice {
             message += &format!(": {advice}");
@@ -180,6 +206,7 @@ impl GapReport {
             refresh: remedy.and_then(|remedy| remedy.refresh_scope()),
             command: remedy.and_then(|remedy| remedy.command()),
             message,
+            without_remedy,
         }
     }
 }

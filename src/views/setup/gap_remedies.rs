@@ -8,7 +8,7 @@ use crate::inputs::terragrunt::{UnitGap, UnreadOutputs};
 use crate::language::syntax::string_literal;
 
 use super::remedy::{Advice, Remedy, ScopeExample};
-use super::{Advisor, environment_advice};
+use super::{Advisor, Proposal, environment_advice};
 
 impl Advisor<'_> {
     /// `None` if no step of the user closes the gap.
@@ -60,6 +60,11 @@ impl Advisor<'_> {
             GapReason::UnknownValue if self.stacks_in(gap).all(|it| self.has_unread_values(it)) => {
                 Remedy::CorrectFiles
             }
+            GapReason::UnknownValue | GapReason::UnconfirmedDefault
+                if self.finds_variable_files() =>
+            {
+                Remedy::AddVariableFiles
+            }
             GapReason::UnknownValue | GapReason::UnconfirmedDefault => Remedy::SetVariables,
             GapReason::UnreadUnits
             | GapReason::UnreadFormat
@@ -78,6 +83,16 @@ impl Advisor<'_> {
             let mut passed = stack.var_files.iter().flatten().chain(&stack.backend_files);
             passed.any(|it| it == path)
                 || path.parent() == Some(&stack.directory) && is_loaded_automatically(path)
+        })
+    }
+
+    /// `init` reads all small files of the repository, so it is tried only before its first run.
+    fn finds_variable_files(&self) -> bool {
+        let Some(found) = &self.has_variable_files else {
+            return false;
+        };
+        *found.get_or_init(|| {
+            self.snapshot.workspace_file().is_none() && Proposal::new(self.snapshot).has_var_files()
         })
     }
 
@@ -141,5 +156,7 @@ impl Advisor<'_> {
 }
 
 fn has_variable(gap: &Gap) -> bool {
-    (gap.extent.causes.iter()).any(|cause| cause.starts_with("var."))
+    gap.main_causes
+        .iter()
+        .any(|cause| cause.starts_with("var."))
 }

@@ -17,8 +17,10 @@ mod labels;
 mod next_step;
 mod outside_files;
 mod pipelines;
+mod recommendation;
 mod remedy;
 mod repository;
+mod scope_blocks;
 mod scopes;
 mod settings_edit;
 #[cfg(test)]
@@ -35,6 +37,7 @@ use crate::inputs::settings::Tool;
 pub(crate) use coverage_report::{CoverageReport, GapReport};
 pub(crate) use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
 pub(crate) use outside_files::OutsideFile;
+pub(crate) use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;
 pub(crate) use settings_edit::SettingsEdit;
 
@@ -216,6 +219,10 @@ impl Proposal {
             );
             self.questions.insert(question, directories);
         }
+    }
+
+    fn has_var_files(&self) -> bool {
+        self.settings.values().any(|it| !it.var_files.is_empty())
     }
 
     fn completes(&self, directory: &str) -> bool {

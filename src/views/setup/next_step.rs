@@ -45,6 +45,8 @@ pub(crate) struct Advisor<'a> {
     pub(crate) proposal: Option<Proposal>,
     /// Read when it is first needed. `None` for editors.
     pub(super) scope_evidence: Option<OnceCell<ScopeEvidence<'a>>>,
+    /// The same for the question whether `init` would add `var_files`.
+    pub(super) has_variable_files: Option<OnceCell<bool>>,
     generators: GeneratorSearch,
 }
 
@@ -53,6 +55,7 @@ impl<'a> Advisor<'a> {
         Self {
             proposal: Proposal::if_helpful(snapshot),
             scope_evidence: Some(OnceCell::new()),
+            has_variable_files: Some(OnceCell::new()),
             ..Self::quick(
                 snapshot,
                 Settings::merged(snapshot, &Settings::default()).states,
@@ -67,6 +70,7 @@ impl<'a> Advisor<'a> {
             settings,
             proposal: None,
             scope_evidence: None,
+            has_variable_files: None,
             generators: GeneratorSearch::default(),
         }
     }

@@ -114,6 +114,8 @@ pub(crate) enum Remedy {
     SetPlacement(&'static str),
     #[error("set `var_files` or `variables` in gantrycd.hcl, or check a plan with `--plan`")]
     SetVariables,
+    #[error("run `gantrycd-ls init` to add `var_files` to gantrycd.hcl")]
+    AddVariableFiles,
 }
 
 /// The states or modules that close a gap when they are fetched. A later one fetches more states.
@@ -153,7 +155,10 @@ impl Remedy {
             Self::RefreshWorkspaces => "gantrycd-ls refresh --all --all-workspaces",
             Self::RefreshChanged => "gantrycd-ls refresh --changed",
             Self::RefreshModules => "gantrycd-ls refresh --modules",
-            Self::AddBackendOptions(..) | Self::AddScopes | Self::AddStacks => "gantrycd-ls init",
+            Self::AddBackendOptions(..)
+            | Self::AddScopes
+            | Self::AddStacks
+            | Self::AddVariableFiles => "gantrycd-ls init",
             Self::DescribeBackend(_) => "gantrycd-ls status",
             Self::Import | Self::ImportGenerated(_) | Self::DeclareDeployment(_) => {
                 "gantrycd-ls import-state STACK FILE"

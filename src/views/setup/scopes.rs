@@ -245,7 +245,7 @@ impl<'a> ScopeEvidence<'a> {
     }
 }
 
-fn environment_words(name: &str) -> BTreeSet<&str> {
+pub(super) fn environment_words(name: &str) -> BTreeSet<&str> {
     words(name)
         .filter(|word| ENVIRONMENT_WORDS.contains(word))
         .collect()

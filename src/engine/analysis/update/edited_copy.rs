@@ -36,7 +36,7 @@ impl Snapshot {
     }
 
     /// Like [`Self::with_files`], but the other stacks that use the files keep their plans.
-    pub(in crate::engine::analysis) fn with_files_in(
+    pub(crate) fn with_files_in(
         &self,
         files: &EditedFiles,
         is_chosen: impl Fn(&StackId) -> bool,

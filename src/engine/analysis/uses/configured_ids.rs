@@ -120,8 +120,10 @@ pub(in crate::engine::analysis) fn find_unknown_uses(
     user: StackId,
 ) -> Vec<&str> {
     let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
-    // Without its remote state, each block looks new. That stack has a gap already.
+    // Without its remote state, each block looks new. That stack has a gap already, and so
+    // has a directory that may be only a module.
     if claims.losses().next().is_none()
+        || !stack.completeness.is_deployed()
         || !claims.has_stack(user)
         || !snapshot.knows_all_rows(user) && has_state_file(stack).is_none()
     {
@@ -207,6 +209,7 @@ resource "aws_x" "old" { topic = var.x }
             (r#"resource "aws_x" "n" { topic = aws_x.old.arn }"#, false),
             (r#"resource "aws_x" "n" { size = var.size }"#, false),
             (r#"resource "aws_x" "n" { description = var.x }"#, false),
+            (r#"resource "aws_x" "n" { location = var.x }"#, false),
             (r#"resource "google_x" "n" { topic = var.x }"#, false),
         ] {
             for (name, expected) in [("other", is_gap), ("sales", false)] {

@@ -88,6 +88,36 @@ impl GapReason {
         )
     }
 
+    /// Whether it lasts until the user completes the set-up. The others concern one pending change.
+    pub(crate) fn is_of_setup(self) -> bool {
+        !matches!(
+            self,
+            Self::MayReplace
+                | Self::UnconfirmedImport
+                | Self::UnknownRead
+                | Self::UnknownId
+                | Self::HiddenParent
+                | Self::DeletedStack
+        )
+    }
+
+    /// Whether a current state closes it.
+    pub(crate) fn needs_state(self) -> bool {
+        matches!(
+            self,
+            Self::NoState | Self::OldState | Self::UnknownUses | Self::UnknownReplacements
+        )
+    }
+
+    /// Whether the configuration does not give the id of a resource, which its state would have.
+    pub(crate) fn is_of_unknown_id(self) -> bool {
+        self.needs_provider_argument()
+            || matches!(
+                self,
+                Self::UnknownScope | Self::UnknownValue | Self::UnconfirmedDefault | Self::NoRule
+            )
+    }
+
     /// Whether blocks were not read, which may be edited, or use an object of another stack.
     pub(crate) fn hides_code(self) -> bool {
         matches!(

@@ -10,6 +10,7 @@ use crate::engine::plan::evaluation::{
     BlockInstance, Evaluation, Evaluations, OutputSource, SourceAttribute,
 };
 use crate::engine::plan::model::{NewRead, may_be_named};
+use crate::identity::mention::KeyMeaning;
 use crate::identity::naming::{id_prefixes, is_name_argument};
 use crate::identity::{Address, Mode, ProviderRules, ResourceType};
 use crate::language::eval::{TextPattern, Type};
@@ -85,10 +86,16 @@ pub(super) fn find_unknown_ids(
             return Vec::new();
         };
         match block.kind {
-            BlockKind::Resource => vec![Candidates::OfProvider {
-                own_type: address.resource_type.clone(),
-                id: find_pattern(evaluation, &instance, name),
-            }],
+            BlockKind::Resource => {
+                let id = find_pattern(evaluation, &instance, name);
+                // An argument such as `location` or `instance_type` names no object.
+                let meaning = KeyMeaning::find(name);
+                if meaning.is_setting && !meaning.takes_name && !id.has_text() {
+                    return Vec::new();
+                }
+                let own_type = address.resource_type.clone();
+                vec![Candidates::OfProvider { own_type, id }]
+            }
             BlockKind::Provider => list_provider_candidates(evaluation, &instance, name),
             // A reader needs the object of its name, and an unread module has a gap of its own.
             BlockKind::Reader | BlockKind::UnreadCall => Vec::new(),

@@ -1,0 +1,135 @@
+//! Chooses the one step that compares the most further resources. `init`, `status` and `check` end
+//! with it.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use crate::base::text::{count_noun, escape_control_characters};
+use crate::engine::analysis::{Coverage, Gap};
+use crate::engine::plan::GapReason;
+
+use super::Advisor;
+use super::remedy::Remedy;
+use super::scope_blocks::propose_scope_blocks;
+
+/// The best step. If it needs credentials, the best one without them follows.
+pub(crate) struct Recommendation {
+    best: SetupStep,
+    without_credentials: Option<SetupStep>,
+}
+
+struct SetupStep {
+    /// A clause in the imperative.
+    advice: String,
+    /// The lines to paste into `gantrycd.hcl`.
+    blocks: Vec<String>,
+    /// An estimate of the resources that it adds to the compared ones.
+    gain: usize,
+    needs_credentials: bool,
+}
+
+impl Recommendation {
+    /// `None` if only a plan can close a gap.
+    pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
+        // `init` changes which stacks exist, so all other numbers change with it.
+        let has_unnamed_stacks = |gap: &Gap| gap.reason == GapReason::UnnamedStack;
+        let init = match &advisor.proposal {
+            Some(proposal) => Some(proposal.remedy()),
+            None if coverage.gaps.iter().any(has_unnamed_stacks) => Some(Remedy::AddStacks),
+            None => None,
+        };
+        if let Some(init) = init {
+            return Some(Self {
+                best: SetupStep::new(init, 0),
+                without_credentials: None,
+            });
+        }
+        let gaps = coverage.gaps.iter().filter(|gap| gap.reason.is_of_setup());
+        let mut steps = Vec::from_iter(gaps.filter_map(|gap| find_step(advisor, coverage, gap)));
+        // Of two equal steps, the states come first, because only they show what exists.
+        steps.sort_by_key(|step| Reverse((step.gain, step.needs_credentials)));
+        let mut steps = steps.into_iter();
+        let best = steps.next()?;
+        let mut without_credentials = None;
+        if best.needs_credentials {
+            without_credentials = steps.find(|step| !step.needs_credentials);
+        }
+        Some(Self {
+            best,
+            without_credentials,
+        })
+    }
+}
+
+fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupStep> {
+    let advice = advisor.advise(gap)?;
+    let resources = gap.extent.resources;
+    Some(match advice.first() {
+        Remedy::Plan => return None,
+        Remedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
+            Some((blocks, gain)) => SetupStep {
+                blocks,
+                ..SetupStep::new(PASTE_SCOPES, gain)
+            },
+            // A weaker block cannot override the one that the stack has.
+            None => SetupStep::new(Remedy::SetScopeInProvider, 0),
+        },
+        _ if gap.reason.needs_state() => SetupStep {
+            needs_credentials: true,
+            ..SetupStep::new(&advice, count_state_gain(advisor, coverage, gap))
+        },
+        _ => SetupStep::new(&advice, resources),
+    })
+}
+
+const PASTE_SCOPES: &str = "add this to gantrycd.hcl, with the ids of your accounts";
+
+/// A state also has the ids that the configuration of its stack does not show.
+fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usize {
+    if states.reason != GapReason::NoState {
+        return states.extent.resources;
+    }
+    let reasons = coverage.gaps.iter().map(|gap| gap.reason);
+    let reasons = Vec::from_iter(reasons.filter(|reason| reason.is_of_unknown_id()));
+    let mut gain = states.extent.resources;
+    for stack in &states.stacks {
+        let gaps = &advisor.snapshot.stacks.lazy(*stack).outline.coverage.gaps;
+        let own = reasons.iter().filter_map(|reason| gaps.get(reason));
+        gain += own.map(|extent| extent.resources).sum::<usize>();
+    }
+    gain
+}
+
+impl SetupStep {
+    fn new(advice: impl ToString, gain: usize) -> Self {
+        Self {
+            advice: advice.to_string(),
+            blocks: Vec::new(),
+            gain,
+            needs_credentials: false,
+        }
+    }
+
+    fn write(&self, out: &mut fmt::Formatter<'_>, start: &str) -> fmt::Result {
+        write!(out, "{start}")?;
+        if self.gain > 0 {
+            write!(out, ", for about {}", count_noun(self.gain, "resource"))?;
+        }
+        writeln!(out, ": {}", escape_control_characters(&self.advice))?;
+        for block in &self.blocks {
+            writeln!(out, "  {}", escape_control_characters(block))?;
+        }
+        Ok(())
+    }
+}
+
+/// Whole lines.
+impl fmt::Display for Recommendation {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.best.write(out, "Next step")?;
+        match &self.without_credentials {
+            Some(step) => step.write(out, "Without credentials"),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! `init`, `status` and `check` end with the same step, and following it compares more.
+
+use crate::cli::{json, run};
+use crate::support::example::Example;
+
+fn write_stack(workspace: &Example, name: &str, queue: &str) {
+    workspace.write(
+        &format!("{name}/main.tf"),
+        format!(
+            "terraform {{\n  backend \"s3\" {{\n    bucket = \"st\"\n    key = \"{name}\"\n    \
+             region = \"eu-west-1\"\n  }}\n}}\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n\
+             resource \"aws_sqs_queue\" \"q\" {{ name = \"{queue}\" }}\n"
+        ),
+    );
+}
+
+fn two_environments() -> Example {
+    let workspace = Example::empty();
+    for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
+        write_stack(&workspace, name, &name[name.len() - 3..]);
+    }
+    workspace
+}
+
+/// The lines from "Next step" on, which all three commands must share.
+fn find_step(workspace: &Example) -> String {
+    let [init, status, check] = ["init", "status", "check"].map(|command| {
+        let done = run(workspace.root(), &[command]);
+        let text = done.out + &done.err;
+        text.find("Next step")
+            .map_or("", |at| &text[at..])
+            .to_owned()
+    });
+    assert_eq!([&init, &status], [&check; 2]);
+    check
+}
+
+/// Appends the blocks of the step as they are. Returns the compared resources and the errors.
+fn paste(workspace: &Example, step: &str) -> [u64; 2] {
+    let old = std::fs::read_to_string(workspace.path("gantrycd.hcl")).unwrap_or_default();
+    let blocks = step.lines().filter(|line| line.starts_with("  stack "));
+    workspace.write(
+        "gantrycd.hcl",
+        old + &Vec::from_iter(blocks).join("\n") + "\n",
+    );
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(report["summary"]["warnings"], 0);
+    ["/summary/coverage/compared", "/summary/errors"]
+        .map(|it| report.pointer(it).unwrap().as_u64().unwrap())
+}
+
+#[test]
+fn the_states_come_first_and_a_step_without_credentials_follows() {
+    let workspace = two_environments();
+    let step = find_step(&workspace);
+    assert_eq!(
+        step,
+        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`\n\
+         Without credentials, for about 4 resources: add this to gantrycd.hcl, with the ids of your accounts\n  \
+         stack \"dev/*\" { scopes = { aws = \"ID_OF_DEV\" } }\n  \
+         stack \"prod/*\" { scopes = { aws = \"ID_OF_PROD\" } }\n"
+    );
+    assert_eq!(paste(&workspace, &step), [4, 0]);
+    assert_eq!(
+        find_step(&workspace),
+        "Next step: run `gantrycd-ls refresh --all`\n"
+    );
+}
+
+#[test]
+fn stacks_with_equal_names_get_different_placeholders() {
+    let workspace = two_environments();
+    write_stack(&workspace, "prod/web-us", "web");
+    let step = find_step(&workspace);
+    assert!(step.contains("\"ID_OF_PROD_WEB_US\""), "{step}");
+    assert_eq!(paste(&workspace, &step), [5, 0]);
+}
+
+#[test]
+fn a_label_that_a_block_has_is_not_repeated() {
+    let workspace = two_environments();
+    workspace.write("gantrycd.hcl", "stack \"dev/*\" { tool = \"tofu\" }\n");
+    assert_eq!(paste(&workspace, &find_step(&workspace)), [4, 0]);
+}
+
+#[test]
+fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
+    let workspace = two_environments();
+    for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
+        let path = format!("{name}/main.tf");
+        let text = std::fs::read_to_string(workspace.path(&path)).unwrap();
+        workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
+    }
+    let step = find_step(&workspace);
+    assert!(step.contains("Without credentials: add this"), "{step}");
+    assert_eq!(paste(&workspace, &step), [0, 0]);
+    assert!(find_step(&workspace).contains("for about 4 resources: write the `region`"));
+}
+
+#[test]
+fn a_gap_names_its_largest_cause_first() {
+    let workspace = Example::empty();
+    for (name, count) in [("a", 1), ("z", 3)] {
+        write_stack(&workspace, name, &format!("${{var.{name}}}"));
+        let more = format!(
+            "variable \"{name}\" {{}}\nresource \"aws_s3_bucket\" \"b\" {{\n  count = {count}\n  \
+             bucket = \"${{var.{name}}}-${{count.index}}\"\n}}\n"
+        );
+        workspace.write(&format!("{name}/more.tf"), more);
+    }
+    let status = run(workspace.root(), &["status"]).err;
+    assert!(status.contains("(var.z and var.a)"), "{status}");
+}
