@@ -31,6 +31,8 @@ struct Component {
     path: Option<Arc<str>>,
     /// Whether it lies below `.terragrunt-stack`.
     is_hidden: bool,
+    /// Whether `enabled` may be false. Terragrunt ignores it unless an experiment is turned on.
+    may_be_disabled: bool,
     values: Option<Value>,
     autoinclude: Option<Sections>,
     /// The blocks in the `autoinclude` of a `stack` block.
@@ -54,6 +56,7 @@ struct StackPlacement {
     mounts: Vec<Mount>,
     values: Option<Value>,
     added: Vec<Component>,
+    may_be_disabled: bool,
 }
 
 /// Terragrunt refuses a stack file, or its content is unknown.
@@ -67,6 +70,7 @@ impl StackContents {
             mounts: Vec::new(),
             values: None,
             added: Vec::new(),
+            may_be_disabled: false,
         };
         let start = Location::new(file, Span::empty_at(0));
         if let Err(UnreadStack(location)) = contents.add_stack(shared, top, &start) {
@@ -94,8 +98,11 @@ impl StackContents {
             let is_same =
                 |a: &Component, b: &Component| a.is_stack == b.is_stack && a.name == b.name;
             components.retain(|own| !added.iter().any(|added| is_same(own, added)));
-            let mut components = components.into_iter().chain(added);
-            components.try_for_each(|component| self.add_component(context, mounts, component))
+            for mut component in components.into_iter().chain(added) {
+                component.may_be_disabled |= placement.may_be_disabled;
+                self.add_component(context, mounts, component)?;
+            }
+            Ok(())
         });
         let mut reads = context.take_reads();
         reads.entries.sort_unstable_by_key(Arc::as_ptr);
@@ -144,6 +151,7 @@ impl StackContents {
                 mounts,
                 values: component.values,
                 added: component.added,
+                may_be_disabled: component.may_be_disabled,
             };
             return self.add_stack(context.shared, placement, &component.location);
         }
@@ -153,6 +161,7 @@ impl StackContents {
             values: component.values,
             autoinclude: component.autoinclude,
             location: Some(component.location),
+            may_be_disabled: component.may_be_disabled,
             reads: Reads::default(),
         });
         Ok(())
@@ -181,20 +190,9 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     let components = Value::object(vec![by_name("unit"), by_name("stack")]);
     scope.components.get_or_init(|| components);
     scope.inspect();
-    let mut components = Vec::new();
-    for block in blocks() {
-        let mut component = Component::read(&scope, block);
-        match scope
-            .attribute(&block.body, "enabled")
-            .map_or(Some(true), |it| it.as_bool())
-        {
-            Some(true) => {}
-            Some(false) => continue,
-            // Like an unknown path, this makes it an unread component.
-            None => component.path = None,
-        }
-        components.push(component);
-    }
+    let components = blocks()
+        .map(|block| Component::read(&scope, block))
+        .collect();
     Some(if scope.is_template() {
         Vec::new()
     } else {
@@ -252,6 +250,7 @@ impl Component {
             source: None,
             path: path.and_then(|it| it.to_visible_text()),
             is_hidden: is_beside == Some(false),
+            may_be_disabled: false,
             values: None,
             autoinclude: None,
             added: Vec::new(),
@@ -262,8 +261,10 @@ impl Component {
         let autoinclude = block.body.blocks("autoinclude").next().map(|it| &it.body);
         let nested = autoinclude.iter().flat_map(|body| &body.blocks);
         let source = scope.attribute(&block.body, "source");
+        let enabled = scope.attribute(&block.body, "enabled");
         Self {
             source: source.and_then(|it| it.to_visible_text()),
+            may_be_disabled: enabled.is_some_and(|it| it.as_bool() != Some(true)),
             values: scope.attribute(&block.body, "values"),
             added: Vec::from_iter(
                 nested

@@ -78,7 +78,7 @@ pub(crate) struct Unit {
     /// The units that it needs from a stack file that lacks them, with the directory of that file.
     pub(crate) absent_units: Box<[(Arc<Path>, SelectedName)]>,
     pub(crate) further_outputs: FurtherOutputs,
-    /// Whether `skip` or `exclude` may keep it from being applied.
+    /// Whether `skip`, `exclude` or `enabled` may keep it from being applied.
     pub(crate) is_excluded: bool,
     pub(crate) may_select_workspace: bool,
     /// The environment variables that it reads, and that the settings do not give. Sorted.
@@ -123,6 +123,8 @@ pub(super) struct UnitPlacement {
     pub(super) autoinclude: Option<Sections>,
     /// The `source` of the `unit` block.
     pub(super) location: Option<Location>,
+    /// Whether `enabled` of its block, or of a `stack` block above it, may be false.
+    pub(super) may_be_disabled: bool,
     /// Everything that the stack files have read.
     pub(super) reads: Reads,
 }
@@ -164,6 +166,7 @@ impl Unit {
             }
         };
         let mut unit = Self::from_sections(context, sections, fallback);
+        unit.is_excluded |= placement.may_be_disabled;
         if let Some(location) = placement.location {
             unit.location = location;
             unit.backend_location = None;

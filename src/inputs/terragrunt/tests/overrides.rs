@@ -127,19 +127,21 @@ fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
 }
 
 #[test]
-fn a_unit_exists_only_if_it_is_enabled() {
-    for (enabled, stacks, unread) in [("true", 1, 0), ("false", 0, 0), ("get_env(\"X\")", 0, 1)] {
-        let text = format!(
-            "#- s/terragrunt.stack.hcl\nunit \"a\" {{\nsource = \"../unit\"\npath = \"a\"\n\
-             enabled = {enabled}\n}}\n#- unit/terragrunt.hcl\n#- unit/main.tf\n"
-        );
-        let snapshot = Fixture::new(&text).snapshot();
-        let generated = snapshot
-            .stacks
-            .iter_lazy()
-            .filter(|it| it.name.starts_with("s/"));
-        let found = (generated.count(), snapshot.unread_stack_files().len());
-        assert_eq!(found, (stacks, unread), "{enabled}");
+fn a_unit_that_may_be_disabled_may_never_be_applied() {
+    for (enabled, is_excluded) in [("true", false), ("false", true), ("get_env(\"X\")", true)] {
+        for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
+            let text = format!(
+                "#- s/terragrunt.stack.hcl\n{keyword} \"a\" {{\nsource = \"../{source}\"\n\
+                 path = \"a\"\nenabled = {enabled}\n}}\n#- inner/terragrunt.stack.hcl\n\
+                 unit \"b\" {{\nsource = \"${{get_repo_root()}}/unit\"\npath = \"b\"\n}}\n\
+                 #- .git/HEAD\n#- unit/terragrunt.hcl\n#- unit/main.tf\n"
+            );
+            let snapshot = Fixture::new(&text).snapshot();
+            let mut stacks = snapshot.stacks.plan_all();
+            let generated = stacks.find(|it| it.name.starts_with("s/")).unwrap();
+            let unit = generated.unit.as_ref().unwrap();
+            assert_eq!(unit.is_excluded, is_excluded, "{keyword} {enabled}");
+        }
     }
 }
 
