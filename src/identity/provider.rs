@@ -62,6 +62,8 @@ pub struct ProviderRules {
     pub(super) id_forms: fn() -> &'static str,
     /// The text of its `replaces.json`.
     pub(super) replaces: fn() -> &'static str,
+    /// The text of its `replaces_by_version.json`.
+    pub(super) replaces_by_version: fn() -> &'static str,
     /// The text of its `imports.json`.
     pub(super) imports: fn() -> &'static str,
     /// The identity rules in order. The last one always decides. Empty if it has no identities.
@@ -97,6 +99,7 @@ impl ProviderRules {
             types: || "{}",
             id_forms: || "{}",
             replaces: || "{}",
+            replaces_by_version: || "{}",
             imports: || "{}",
             rules: &[],
             id_prefix: None,

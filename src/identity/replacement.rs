@@ -1,13 +1,14 @@
 //! Knows which arguments make a provider replace an object.
 //!
 //! Each cloud has a `replaces.json`, which `.ci/update-provider-tables` generates by asking the
-//! provider. A state keeps only a [`ValueDigest`] of each such argument.
+//! provider. `replaces_by_version.json` has the differences of older versions. A state keeps only a [`ValueDigest`] of each such argument.
 
 mod comparison;
 mod digest;
 mod recorded;
 #[cfg(test)]
 mod tests;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -22,9 +23,11 @@ use super::{CLOUDS, Mode, ResourceType};
 pub(crate) use comparison::{ArgumentChange, ConfiguredArgument};
 pub(crate) use digest::ValueDigest;
 pub(crate) use recorded::{FoundValue, PathHash, RecordedArguments};
+pub(crate) use versions::ProviderVersion;
+use versions::{VersionEffect, VersionEffects};
 
 /// An argument whose recorded value is compared with the configuration.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ComparedArgument {
     /// Its name, after those of the blocks around it: `root_block_device.encrypted`.
     pub path: &'static str,
@@ -33,6 +36,15 @@ pub(crate) struct ComparedArgument {
     traits: SmallVec<[Trait; 8]>,
     /// The value that the provider plans if the argument is not written.
     default: Box<[ValueDigest]>,
+    /// `None` if all versions of the provider agree.
+    versions: Option<Box<VersionedArgument>>,
+}
+
+#[derive(Clone, Debug)]
+struct VersionedArgument {
+    effects: VersionEffects,
+    /// The same argument with [`Trait::May`].
+    possible: ComparedArgument,
 }
 
 /// A fact about an argument. Without [`Trait::May`] and [`Trait::Updates`], each new value replaces.
@@ -66,6 +78,7 @@ pub(crate) enum Trait {
 #[serde(untagged)]
 enum TableFact {
     Trait(Trait),
+    Versions { versions: VersionEffects },
     Default { default: Json },
 }
 
@@ -86,6 +99,20 @@ impl From<BTreeMap<&'static str, Vec<TableFact>>> for ArgumentList {
     }
 }
 
+impl ArgumentList {
+    /// Adds a line of `replaces_by_version.json`. Of a known argument, it has only the versions.
+    fn add_differences(&mut self, differences: Self) {
+        let mut arguments = std::mem::take(&mut self.0).into_vec();
+        for other in differences.0 {
+            match arguments.binary_search_by_key(&other.path, |it| it.path) {
+                Ok(at) => arguments[at].set_versions(other.versions.map(|it| it.effects)),
+                Err(at) => arguments.insert(at, other),
+            }
+        }
+        self.0 = arguments.into();
+    }
+}
+
 /// The attributes of a data source that stay the same as long as its arguments do.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
@@ -97,10 +124,11 @@ pub(crate) struct StableResults {
 
 impl ComparedArgument {
     fn new(path: &'static str, facts: Vec<TableFact>) -> Self {
-        let (mut traits, mut default) = (SmallVec::new(), Vec::new());
+        let (mut traits, mut default, mut effects) = (SmallVec::new(), Vec::new(), None);
         for fact in facts {
             match fact {
                 TableFact::Trait(fact) => traits.push(fact),
+                TableFact::Versions { versions } => effects = Some(versions),
                 TableFact::Default {
                     default: Json::Array(elements),
                 } => default.extend(elements.iter().map(ValueDigest::from_json)),
@@ -113,22 +141,48 @@ impl ComparedArgument {
             *hash = hash.join(name);
             Some(*hash)
         });
-        Self {
+        let mut argument = Self {
             path,
             path_hashes: starts.collect(),
             traits,
             default: default.into(),
+            versions: None,
+        };
+        argument.set_versions(effects);
+        argument
+    }
+
+    fn set_versions(&mut self, effects: Option<VersionEffects>) {
+        self.versions = effects.map(|effects| {
+            let mut possible = self.clone();
+            possible.traits.push(Trait::May);
+            Box::new(VersionedArgument { effects, possible })
+        });
+    }
+
+    /// The argument as one version of its provider treats it. `None` if it never replaces there.
+    pub(crate) fn in_version(
+        &self,
+        version: impl FnOnce() -> Option<ProviderVersion>,
+    ) -> Option<&Self> {
+        let Some(versions) = &self.versions else {
+            return Some(self);
+        };
+        match versions.effects.find(version()?) {
+            VersionEffect::Replaces => Some(self),
+            VersionEffect::May => Some(&versions.possible),
+            VersionEffect::Never => None,
         }
     }
 
     /// The arguments of a resource or a data source. Empty for most data sources, and for a provider
-    /// without a table.
+    /// without a table. It has those of all versions: see [`Self::in_version`].
     pub(crate) fn list(mode: Mode, resource_type: &str) -> &'static [Self] {
         let written = || ResourceType::find(resource_type);
         let list = match mode {
             Mode::Data => written().stable_results.as_ref().map(|it| &it.arguments),
             Mode::Managed => match ReplacementTable::for_type(resource_type) {
-                Some(table) => table.0.find(resource_type),
+                Some(table) => table.find(resource_type),
                 None => Some(&written().compared_arguments),
             },
         };
@@ -141,6 +195,8 @@ impl ComparedArgument {
 }
 
 static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| (cloud.replaces)());
+static DIFFERENCES: CloudTables<ArgumentList> =
+    CloudTables::new(|cloud| (cloud.replaces_by_version)());
 
 /// The content of one `replaces.json`.
 #[derive(Clone, Copy)]
@@ -152,12 +208,25 @@ impl ReplacementTable {
         TABLES.for_type(resource_type).map(Self)
     }
 
+    fn find(self, resource_type: &str) -> Option<&'static ArgumentList> {
+        let differences = || DIFFERENCES.for_type(resource_type);
+        let known = self.0.find_with(resource_type, |list| {
+            let line = differences().and_then(|it| it.parse(resource_type));
+            list.add_differences(line.unwrap_or_default());
+        });
+        // A newer version may have dropped the type.
+        known.or_else(|| differences()?.find(resource_type))
+    }
+
     /// Differs between two releases if one of their tables does.
     pub(crate) fn checksum_of_all() -> u32 {
         static CHECKSUM: LazyLock<u32> = LazyLock::new(|| {
             let mut hasher = crc32fast::Hasher::new();
             // Git for Windows can change the line ends.
-            for line in CLOUDS.iter().flat_map(|cloud| (cloud.replaces)().lines()) {
+            let tables = CLOUDS
+                .iter()
+                .flat_map(|cloud| [cloud.replaces, cloud.replaces_by_version]);
+            for line in tables.flat_map(|text| text().lines()) {
                 hasher.update(line.as_bytes());
             }
             hasher.finalize()
@@ -165,9 +234,8 @@ impl ReplacementTable {
         *CHECKSUM
     }
 
-    /// Whether a provider has a newer major version than the one that was asked. It may replace less.
-    pub(crate) fn is_older_than(&self, version: &str) -> bool {
-        let major = |version: &str| version.split('.').next()?.parse::<u32>().ok();
-        major(self.0.version) < major(version)
+    /// The version of the provider that was asked.
+    pub(crate) fn version(self) -> ProviderVersion {
+        ProviderVersion::parse(self.0.version).expect("the table ships with the build")
     }
 }

@@ -23,6 +23,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     id_forms: || "{}",
     replaces: || include_str!("replaces.json"),
+    replaces_by_version: || include_str!("replaces_by_version.json"),
     imports: || include_str!("imports.json"),
     rules: RULES,
     id_prefix: Some("arn:"),

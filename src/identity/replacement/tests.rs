@@ -232,7 +232,17 @@ fn each_line_of_each_table_is_valid_and_has_no_secret() {
         "token",
     ];
     for cloud in CLOUDS {
-        let whole: Json = serde_json::from_str((cloud.replaces)()).unwrap();
+        let [mut whole, differences]: [Json; 2] = [cloud.replaces, cloud.replaces_by_version]
+            .map(|text| serde_json::from_str(text()).unwrap());
+        assert_eq!(differences["version"], whole["version"]);
+        for (name, arguments) in differences["types"].as_object().unwrap() {
+            for (path, facts) in arguments.as_object().unwrap() {
+                if whole["types"][name][path].is_null() {
+                    whole["types"][name][path] = facts.clone();
+                }
+            }
+            whole["types"][name].sort_all_objects();
+        }
         let table = ReplacementTable::for_type(cloud.name).unwrap();
         assert_eq!(table.0.version, whole["version"]);
         for (name, arguments) in whole["types"].as_object().unwrap() {

@@ -30,6 +30,7 @@ pub(crate) use discovery::discover;
 pub(crate) use discovery::module_sources::{
     SourcePattern, is_local, is_path, local_directories, source_directory, source_patterns,
 };
+pub(crate) use discovery::provider_version::find_provider_version;
 pub(crate) use discovery::refusals::Refusal;
 pub(crate) use discovery::root_modules::RootEvidence;
 pub(crate) use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};

@@ -15,9 +15,9 @@ use crate::table;
 
 /// The raw result for one type.
 #[derive(Serialize, Deserialize)]
-struct Answer {
+pub struct Answer {
     hints: TypeHints,
-    arguments: Result<Arguments, String>,
+    pub arguments: Result<Arguments, String>,
 }
 
 /// Returns the text of the table. Keeps the raw answers below `answers`, and reuses those that are there.
@@ -53,7 +53,7 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     Ok(table::render(&package.version, &unanswered, &types, &hints))
 }
 
-fn load_or_probe(
+pub fn load_or_probe(
     provider: &mut Provider,
     type_name: &str,
     hints: &Hints,

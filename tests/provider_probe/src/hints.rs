@@ -10,6 +10,7 @@ use serde_json::{Map, Value as Json};
 
 use crate::protocol::Block;
 use crate::value;
+use crate::versions::Effect;
 
 /// Arguments and blocks, as a state has them. The required arguments of each block are added.
 pub type Seed = Map<String, Json>;
@@ -22,6 +23,8 @@ pub struct Hints {
     pub spellings: Vec<Spelling>,
     /// For each trait of the table, the arguments that have it although no trial shows that.
     pub traits: BTreeMap<String, Vec<Exception>>,
+    /// Changes in versions that cannot be installed, and so are not asked.
+    pub releases: Vec<Release>,
     pub secrets: Secrets,
     /// The arguments for which a provider file may differ from the pinned provider.
     pub keys: Vec<Exception>,
@@ -75,6 +78,17 @@ pub struct Exception {
     _reason: String,
 }
 
+/// A version from which on a new value has another effect.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Release {
+    arguments: Pattern,
+    version: String,
+    effect: Effect,
+    #[serde(rename = "because")]
+    _reason: String,
+}
+
 /// Names of texts that can be a secret, a script or a document. The schemas do not mark them all.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -117,6 +131,12 @@ impl Hints {
     pub fn adds_trait(&self, name: &str, type_name: &str, path: &str) -> bool {
         let mut exceptions = self.traits.get(name).into_iter().flatten();
         exceptions.any(|it| it.arguments.matches(type_name, path))
+    }
+
+    pub fn effects_by_version(&self, type_name: &str, path: &str) -> Vec<(&String, Effect)> {
+        let releases = self.releases.iter();
+        let own = releases.filter(|it| it.arguments.matches(type_name, path));
+        own.map(|it| (&it.version, it.effect)).collect()
     }
 
     pub fn for_type(&self, type_name: &str) -> TypeHints {

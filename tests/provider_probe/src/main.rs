@@ -21,6 +21,7 @@ mod table;
 mod tests;
 mod trials;
 mod value;
+mod versions;
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -29,11 +30,13 @@ use anyhow::{Result, bail, ensure};
 
 const PROVIDERS: [&str; 3] = ["aws", "google", "azurerm"];
 const USAGE: &str = "usage: provider-probe PROGRAMS ANSWERS [aws|google|azurerm]...
+       provider-probe --versions PROGRAMS ANSWERS [aws|google|azurerm]...
        provider-probe --keys PROGRAMS
        provider-probe --imports PROGRAMS SOURCES [aws|google|azurerm]...
 
 PROGRAMS is the directory of .ci/install-programs. ANSWERS receives the raw answer for each type.
 A later run reuses an answer until the hints of its type change.
+--versions writes replaces_by_version.json: the differences between replaces.json and older versions.
 --keys compares the rules in src/identity/providers with the pinned providers.
 --imports writes imports.json. SOURCES has a checkout terraform-provider-NAME of each provider.";
 
@@ -42,6 +45,13 @@ fn main() -> Result<()> {
     let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
     match &arguments[..] {
         ["--keys", programs] => keys::check_all(Path::new(programs))?,
+        ["--versions", programs, answers, providers @ ..] => {
+            for provider in select(providers)? {
+                eprintln!("Asking older versions of {provider} which arguments replace an object");
+                let text = versions::generate(provider, Path::new(programs), Path::new(answers))?;
+                write_table(&versions::path(provider), &text)?;
+            }
+        }
         ["--imports", programs, sources, providers @ ..] => {
             for provider in select(providers)? {
                 eprintln!("Finding the arguments that an import of {provider} does not read");

@@ -8,7 +8,8 @@ use crate::configs::{Argument, Configs};
 use crate::hints::Hints;
 use crate::planner::Planner;
 use crate::provider::Provider;
-use crate::trials::{self, Traits};
+use crate::schema::Scalar;
+use crate::trials::{self, REFUSED, Traits};
 use crate::value;
 
 /// The arguments that replace or may replace, by path.
@@ -50,6 +51,27 @@ pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<
     Ok(found)
 }
 
+/// The arguments that [`probe`] changes, and that a table may have. Empty if the provider lacks the type.
+pub fn list_tried_paths(
+    provider: &Provider,
+    type_name: &str,
+    hints: &Hints,
+) -> Result<BTreeSet<String>> {
+    let Some(schema) = provider.schema(type_name)? else {
+        return Ok(BTreeSet::new());
+    };
+    let configs = Configs::new(type_name, &schema, hints);
+    let only = &configs.type_hints.only;
+    let blocks = schema.block_paths();
+    let arguments = blocks.iter().flat_map(|block| configs.arguments(block));
+    let tried = arguments.filter(|argument| {
+        let is_text = argument.kind.scalar == Scalar::Text;
+        (only.is_empty() || only.contains(&argument.path))
+            && !(is_text && hints.secrets.contains(type_name, &argument.path))
+    });
+    Ok(tried.map(|argument| argument.path).collect())
+}
+
 fn probe_block(
     planner: &mut Planner,
     block: &str,
@@ -68,7 +90,7 @@ fn probe_block(
             trials::run(planner, argument)?
         } else if let Some(refusal) = screening.refusals.remove(path) {
             Traits {
-                doubt: Some(format!("refused: {refusal}")),
+                doubt: Some(format!("{REFUSED}{refusal}")),
                 ..Traits::new(argument)
             }
         } else {

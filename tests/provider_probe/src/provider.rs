@@ -27,18 +27,26 @@ pub struct Package {
 }
 
 impl Package {
-    /// Finds the version that one of these lists in `.ci` pins.
+    /// Finds the first version that these lists in `.ci` pin.
     pub fn find(programs: &Path, name: &str, lists: &[&str]) -> Result<Self> {
+        let first = Self::find_all(programs, name, lists)?.into_iter().next();
+        first.with_context(|| format!("{lists:?} in .ci pin no version of {name}"))
+    }
+
+    pub fn find_all(programs: &Path, name: &str, lists: &[&str]) -> Result<Vec<Self>> {
         let package = format!("terraform-provider-{name}");
         let mut pins = String::new();
         for list in lists {
             pins += &fs::read_to_string(crate::in_repository(".ci").join(list))?;
         }
-        let version = pins
-            .lines()
-            .find_map(|line| line.strip_prefix(&package)?.strip_prefix('='))
-            .with_context(|| format!("{lists:?} in .ci pin no version of {package}"))?;
-        let home = programs.join(format!("{package}-{version}"));
+        pins.lines()
+            .filter_map(|line| line.strip_prefix(&package)?.strip_prefix('='))
+            .map(|version| Self::find_version(programs, name, version))
+            .collect()
+    }
+
+    fn find_version(programs: &Path, name: &str, version: &str) -> Result<Self> {
+        let home = programs.join(format!("terraform-provider-{name}-{version}"));
         let executable = find_file(&home.join("plugins"))
             .with_context(|| format!("{home:?} has no provider. Run .ci/install-programs"))?;
         Ok(Self {

@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 use crate::hints::Hints;
 use crate::provider::{Package, Provider};
 use crate::provider_file::ProviderFile;
+use crate::versions::{TypeAnswer, find_differences};
 use crate::{PROVIDERS, generate, in_repository, keys, probe, table};
 
 /// Both SDKs, nested blocks, seeds, exceptions and secrets.
@@ -66,6 +67,32 @@ fn each_type_with_a_row_has_an_answer_or_a_reason() {
     }
     let error = generate::check_unanswered("aws", &["aws_vpc"], &hints).unwrap_err();
     assert!(error.to_string().contains("aws_vpc"), "{error}");
+}
+
+#[test]
+fn only_the_differences_of_versions_are_stored() {
+    let answer = |version: &str, line: Json, tried: &[&str]| TypeAnswer {
+        version: version.to_owned(),
+        line: line.as_object().unwrap().clone(),
+        tried: tried.iter().map(|it| (*it).to_owned()).collect(),
+    };
+    let pinned = json!({
+        "same": [], "newer": [], "stricter": [], "default": ["removed", { "default": 2 }],
+    });
+    let older = json!({
+        "same": [], "updated": ["may"], "dropped": ["unknown"], "default": [{ "default": 1 }],
+    });
+    let pinned = answer("6.0.0", pinned, &["updated"]);
+    let older = [answer("5.0.0", older, &["stricter"])];
+    let found = find_differences("aws_x", &pinned, &older, &Hints::read().unwrap());
+    let versions = |old, new| json!([{ "versions": { "5.0.0": old, "6.0.0": new } }]);
+    let expected = json!({
+        "default": versions("may", "replaces"),
+        "dropped": ["unknown"],
+        "stricter": versions("never", "replaces"),
+        "updated": versions("may", "never"),
+    });
+    assert_eq!(Json::Object(found), expected);
 }
 
 #[test]

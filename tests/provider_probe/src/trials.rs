@@ -12,6 +12,9 @@ use crate::value::{self, UNKNOWN};
 /// Setting and removing an argument is tried with up to this number of values.
 const MAX_VALUES: usize = 12;
 
+/// The start of the doubt about an argument of which the provider plans no change.
+pub const REFUSED: &str = "refused: ";
+
 /// The result of the trials of an argument that can replace its object.
 #[derive(Serialize, Deserialize)]
 pub struct Traits {
@@ -28,6 +31,12 @@ pub struct Traits {
 }
 
 impl Traits {
+    pub fn is_refused(&self) -> bool {
+        self.doubt
+            .as_ref()
+            .is_some_and(|it| it.starts_with(REFUSED))
+    }
+
     /// Only the facts of the schema.
     pub fn new(argument: &Argument) -> Self {
         Self {

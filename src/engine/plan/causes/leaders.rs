@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::model::{Action, OriginEvent, Stack};
-use crate::identity::replacement::{ComparedArgument, Trait};
+use crate::identity::replacement::Trait;
 use crate::identity::template::split_path;
 use crate::identity::{IdHash, MentionKind};
 use crate::inputs::project::RowId;
@@ -44,9 +44,10 @@ fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
     // The state also serves for a real plan, and for a row that has an edit of its own.
     let record = &stack.record(row)?.row;
     let removed = &stack.answers.get_or_init(|| list_removed_ids(stack)).0;
-    let arguments = ComparedArgument::list(record.address.mode, &record.address.resource_type);
     let is_replacing = |attribute: &str| {
-        let mut replacing = arguments.iter().filter(|it| !it.has(Trait::Updates));
+        let mut replacing = stack
+            .list_compared_arguments(&record.address)
+            .filter(|it| !it.has(Trait::Updates));
         replacing.any(|argument| split_path(argument.path).0 == attribute)
     };
     let mentions = record.attributes.mentions.iter();

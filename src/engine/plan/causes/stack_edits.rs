@@ -8,7 +8,7 @@ use crate::engine::plan::evaluation::{
     BlockInstance, Evaluation, Instance, InstanceId, Repetition,
 };
 use crate::engine::plan::model::{Action, Stack};
-use crate::identity::replacement::{ComparedArgument, Trait};
+use crate::identity::replacement::Trait;
 use crate::identity::template::split_path;
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{ResourceId, RowId};
@@ -164,8 +164,7 @@ fn may_replace(stack: &Stack, address: &Address, row: Option<RowId>, edited: &[B
     if recorded.is_some_and(|row| stack.rows[row].extras.replacement_doubt.is_none()) {
         return false;
     }
-    let mut arguments = ComparedArgument::list(address.mode, &address.resource_type).iter();
-    arguments.any(|it| {
+    stack.list_compared_arguments(address).any(|it| {
         let (name, nested) = split_path(it.path);
         !it.has(Trait::Updates)
             && (nested.is_empty() || recorded.is_some())

@@ -66,22 +66,24 @@ impl Evaluation<'_> {
         resource: &'s BlockInstance,
         row: &'s StateRow,
     ) -> impl Iterator<Item = ComparedValue> + 's {
-        row.compared_arguments().map(|(argument, recorded)| {
-            let reading = self.read_argument(resource, argument);
-            let is_ignored = resource.block.may_ignore_path(argument.path);
-            let change = match argument.compare(&recorded, &reading.configured) {
-                _ if is_ignored => ArgumentChange::Same,
-                ArgumentChange::Same if reading.unknown.is_some() => ArgumentChange::Unknown,
-                change => change,
-            };
-            let mut written = reading.configured.digests.iter();
-            ComparedValue {
-                path: argument.path,
-                change,
-                is_confirmed: change == ArgumentChange::Same
-                    && written.any(|digest| recorded.iter().any(|it| it.matches(*digest))),
-            }
-        })
+        self.stack
+            .list_recorded_arguments(row)
+            .map(|(argument, recorded)| {
+                let reading = self.read_argument(resource, argument);
+                let is_ignored = resource.block.may_ignore_path(argument.path);
+                let change = match argument.compare(&recorded, &reading.configured) {
+                    _ if is_ignored => ArgumentChange::Same,
+                    ArgumentChange::Same if reading.unknown.is_some() => ArgumentChange::Unknown,
+                    change => change,
+                };
+                let mut written = reading.configured.digests.iter();
+                ComparedValue {
+                    path: argument.path,
+                    change,
+                    is_confirmed: change == ArgumentChange::Same
+                        && written.any(|digest| recorded.iter().any(|it| it.matches(*digest))),
+                }
+            })
     }
 }
 

@@ -6,10 +6,16 @@ use std::sync::{Arc, OnceLock};
 use arcstr::ArcStr;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
 
-use crate::identity::{Address, Mode, PlacementPart};
+use crate::identity::replacement::{
+    ComparedArgument, ProviderVersion, ReplacementTable, ValueDigest,
+};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
 use crate::inputs::config::BlockRef;
-use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool, Toolchain};
+use crate::inputs::project::{
+    ResourceId, RowId, StackInput, StackTool, Toolchain, find_provider_version,
+};
 use crate::inputs::state::{RecordedRow, RecordedRows};
 
 use super::answers::Answers;
@@ -27,6 +33,8 @@ pub struct StackContext {
     pub(in crate::engine::plan) state_answers: Arc<Answers>,
     /// Read when a result first depends on it, also a result of a copy.
     toolchain: Arc<OnceLock<Toolchain>>,
+    /// By the name of the cloud, as far as they were needed.
+    provider_versions: Arc<Mutex<FxHashMap<&'static str, ProviderVersion>>>,
 }
 
 /// The value on which all rows of a provider agree, as far as it was needed.
@@ -66,6 +74,7 @@ impl StackContext {
                 .unwrap_or_default(),
             input,
             toolchain: Arc::default(),
+            provider_versions: Arc::default(),
         }
     }
 
@@ -78,6 +87,7 @@ impl StackContext {
             state_placement: Arc::default(),
             state_answers: Arc::default(),
             toolchain: Arc::default(),
+            provider_versions: Arc::default(),
         }
     }
 
@@ -91,6 +101,40 @@ impl StackContext {
 
     pub(crate) fn toolchain(&self) -> &Toolchain {
         self.toolchain.get_or_init(|| self.read_toolchain())
+    }
+
+    /// The version that the next apply uses. `None` for a type of no cloud.
+    pub(crate) fn provider_version(&self, resource_type: &str) -> Option<ProviderVersion> {
+        let table = ReplacementTable::for_type(resource_type)?;
+        let rules = ProviderRules::for_type(resource_type);
+        let find = || find_provider_version(self, self.toolchain(), rules, table.version());
+        Some(
+            *self
+                .provider_versions
+                .lock()
+                .entry(rules.name)
+                .or_insert_with(find),
+        )
+    }
+
+    /// The arguments that can replace an object at this address, with the provider in use.
+    pub(crate) fn list_compared_arguments(
+        &self,
+        address: &Address,
+    ) -> impl Iterator<Item = &'static ComparedArgument> {
+        let arguments = ComparedArgument::list(address.mode, &address.resource_type).iter();
+        arguments.filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
+    }
+
+    /// The same for a row, each with its recorded values.
+    pub(crate) fn list_recorded_arguments(
+        &self,
+        row: &StateRow,
+    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<[ValueDigest; 4]>)> {
+        row.compared_arguments().filter_map(|(argument, recorded)| {
+            let version = || self.provider_version(&row.address.resource_type);
+            Some((argument.in_version(version)?, recorded))
+        })
     }
 
     /// The tool that applies the stack. `None` if only `PATH` decides.

@@ -14,7 +14,7 @@ use crate::identity::replacement::{
     ArgumentChange, ComparedArgument, ReplacementTable, Trait, ValueDigest,
 };
 use crate::identity::template::split_path;
-use crate::identity::{Address, InstanceKey, Mode, ProviderRules, ResourceType, StateRow};
+use crate::identity::{Address, InstanceKey, Mode, ResourceType, StateRow};
 use crate::inputs::project::RowId;
 use crate::language::eval::Value;
 
@@ -112,7 +112,7 @@ impl<'a> SignFinder<'a> {
         };
         let names = ResourceType::find(&record.address.resource_type).recorded_names(record);
         let mut outer = ("", Value::unknown());
-        for (argument, recorded) in record.compared_arguments() {
+        for (argument, recorded) in self.planner.stack.list_recorded_arguments(record) {
             let is_name = names.iter().any(|name| name.argument == argument.path);
             if is_name && are_names_confirmed {
                 continue;
@@ -244,12 +244,11 @@ impl<'a> SignFinder<'a> {
             // Terraform itself manages the types with hand-written arguments.
             return true;
         };
-        let rules = ProviderRules::for_type(&address.resource_type);
-        let locked = &self.planner.stack.toolchain().providers;
-        let mut own = locked.iter().filter(|it| rules.has_source(&it.provider));
+        // A newer major version may replace less.
+        let version = self.planner.stack.provider_version(&address.resource_type);
         let resource = evaluation.resource_at(address);
         resource.is_some_and(|resource| evaluation.has_provider_rules(&resource))
-            && !own.any(|provider| table.is_older_than(&provider.version))
+            && version.is_some_and(|it| it.major() <= table.version().major())
     }
 
     /// Whether the apply certainly creates a new object at an address that the state lacks.

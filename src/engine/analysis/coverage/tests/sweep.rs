@@ -35,7 +35,7 @@ fn list_types(provider: &str) -> BTreeSet<String> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("src/identity")
         .join(provider);
-    let text = ["replaces.json", "types.json"]
+    let text = ["replaces.json", "replaces_by_version.json", "types.json"]
         .map(|it| read_to_string(directory.join(it)).unwrap())
         .concat();
     let lines = text.lines();

@@ -258,6 +258,51 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
     }
 }
 
+fn require(provider: &str, constraint: &str) -> String {
+    format!(
+        "terraform {{\nrequired_providers {{\n{provider} = {{ version = \"{constraint}\" }}\n}}\n}}\n"
+    )
+}
+
+#[test]
+fn the_version_in_use_decides_whether_an_argument_replaces() {
+    let state = "aws_cognito_user_pool.p arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
+    for (constraint, expected) in [
+        ("4.67.0", Some("aws_cognito_user_pool.p: `name` changes")),
+        ("5.40.0", Some("aws_cognito_user_pool.p: `name` changes")),
+        (
+            "6.0.0",
+            Some("aws_cognito_user_pool.p? name differs from its recorded value"),
+        ),
+        ("6.46.0", None),
+        (">= 5.0", None),
+    ] {
+        let predict = |name| {
+            let block = format!("resource \"aws_cognito_user_pool\" \"p\" {{ name = \"{name}\" }}");
+            predict(&(require("aws", constraint) + &block), state)
+        };
+        assert_eq!(predict("store"), expected.as_slice(), "{constraint}");
+        assert!(predict("shop").is_empty(), "{constraint}");
+    }
+}
+
+#[test]
+fn a_constraint_can_demand_a_newer_major_version() {
+    let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
+    let expected = "aws_vpc.v? cidr_block differs from its recorded value";
+    assert_eq!(predict(&configuration, &network_state())[0], expected);
+}
+
+#[test]
+fn a_type_that_the_newest_version_lacks_is_compared() {
+    let state = "azurerm_sql_server.s .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop .name=shop";
+    let found = predict(
+        "resource \"azurerm_sql_server\" \"s\" { name = \"store\" }",
+        state,
+    );
+    assert_eq!(found, ["azurerm_sql_server.s: `name` changes"]);
+}
+
 #[test]
 fn nested_and_dynamic_blocks_are_compared() {
     let state =

@@ -1,0 +1,62 @@
+//! The arguments whose effect depends on the version of the provider.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+/// The major, minor and patch number of a provider.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
+#[serde(try_from = "&str")]
+pub(crate) struct ProviderVersion(pub [u64; 3]);
+
+impl ProviderVersion {
+    /// A pre-release counts as its release.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let release = text.split(['-', '+']).next()?;
+        let mut numbers = release.split('.').map(|number| number.parse().ok());
+        Some(Self([numbers.next()??, numbers.next()??, numbers.next()??]))
+    }
+
+    pub(crate) fn major(self) -> u64 {
+        self.0[0]
+    }
+
+    /// A version that is newer than all others with its major number.
+    pub(crate) fn end_of_major(self) -> Self {
+        Self([self.major(), u64::MAX, u64::MAX])
+    }
+}
+
+impl TryFrom<&str> for ProviderVersion {
+    type Error = &'static str;
+
+    fn try_from(text: &str) -> Result<Self, Self::Error> {
+        Self::parse(text).ok_or("a version has three numbers")
+    }
+}
+
+/// The result of a new value in one version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum VersionEffect {
+    Replaces,
+    May,
+    Never,
+}
+
+/// The answers of the versions that were asked, and that have the argument.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
+
+impl VersionEffects {
+    /// Between two versions that disagree, the release with the change is not known.
+    pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {
+        let older = self.0.range(..=version).next_back().map(|(_, it)| *it);
+        let newer = self.0.range(version..).next().map(|(_, it)| *it);
+        match (older, newer) {
+            (Some(older), Some(newer)) if older == newer => older,
+            (Some(nearest), None) | (None, Some(nearest)) => nearest,
+            _ => VersionEffect::May,
+        }
+    }
+}

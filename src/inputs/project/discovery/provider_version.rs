@@ -1,0 +1,100 @@
+//! Finds the version of a provider that the next apply of a stack uses.
+
+use crate::identity::ProviderRules;
+use crate::identity::replacement::ProviderVersion;
+use crate::inputs::project::{StackInput, Toolchain};
+
+/// The locked version. Without a lock, `init` installs the newest one that the modules allow.
+/// `known` is the version that the tables come from.
+pub(crate) fn find_provider_version(
+    stack: &StackInput,
+    toolchain: &Toolchain,
+    rules: &ProviderRules,
+    known: ProviderVersion,
+) -> ProviderVersion {
+    let locked = toolchain.providers.iter();
+    let locked = locked.filter(|it| rules.has_source(&it.provider));
+    if let Some(version) = locked
+        .filter_map(|it| ProviderVersion::parse(&it.version))
+        .max()
+    {
+        return version;
+    }
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let constraints = nodes.filter_map(|node| node.module.provider_version(rules.name));
+    choose_version(constraints, known)
+}
+
+/// A newer major version than `known` may not exist, so only a lower bound selects one.
+fn choose_version<'a>(
+    constraints: impl Iterator<Item = &'a str>,
+    known: ProviderVersion,
+) -> ProviderVersion {
+    let (mut lowest, mut highest) = (LOWEST, known.end_of_major());
+    for part in constraints.flat_map(|constraint| constraint.split(',')) {
+        if let Some([lower, upper]) = read_bounds(part.trim()) {
+            (lowest, highest) = (lowest.max(lower), highest.min(upper));
+        }
+    }
+    lowest.max(highest)
+}
+
+const LOWEST: ProviderVersion = ProviderVersion([0; 3]);
+const HIGHEST: ProviderVersion = ProviderVersion([u64::MAX; 3]);
+
+/// The oldest and the newest version that one part of a constraint allows. `None` for `!=`, and for
+/// a part that cannot be read.
+fn read_bounds(part: &str) -> Option<[ProviderVersion; 2]> {
+    let (operator, text) = part.split_at(part.find(|it: char| it.is_ascii_digit())?);
+    let written: Vec<u64> = text
+        .split('.')
+        .map(|it| it.parse().ok())
+        .collect::<Option<_>>()?;
+    // The first `count` numbers, and `rest` for the others.
+    let complete = |count: usize, rest: u64| {
+        let kept = &written[..count];
+        ProviderVersion([0, 1, 2].map(|at| kept.get(at).copied().unwrap_or(rest)))
+    };
+    let exact = complete(written.len(), 0);
+    Some(match operator.trim_end_matches([' ', 'v']) {
+        "" | "=" => [exact, exact],
+        ">" | ">=" => [exact, HIGHEST],
+        "<=" => [LOWEST, exact],
+        "<" => [LOWEST, find_predecessor(exact)?],
+        "~>" => [exact, complete(written.len() - 1, u64::MAX)],
+        _ => return None,
+    })
+}
+
+fn find_predecessor(ProviderVersion(mut numbers): ProviderVersion) -> Option<ProviderVersion> {
+    let last = numbers.iter().rposition(|number| *number > 0)?;
+    numbers[last] -= 1;
+    numbers[last + 1..].fill(u64::MAX);
+    Some(ProviderVersion(numbers))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ProviderVersion, choose_version};
+
+    #[test]
+    fn the_newest_allowed_version_counts() {
+        const ANY: u64 = u64::MAX;
+        for (constraints, expected) in [
+            (&[][..], [6, ANY, ANY]),
+            (&[">= 4.0"], [6, ANY, ANY]),
+            (&[">= 4.0", "~> 5.3"], [5, ANY, ANY]),
+            (&["~> 5.3.1"], [5, 3, ANY]),
+            (&[">= 4, < 6"], [5, ANY, ANY]),
+            (&["< 5.40.0"], [5, 39, ANY]),
+            (&["5.100.0"], [5, 100, 0]),
+            (&["= v5.1"], [5, 1, 0]),
+            (&["< 9"], [6, ANY, ANY]),
+            (&["~> 8.0"], [8, 0, 0]),
+            (&["!= 5.0", "latest", "< 0", ""], [6, ANY, ANY]),
+        ] {
+            let found = choose_version(constraints.iter().copied(), ProviderVersion([6, 46, 0]));
+            assert_eq!(found.0, expected, "{constraints:?}");
+        }
+    }
+}

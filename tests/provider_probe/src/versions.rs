@@ -1,0 +1,197 @@
+//! Generates `replaces_by_version.json`: the differences between `replaces.json` and other versions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json, json};
+
+use crate::generate::load_or_probe;
+use crate::hints::Hints;
+use crate::probe::{self, Arguments};
+use crate::provider::{Package, Provider};
+use crate::table;
+
+/// The result of a new value in one version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Effect {
+    Replaces,
+    May,
+    Never,
+}
+
+/// The answer of one version for one type.
+pub struct TypeAnswer {
+    pub version: String,
+    /// In the form of `replaces.json`.
+    pub line: Map<String, Json>,
+    /// The arguments whose change the provider has planned, with or without a replacement.
+    pub tried: BTreeSet<String>,
+}
+
+pub fn path(provider: &str) -> PathBuf {
+    table::path(provider).with_file_name("replaces_by_version.json")
+}
+
+/// Returns the text of the table. It depends on `replaces.json`.
+pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
+    let hints = Hints::read()?;
+    let pinned = Package::find(programs, name, &["versions", "provider-versions"])?;
+    let older = Package::find_all(programs, name, &["previous-provider-versions"])?;
+    let mut types = BTreeMap::<String, Vec<TypeAnswer>>::new();
+    for (position, package) in older.iter().enumerate() {
+        eprintln!("Asking version {}", package.version);
+        for (type_name, answer) in ask(package, older.get(position + 1), &hints, answers)? {
+            types.entry(type_name).or_default().push(answer);
+        }
+    }
+
+    let table: Json = serde_json::from_slice(&fs::read(table::path(name))?)?;
+    let provider = Provider::start(pinned)?;
+    let mut lines = Vec::new();
+    for (type_name, older) in &types {
+        let pinned = read_pinned(&provider, &table, type_name, &hints)?;
+        let line = find_differences(type_name, &pinned, older, &hints);
+        if !line.is_empty() {
+            lines.push(format!("{}:{}", json!(type_name), Json::Object(line)));
+        }
+    }
+    let asked = Vec::from_iter(older.iter().map(|package| &package.version));
+    Ok(format!(
+        "{{\n\"version\":{},\n\"older\":{},\n\"types\":{{\n{}\n}}\n}}\n",
+        table["version"],
+        json!(asked),
+        lines.join(",\n"),
+    ))
+}
+
+/// `previous` can have written the states that `package` works on.
+fn ask(
+    package: &Package,
+    previous: Option<&Package>,
+    hints: &Hints,
+    answers: &Path,
+) -> Result<Vec<(String, TypeAnswer)>> {
+    let answers = answers.join(format!("{}-{}", package.name, package.version));
+    fs::create_dir_all(&answers)?;
+    let mut provider = Provider::start(package.clone())?;
+    let mut previous = previous.cloned().map(Provider::start).transpose()?;
+    let mut types = Vec::new();
+    for type_name in provider.type_names() {
+        let file = answers.join(format!("{type_name}.json"));
+        // The seeds fit the pinned version. A type that refuses them gives no evidence.
+        let Ok(mut arguments) = load_or_probe(&mut provider, &type_name, hints, &file)?.arguments
+        else {
+            continue;
+        };
+        if let Some(previous) = &mut previous {
+            probe::compare_defaults(previous, &type_name, hints, &mut arguments)
+                .with_context(|| format!("cannot plan {type_name} with the previous version"))?;
+        }
+        let mut tried = probe::list_tried_paths(&provider, &type_name, hints)?;
+        drop_refused(&mut arguments, &mut tried);
+        let answer = TypeAnswer {
+            version: package.version.clone(),
+            line: table::line(&type_name, &arguments, hints),
+            tried,
+        };
+        types.push((type_name, answer));
+    }
+    Ok(types)
+}
+
+fn drop_refused(arguments: &mut Arguments, tried: &mut BTreeSet<String>) {
+    arguments.retain(|path, traits| {
+        if traits.is_refused() {
+            tried.remove(path);
+        }
+        !traits.is_refused()
+    });
+}
+
+fn read_pinned(
+    provider: &Provider,
+    table: &Json,
+    type_name: &str,
+    hints: &Hints,
+) -> Result<TypeAnswer> {
+    let unanswered = table["unanswered"].as_array().context("a list")?;
+    let line = table["types"][type_name].as_object();
+    let mut tried = probe::list_tried_paths(provider, type_name, hints)?;
+    if unanswered.contains(&json!(type_name)) {
+        tried.clear();
+    }
+    Ok(TypeAnswer {
+        version: provider.package.version.clone(),
+        line: line.cloned().unwrap_or_default(),
+        tried,
+    })
+}
+
+/// The arguments that the pinned version lacks, and those about which two versions disagree.
+/// `older` starts with the newest version.
+pub fn find_differences(
+    type_name: &str,
+    pinned: &TypeAnswer,
+    older: &[TypeAnswer],
+    hints: &Hints,
+) -> Map<String, Json> {
+    let answers = || [pinned].into_iter().chain(older);
+    let paths = BTreeSet::from_iter(answers().flat_map(|answer| answer.line.keys()));
+    let mut differences = Map::new();
+    for path in paths {
+        let Some(newest) = answers().find_map(|answer| answer.line.get(path)?.as_array()) else {
+            continue;
+        };
+        let mut effects = BTreeMap::from_iter(hints.effects_by_version(type_name, path));
+        for answer in answers() {
+            if let Some(effect) = answer.find_effect(path, newest) {
+                effects.insert(&answer.version, effect);
+            }
+        }
+        let do_all_agree = effects
+            .values()
+            .all(|it| Some(it) == effects.values().next());
+        let mut facts = Vec::new();
+        if !pinned.line.contains_key(path) {
+            facts.extend(
+                newest
+                    .iter()
+                    .filter(|it| do_all_agree || **it != "may")
+                    .cloned(),
+            );
+        } else if do_all_agree {
+            continue;
+        }
+        if !do_all_agree {
+            facts.push(json!({ "versions": effects }));
+        }
+        differences.insert(path.clone(), Json::Array(facts));
+    }
+    differences
+}
+
+impl TypeAnswer {
+    /// `None` if the version has no such argument. The product compares with the facts in `newest`.
+    fn find_effect(&self, path: &str, newest: &[Json]) -> Option<Effect> {
+        let Some(facts) = self.line.get(path).and_then(Json::as_array) else {
+            return self.tried.contains(path).then_some(Effect::Never);
+        };
+        // With another default, an argument that was never written would look removed.
+        let unwritten = |facts: &[Json]| {
+            let facts = facts
+                .iter()
+                .filter(|it| it.is_object() || **it == "computed");
+            Vec::from_iter(facts.cloned())
+        };
+        let has_other_default =
+            newest.contains(&json!("removed")) && unwritten(facts) != unwritten(newest);
+        if facts.contains(&json!("may")) || has_other_default {
+            return Some(Effect::May);
+        }
+        Some(Effect::Replaces)
+    }
+}
