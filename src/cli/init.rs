@@ -6,12 +6,15 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::base::text::{Source, count_noun, escape_control_characters, join_names};
+use crate::base::text::{Source, count_noun, escape_control_characters, join_first};
 use crate::engine::analysis::{Snapshot, analyze};
 use crate::engine::checks::has_settings_errors;
 use crate::inputs::project::WORKSPACE_FILE;
 use crate::language::syntax::realign;
 use crate::views::setup::{Advisor, CoverageReport, Proposal, SettingsEdit};
+
+/// A question lists at most this many directories. `status` has all stacks.
+const MAX_NAMES: usize = 4;
 
 /// Arguments of `init`.
 #[derive(clap::Args)]
@@ -137,8 +140,9 @@ fn write(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<(),
 }
 
 fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
-    let list =
-        |names: &BTreeSet<String>| escape_control_characters(&join_names(names.iter(), ", "));
+    let list = |names: &BTreeSet<String>| {
+        escape_control_characters(&join_first(MAX_NAMES, names.len(), names))
+    };
     let mut out = String::new();
     if !proposal.pipeline_files.is_empty() {
         _ = writeln!(out, "Read {}.\n", list(&proposal.pipeline_files));

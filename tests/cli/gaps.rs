@@ -63,7 +63,9 @@ fn all_outputs_print_one_value() {
         output(&["check"]).out,
         format!(
             "0 errors, 0 warnings, 0 notes in 2 stacks, 2 without a state. Compared 1 of 3 \
-             resources.\n  {modules}\n  {states}\n"
+             resources.\n  {}\n  {}\nNext step, for about 2 resources: run `gantrycd-ls refresh --modules`\n",
+            modules.split_once(':').unwrap().0,
+            states.split_once(':').unwrap().0
         )
     );
     let expected = json!({ "compared": 1, "total": 3, "gaps": [
@@ -112,10 +114,7 @@ fn no_problems_needs_everything_compared() {
     };
     // One state does not end the advice for the others.
     let text = run(workspace.root(), &["check"]).out;
-    assert!(
-        text.contains("(b): run `gantrycd-ls refresh --all`"),
-        "{text}"
-    );
+    assert!(text.contains("1 stack without a state (b)\n"), "{text}");
 
     import_state(&workspace, "b", Some("module.x"), &["shop-uploads"]);
     assert_eq!(
@@ -156,6 +155,8 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
         "  4 resources are in an unknown account",
         "  More resources may be in 3 stacks",
         "  `gantrycd-ls status` lists 1 more reason",
+        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`",
+        "Without credentials",
     ];
     assert_eq!(text.lines().count(), starts.len(), "{text}");
     assert!(
@@ -242,7 +243,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     assert!(
         run(workspace.root(), &["init"])
             .out
-            .contains("Not decided: stacks/a, stacks/b")
+            .contains("Not decided: stacks/a and stacks/b")
     );
 
     for stack in ["a", "b"] {

@@ -56,7 +56,7 @@ fn other_commands_point_to_it_until_it_has_run() {
         status.out,
         "net: no state; the backend lacks `bucket` and `key`: run `gantrycd-ls init`\n"
     );
-    assert!(status.err.ends_with(BLOCK), "{status:?}");
+    assert!(status.err.contains(BLOCK), "{status:?}");
 
     let tried = run(workspace.root(), &["init", "--dry-run"]);
     assert!(!workspace.path("gantrycd.hcl").exists());

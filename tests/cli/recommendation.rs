@@ -111,3 +111,71 @@ fn a_gap_names_its_largest_cause_first() {
     let status = run(workspace.root(), &["status"]).err;
     assert!(status.contains("(var.z and var.a)"), "{status}");
 }
+
+/// The advice for the only stack with an incomplete backend, or for the first one.
+fn find_backend_advice(workspace: &Example) -> String {
+    let out = run(workspace.root(), &["status"]).out;
+    let (_, rest) = out.split_once("in gantrycd.hcl, ").unwrap();
+    rest.lines().next().unwrap().to_owned()
+}
+
+#[test]
+fn new_backend_arguments_reach_no_stack_that_has_its_address() {
+    let workspace = Example::empty();
+    for name in ["live/a", "live/b"] {
+        let backend = "terraform {\n  backend \"s3\" { bucket = \"st\" }\n}\n";
+        workspace.write(&format!("{name}/main.tf"), backend);
+    }
+    let settings = "stack \"live/*\" { backend_environments = [\"dev\", \"prod\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    assert_eq!(
+        find_backend_advice(&workspace),
+        "add `backend_config = { key = \"{directory}/KEY-{environment}\" }` to the block `stack \"live/*\"`"
+    );
+
+    workspace.write("live/a/dev.backend", "key = \"a\"\n");
+    let settings = "stack \"live/*\" { backend_files = [\"*.backend\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    assert_eq!(
+        find_backend_advice(&workspace),
+        "add `stack \"live/b\" { backend_config = { key = \"KEY\" } }`, and repeat in it what it needs \
+         of `stack \"live/*\"`"
+    );
+}
+
+#[test]
+fn units_are_asked_for_their_environment_but_for_no_secret() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/terragrunt.hcl",
+        "remote_state {\n  backend = \"s3\"\n  config = { bucket = get_env(\"ENV\"), key = \"a\" }\n}\n\
+         inputs = { token = get_env(\"API_TOKEN\") }\n",
+    );
+    workspace.write(
+        "a/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+    );
+    let step = find_step(&workspace);
+    assert!(
+        step.ends_with("`environment = { ENV = \"VALUE\" }`\n"),
+        "{step}"
+    );
+}
+
+#[test]
+fn a_block_for_variables_keeps_the_files_of_its_environment() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nvariable \"env\" {}\nvariable \"team\" {}\n\
+         resource \"aws_s3_bucket\" \"b\" { bucket = \"${var.team}-${var.env}\" }\n",
+    );
+    workspace.write("a/dev.tfbackend", "bucket = \"st\"\nkey = \"a\"\n");
+    workspace.write("a/dev.tfvars", "env = \"dev\"\n");
+    let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    let step = find_step(&workspace);
+    let (_, block) = step.split_once("or like this\n").expect(&step);
+    workspace.write("gantrycd.hcl", format!("{settings}{block}"));
+    assert_eq!(paste(&workspace, ""), [1, 0]);
+}

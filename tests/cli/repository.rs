@@ -38,7 +38,7 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     assert_eq!(
         run(workspace.root(), &["check"]).out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n  \
-         More resources may be in 1 stack without a state (.): run `gantrycd-ls refresh --all`\n"
+         More resources may be in 1 stack without a state (.)\nNext step: run `gantrycd-ls refresh --all`\n"
     );
 }
 
@@ -53,9 +53,10 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     assert_eq!(
         checked.out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n  \
-         At least 1 resource is not compared in 1 stack without a state (a): import each state with `gantrycd-ls import-state`, or check a plan with `--plan`\n  \
-         More resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars): run \
-         `git-crypt unlock`\n"
+         At least 1 resource is not compared in 1 stack without a state (a)\n  \
+         More resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
+         Next step, for about 1 resource: import each state with `gantrycd-ls import-state`, or check a plan with `--plan`\n\
+         Without credentials: run `git-crypt unlock`\n"
     );
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
 

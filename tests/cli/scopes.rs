@@ -99,7 +99,7 @@ fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
     let added = "\nstack \"deployed\" {\n  scopes = { aws = \"444455556666\" }\n}\n\n\
                  stack \"team/*\" {\n  scopes = { aws = \"team\" }\n}\n";
     assert_eq!(workspace.read("gantrycd.hcl"), [old, added].concat());
-    assert!(out.contains("Not decided: matrix, prod\n"), "{out}");
+    assert!(out.contains("Not decided: matrix and prod\n"), "{out}");
 }
 
 #[test]

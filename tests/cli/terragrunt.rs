@@ -75,9 +75,8 @@ fn check_and_status_say_what_is_unknown() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check"]).out;
     assert!(
-        text.contains(
-            "1 module that is not installed (prod/vpc): run `gantrycd-ls refresh --modules`"
-        ),
+        text.contains("1 module that is not installed (prod/vpc)\n")
+            && text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
         "{text}"
     );
     assert!(
@@ -135,11 +134,10 @@ fn the_environment_variables_that_would_complete_a_unit_are_named() {
     let workspace = workspace();
     let unit = "terraform {\n  source = \"../../modules/${get_env(\"MODULE\")}\"\n}\n";
     workspace.write("dev/q/terragrunt.hcl", unit);
-    let advice = "the values of MODULE with `environment`";
-    assert!(run(workspace.root(), &["check"]).out.contains(advice));
+    let advice = "`environment = { MODULE = \"VALUE\" }`";
     assert!(run(workspace.root(), &["status"]).err.contains(advice));
     workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");
-    assert!(!run(workspace.root(), &["check"]).out.contains(advice));
+    assert!(!run(workspace.root(), &["status"]).err.contains(advice));
 }
 
 #[test]

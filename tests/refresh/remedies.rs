@@ -297,7 +297,7 @@ fn complete_units(user: &mut User) {
     };
     open(user, "terraform { source = \"../${get_env(\"KIND\")}\" }\n");
     user.edit(
-        "values of KIND",
+        "environment = { KIND",
         "#- gantrycd.hcl\nenvironment = { KIND = \"m\" }\n",
     );
 
@@ -397,6 +397,12 @@ fn give_values(user: &mut User) {
     user.files.remove("gantrycd.hcl");
     user.run_command("gantrycd-ls init");
 
+    user.write("#- gantrycd.hcl\nstack \"a\" { var_files = [\"*.tfvars\"] }\n");
+    user.edit(
+        "create a/default.tfvars",
+        "#- gantrycd.hcl\nstack \"a\" { var_files = [\"prod.tfvars\"] }\n",
+    );
+
     // HCP Terraform usually sets variables, so no default counts.
     user.open(&format!(
         "#- a/main.tf\nterraform {{\ncloud {{}}\n}}\nvariable \"v\" {{ default = \"eu-west-1\" }}\n\
@@ -480,7 +486,11 @@ fn read_remedies() -> Vec<Regex> {
             .map(|pattern| Regex::new(pattern).unwrap());
     let remedies = Vec::from_iter(attribute.captures_iter(source).map(|found| {
         let text = line_break.replace_all(&found[1], "");
-        let parts = Vec::from_iter(field.split(&text).map(regex::escape));
+        let parts = Vec::from_iter(
+            field
+                .split(&text)
+                .map(|part| regex::escape(&part.replace("{{", "{").replace("}}", "}"))),
+        );
         Regex::new(&format!(": {}$", parts.join(".+"))).unwrap()
     }));
     assert_eq!(remedies.len(), source.matches("#[error").count());

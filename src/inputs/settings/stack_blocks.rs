@@ -45,7 +45,7 @@ pub struct StackSettings {
     scopes: Option<ScopeValues>,
     variables: Option<hcl::Value>,
     pub(super) tool: Option<Tool>,
-    pub(super) environment: BTreeMap<String, String>,
+    pub(crate) environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
     pub(crate) backend_files: Option<Vec<String>>,
     /// The texts for `-backend-config=NAME=VALUE`. `None` removes that of an earlier block.
@@ -90,7 +90,7 @@ impl StackSettings {
 
 impl StackSettings {
     /// Whether the label is a name, or a glob that matches it.
-    pub(super) fn matches(&self, name: &str) -> bool {
+    pub(crate) fn matches(&self, name: &str) -> bool {
         self.label == name || self.names.is_match(name)
     }
 }

@@ -1,7 +1,7 @@
 //! The values that `gantrycd.hcl` gives to input variables. They keep their locations, because
 //! findings point to them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use crate::inputs::config::ConfigFile;
 use crate::language::eval::{Value, constant};
@@ -37,6 +37,12 @@ impl FileVariables {
     /// The values in the `stack` blocks with this label.
     pub(crate) fn for_label(&self, label: &str) -> &[Value] {
         self.by_label.get(label).map_or(&[], Vec::as_slice)
+    }
+
+    /// The variables that these values set.
+    pub(crate) fn names_for_label(&self, label: &str) -> BTreeSet<&str> {
+        let entries = self.for_label(label).iter().flat_map(Value::entries);
+        entries.map(|entry| &*entry.key).collect()
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use crate::base::text::join_names;
-use crate::inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize};
+use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, locating_arguments, normalize};
 use crate::inputs::settings::PassedArguments;
 use crate::views::report::describe_gap;
 
@@ -239,6 +239,9 @@ fn find_file_sets(
         search.find_arguments(missing)?
     };
     match directory.stack.address_gap() {
+        Some(AddressGap::Unsupported) if sets.is_empty() && !backend.is_cloud() => {
+            Err(FileQuestion::UnsupportedBackend)
+        }
         Some(gap) if sets.is_empty() && !backend.is_cloud() && !gets_new_arguments => Err(
             FileQuestion::NoBackendFile(describe_gap("The backend", &gap)),
         ),

@@ -1,5 +1,7 @@
 //! Chooses the remedy for each gap in the coverage.
 
+use std::path::Path;
+
 use crate::engine::analysis::Gap;
 use crate::engine::plan::{GapReason, LazyStack};
 use crate::inputs::project::{UnreadContent, is_loaded_automatically};
@@ -8,7 +10,7 @@ use crate::inputs::terragrunt::{UnitGap, UnreadOutputs};
 use crate::language::syntax::string_literal;
 
 use super::remedy::{Advice, Remedy, ScopeExample};
-use super::{Advisor, Proposal, environment_advice};
+use super::{Advisor, NextStep, Proposal, environment_advice};
 
 impl Advisor<'_> {
     /// `None` if no step of the user closes the gap.
@@ -56,16 +58,8 @@ impl Advisor<'_> {
             GapReason::UnknownScopeWithoutKey => Remedy::SetScopeInProvider,
             GapReason::UnknownRegion => Remedy::SetPlacement("region"),
             GapReason::UnknownZone => Remedy::SetPlacement("zone"),
-            GapReason::UnknownValue if !has_variable(gap) => Remedy::Plan,
-            GapReason::UnknownValue if self.stacks_in(gap).all(|it| self.has_unread_values(it)) => {
-                Remedy::CorrectFiles
-            }
-            GapReason::UnknownValue | GapReason::UnconfirmedDefault
-                if self.finds_variable_files() =>
-            {
-                Remedy::AddVariableFiles
-            }
-            GapReason::UnknownValue | GapReason::UnconfirmedDefault => Remedy::SetVariables,
+            GapReason::UnknownValue => self.find_value_remedy(gap),
+            GapReason::UnconfirmedDefault => self.find_variable_remedy(),
             GapReason::UnreadUnits
             | GapReason::UnreadFormat
             | GapReason::InvalidTag
@@ -73,6 +67,35 @@ impl Advisor<'_> {
             | GapReason::NoRule => return None,
         };
         Some(remedy.into())
+    }
+
+    fn find_value_remedy(&self, gap: &Gap) -> Remedy {
+        if let Some(remedy) = environment_advice(self.stacks_in(gap)) {
+            return remedy;
+        }
+        if !has_variable(gap) {
+            return Remedy::Plan;
+        }
+        if self.stacks_in(gap).all(|it| self.has_unread_values(it)) {
+            return Remedy::CorrectFiles;
+        }
+        let largest = self.snapshot.stacks.lazy(gap.main_stacks[0]);
+        if let Some(path) = find_missing_var_file(largest) {
+            return Remedy::CreateVariableFile(self.snapshot.relative(path).to_string());
+        }
+        // No variable gives `terraform.workspace` a value.
+        if self.next_step(largest) == Some(NextStep::RefreshWorkspaces) {
+            return Remedy::RefreshWorkspaces;
+        }
+        self.find_variable_remedy()
+    }
+
+    fn find_variable_remedy(&self) -> Remedy {
+        if self.finds_variable_files() {
+            Remedy::AddVariableFiles
+        } else {
+            Remedy::SetVariables
+        }
     }
 
     /// Whether the stack gets a variable file or a backend file that cannot be read.
@@ -159,4 +182,10 @@ fn has_variable(gap: &Gap) -> bool {
     gap.main_causes
         .iter()
         .any(|cause| cause.starts_with("var."))
+}
+
+/// One missing file makes all variables unknown, because it may set each.
+pub(super) fn find_missing_var_file(stack: &LazyStack) -> Option<&Path> {
+    let mut paths = stack.var_files.iter().flatten().map(|path| &**path);
+    paths.find(|path| path.symlink_metadata().is_err())
 }

@@ -6,9 +6,11 @@
 
 mod atlantis;
 mod backend_config;
+mod backend_example;
 mod backend_files;
 mod coverage_report;
 mod directory_placeholders;
+mod environment_files;
 mod file_pattern;
 mod gap_remedies;
 mod generators;
@@ -26,6 +28,7 @@ mod settings_edit;
 #[cfg(test)]
 mod tests;
 mod var_files;
+mod variable_block;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,18 +37,19 @@ use crate::engine::analysis::Snapshot;
 use crate::inputs::project::LikelyRole;
 use crate::inputs::settings::Tool;
 
+use backend_config::ArgumentTexts;
+use backend_files::BackendChoice;
+use directory_placeholders::add_directory_placeholders;
+use gap_remedies::find_missing_var_file;
+use remedy::Remedy;
+use repository::{Repository, StackDirectory};
+
 pub(crate) use coverage_report::{CoverageReport, GapReport};
 pub(crate) use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
 pub(crate) use outside_files::OutsideFile;
 pub(crate) use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;
 pub(crate) use settings_edit::SettingsEdit;
-
-use backend_config::ArgumentTexts;
-use backend_files::BackendChoice;
-use directory_placeholders::add_directory_placeholders;
-use remedy::Remedy;
-use repository::{Repository, StackDirectory};
 
 /// The settings that `init` adds, and the questions that it leaves to the user.
 #[derive(Default)]
@@ -83,10 +87,17 @@ enum FileQuestion {
     )]
     MixedBackendFiles(String),
     #[error(
-        "{0}, and no backend file fits. Set `backend_config` or `backend_files`, initialise the \
-         directory yourself, or use `import-state`"
+        "{0}, and no backend file fits. Set `backend_config` or `backend_files`, or list the \
+         directory in `exclude` if nobody applies it"
     )]
     NoBackendFile(String),
+    #[error("gantrycd-ls cannot fetch the states of this backend type. Use `import-state`")]
+    UnsupportedBackend,
+    #[error(
+        "Only variable files show the environments. Remove those from `backend_environments` that \
+         you do not apply"
+    )]
+    GuessedEnvironments,
     #[error(
         "A pipeline combines backend files with Terraform workspaces, which no setting describes. \
          Use `import-state`"
@@ -124,6 +135,9 @@ impl Proposal {
             proposal.add_tool(directory);
             let added = choice.and_then(|it| proposal.add_options(&repository, directory, it));
             if let Err(question) = added {
+                if matches!(question, FileQuestion::NoBackendFile(_)) {
+                    proposal.add_environments(&repository, directory);
+                }
                 proposal.ask(question, &directory.name);
             }
         }
@@ -154,6 +168,7 @@ impl Proposal {
             backend.is_some()
                 && stack.unit.is_none()
                 && !stack.has_backend_options()
+                && !stack.origin.is_backend_file()
                 && (stack.find_state_address().is_none() || stack.may_have_partial_backend())
         });
         let proposal = has_gap.then(|| Self::new(snapshot))?;
@@ -171,10 +186,13 @@ impl Proposal {
 
     /// The options that the settings lack, and their key.
     fn missing_options(&self) -> (&'static str, &'static str) {
-        if self.settings.values().all(|it| it.backend_files.is_empty()) {
+        let settings = self.settings.values();
+        if settings.clone().any(|it| !it.backend_files.is_empty()) {
+            ("backend files", "backend_files")
+        } else if settings.clone().any(|it| !it.backend_config.is_empty()) {
             ("backend arguments", "backend_config")
         } else {
-            ("backend files", "backend_files")
+            ("environments", "backend_environments")
         }
     }
 
@@ -200,7 +218,7 @@ impl Proposal {
         for stack in with_settings
             .stacks
             .iter_lazy()
-            .filter(|it| it.var_files.is_some())
+            .filter(|it| it.var_files.is_some() && find_missing_var_file(it).is_none())
         {
             for name in stack
                 .module()
@@ -263,6 +281,16 @@ impl Proposal {
             }
         }
         arguments.question.map_or(Ok(()), Err)
+    }
+
+    fn add_environments(&mut self, repository: &Repository, directory: &StackDirectory) {
+        let Some(choice) = environment_files::choose(repository, directory) else {
+            return;
+        };
+        let names = choice.environments.keys().cloned().collect();
+        self.entry(directory, "").backend_environments = names;
+        self.add_files(repository, directory, choice);
+        self.ask(FileQuestion::GuessedEnvironments, &directory.name);
     }
 
     fn add_files(

@@ -1,25 +1,31 @@
 //! Says what is missing for the state of a stack, and which command supplies it.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashSet};
 use std::time::SystemTime;
 
-use crate::base::text::{count_noun, join_names};
+use crate::base::text::count_noun;
+use crate::base::text::secrets::is_secret_name;
 use crate::engine::analysis::{Snapshot, find_state_gap};
 use crate::engine::plan::LazyStack;
 use crate::identity::{Mode, ProviderRules, ResourceType};
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{
-    AddressGap, DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
+    DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
 };
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
 use crate::views::report::describe_gap;
 
 use super::Proposal;
+use super::backend_example::{BackendExample, find_labels_in_use};
 use super::generators::GeneratorSearch;
-use super::remedy::{Advice, BackendExample, Remedy, ScopeExample};
+use super::remedy::{Advice, Remedy, ScopeExample};
 use super::scopes::ScopeEvidence;
+
+/// One remedy asks for at most this many. The next run asks for further ones.
+const MAX_ENVIRONMENT_VARIABLES: usize = 5;
 
 /// The step that gives a stack a current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,6 +53,7 @@ pub(crate) struct Advisor<'a> {
     pub(super) scope_evidence: Option<OnceCell<ScopeEvidence<'a>>>,
     /// The same for the question whether `init` would add `var_files`.
     pub(super) has_variable_files: Option<OnceCell<bool>>,
+    labels_in_use: OnceCell<HashSet<&'a str>>,
     generators: GeneratorSearch,
 }
 
@@ -71,6 +78,7 @@ impl<'a> Advisor<'a> {
             proposal: None,
             scope_evidence: None,
             has_variable_files: None,
+            labels_in_use: OnceCell::new(),
             generators: GeneratorSearch::default(),
         }
     }
@@ -164,17 +172,11 @@ impl<'a> Advisor<'a> {
 
     /// `None` unless `backend_config` can complete the backend.
     fn find_backend_example(&self, stack: &StackInput) -> Option<BackendExample> {
-        let takes_arguments = stack.unit.is_none() && stack.backend.as_ref()?.takes_files();
-        let AddressGap::Arguments { missing, unknown } =
-            stack.address_gap().filter(|_| takes_arguments)?
-        else {
-            return None;
-        };
-        let block = stack.origin.find_block(&self.snapshot.settings().stack);
-        Some(BackendExample {
-            arguments: [missing, unknown].concat(),
-            label: block.map_or_else(|| stack.name.to_string(), |it| it.label.clone()),
-            has_block: block.is_some(),
+        BackendExample::new(self.snapshot, stack, |label| {
+            let in_use = self
+                .labels_in_use
+                .get_or_init(|| find_labels_in_use(self.snapshot));
+            in_use.contains(label)
         })
     }
 
@@ -223,9 +225,16 @@ pub(crate) fn environment_advice<'a>(
         );
         (has_unknown_part || stack.address_gap().is_some()).then_some(unit)
     });
-    let names = BTreeSet::from_iter(incomplete.flat_map(|unit| &unit.unknown_variables));
-    let list = join_names(names.iter(), ", ");
-    (!names.is_empty()).then_some(Remedy::SetEnvironment(list))
+    let mut readers: BTreeMap<&str, usize> = BTreeMap::new();
+    for name in incomplete.flat_map(|unit| &unit.unknown_variables) {
+        *readers.entry(name).or_default() += 1;
+    }
+    // No secret belongs into the settings.
+    let mut names = Vec::from_iter(readers.into_iter().filter(|(it, _)| !is_secret_name(it)));
+    names.sort_by_key(|(_, count)| Reverse(*count));
+    let entries = names.iter().take(MAX_ENVIRONMENT_VARIABLES);
+    let entries = Vec::from_iter(entries.map(|(name, _)| format!("{name} = \"VALUE\"")));
+    (!entries.is_empty()).then(|| Remedy::SetEnvironment(entries.join(", ")))
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {

@@ -8,9 +8,10 @@ use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::analysis::{Coverage, Gap};
 use crate::engine::plan::GapReason;
 
-use super::Advisor;
 use super::remedy::Remedy;
 use super::scope_blocks::propose_scope_blocks;
+use super::variable_block::propose_variable_block;
+use super::{Advisor, environment_advice};
 
 /// The best step. If it needs credentials, the best one without them follows.
 pub(crate) struct Recommendation {
@@ -52,7 +53,15 @@ impl Recommendation {
         let best = steps.next()?;
         let mut without_credentials = None;
         if best.needs_credentials {
-            without_credentials = steps.find(|step| !step.needs_credentials);
+            // Scopes and variables of a unit often come from its environment, so that goes first.
+            let stacks = advisor
+                .snapshot
+                .stacks
+                .iter_lazy()
+                .filter(|it| it.state.is_none());
+            without_credentials = environment_advice(stacks.map(|it| &**it))
+                .map(|remedy| SetupStep::new(remedy, 0))
+                .or_else(|| steps.find(|step| !step.needs_credentials));
         }
         Some(Self {
             best,
@@ -64,7 +73,8 @@ impl Recommendation {
 fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupStep> {
     let advice = advisor.advise(gap)?;
     let resources = gap.extent.resources;
-    Some(match advice.first() {
+    let remedy = advice.largest();
+    Some(match remedy {
         Remedy::Plan => return None,
         Remedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep {
@@ -74,15 +84,24 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
             // A weaker block cannot override the one that the stack has.
             None => SetupStep::new(Remedy::SetScopeInProvider, 0),
         },
-        _ if gap.reason.needs_state() => SetupStep {
-            needs_credentials: true,
-            ..SetupStep::new(&advice, count_state_gain(advisor, coverage, gap))
+        Remedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
+            Some(block) => SetupStep {
+                blocks: block.lines().map(str::to_owned).collect(),
+                ..SetupStep::new(PASTE_VARIABLES, resources)
+            },
+            None => SetupStep::new(remedy, resources),
         },
-        _ => SetupStep::new(&advice, resources),
+        _ if gap.reason.needs_state() || matches!(remedy, Remedy::RefreshWorkspaces) => SetupStep {
+            needs_credentials: true,
+            ..SetupStep::new(remedy, count_state_gain(advisor, coverage, gap))
+        },
+        _ => SetupStep::new(remedy, resources),
     })
 }
 
 const PASTE_SCOPES: &str = "add this to gantrycd.hcl, with the ids of your accounts";
+const PASTE_VARIABLES: &str =
+    "give each stack the values of your pipeline in gantrycd.hcl, with `var_files` or like this";
 
 /// A state also has the ids that the configuration of its stack does not show.
 fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usize {

@@ -1,5 +1,6 @@
 //! The steps that close gaps in the coverage.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use serde_json::{Value, json};
@@ -10,6 +11,8 @@ use crate::engine::plan::ScopeKey;
 use crate::inputs::github::inputs::SiblingStacks;
 use crate::inputs::project::StackDefinition;
 use crate::language::syntax::string_literal;
+
+use super::backend_example::BackendExample;
 
 /// One step, as a clause in the imperative.
 ///
@@ -81,8 +84,10 @@ pub(crate) enum Remedy {
     InitSubmodules,
     #[error("run `git sparse-checkout disable`")]
     DisableSparseCheckout,
-    /// Holds the names of the environment variables.
-    #[error("give the units the values of {0} with `environment` in gantrycd.hcl")]
+    /// Holds entries such as `NAME = "VALUE"`.
+    #[error(
+        "give the units the values of one environment in gantrycd.hcl: `environment = {{ {0} }}`"
+    )]
     SetEnvironment(String),
     /// Holds the label of one hook, in quotes.
     #[error(
@@ -116,6 +121,12 @@ pub(crate) enum Remedy {
     SetVariables,
     #[error("run `gantrycd-ls init` to add `var_files` to gantrycd.hcl")]
     AddVariableFiles,
+    /// Holds the path of a missing file.
+    #[error(
+        "create {0}, or correct `var_files` in gantrycd.hcl. Its `*` stands for the NAME of a stack \
+         DIRECTORY@NAME"
+    )]
+    CreateVariableFile(String),
 }
 
 /// The states or modules that close a gap when they are fetched. A later one fetches more states.
@@ -133,15 +144,6 @@ pub(crate) struct ScopeExample {
     label: String,
     key: ScopeKey,
     placeholder: &'static str,
-}
-
-/// The setting that completes the backend of one stack.
-#[derive(Clone, Debug)]
-pub(crate) struct BackendExample {
-    pub(super) arguments: Vec<&'static str>,
-    pub(super) label: String,
-    /// A new block with the name of the stack would hide the other settings of that block.
-    pub(super) has_block: bool,
 }
 
 /// The remedies for one gap, each with the number of stacks that need it. It has at least one.
@@ -177,6 +179,7 @@ impl Remedy {
             Self::InitSubmodules => "git submodule update --init",
             Self::DisableSparseCheckout => "git sparse-checkout disable",
             Self::SetEnvironment(_)
+            | Self::CreateVariableFile(_)
             | Self::CorrectUnit
             | Self::UpgradeState
             | Self::NameOrExclude(_)
@@ -241,25 +244,6 @@ impl fmt::Display for ScopeExample {
     }
 }
 
-impl fmt::Display for BackendExample {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let arguments = self
-            .arguments
-            .iter()
-            .map(|name| format!("{name} = \"{}\"", name.to_uppercase()));
-        let setting = format!(
-            "backend_config = {{ {} }}",
-            Vec::from_iter(arguments).join(", ")
-        );
-        let label = string_literal(&self.label);
-        if self.has_block {
-            write!(out, "add `{setting}` to the block `stack {label}`")
-        } else {
-            write!(out, "add `stack {label} {{ {setting} }}`")
-        }
-    }
-}
-
 impl Advice {
     pub(super) fn for_groups(groups: Vec<(Remedy, usize)>) -> Option<Self> {
         (!groups.is_empty()).then_some(Self(groups))
@@ -267,6 +251,12 @@ impl Advice {
 
     pub(super) fn first(&self) -> &Remedy {
         &self.0[0].0
+    }
+
+    /// The first remedy that most stacks need.
+    pub(super) fn largest(&self) -> &Remedy {
+        let largest = self.0.iter().min_by_key(|(_, count)| Reverse(*count));
+        largest.map_or(self.first(), |(remedy, _)| remedy)
     }
 }
 

@@ -5,15 +5,14 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use crate::base::text::Source;
-use crate::engine::analysis::{EditedFiles, Gap, Snapshot};
+use crate::engine::analysis::{Gap, Snapshot};
 use crate::engine::checks::scope_fix::format_key;
 use crate::engine::plan::{GapExtent, GapReason, LazyStack, ScopeKey};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE};
-use crate::inputs::settings::compile_glob;
+use crate::inputs::settings::{Settings, compile_glob};
 use crate::language::syntax::string_literal;
 
 use super::labels::LabelIndex;
@@ -50,10 +49,14 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     blocks.sort_by_key(|block| Reverse(block.resources));
     blocks.truncate(MAX_BLOCKS);
 
-    let after = try_blocks(snapshot, &blocks)?;
+    let settings = add_blocks(snapshot, &blocks);
     let (mut texts, mut gain) = (Vec::new(), 0);
     for block in blocks {
-        let (old, new) = (block.largest, &**after.stacks.lazy(block.largest.id));
+        // All stacks would take too long.
+        let (old, new) = (
+            block.largest,
+            &snapshot.plan_with_scopes(block.largest, &settings),
+        );
         let open = count_resources(&[old]);
         if count_resources(&[new]) < open {
             let [old, new] = [old, new].map(|stack| stack.outline.coverage.compared);
@@ -124,7 +127,7 @@ fn write_blocks<'a>(
     blocks
 }
 
-/// Labels that select these stacks and no others, and that no block has yet.
+/// Labels that select these stacks and no others, and that have no `scopes` yet.
 fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack]) -> Vec<String> {
     let ending = suffix.map_or(String::new(), |suffix| format!("@{suffix}"));
     let names = snapshot.stacks.ids().map(StackId::name);
@@ -136,8 +139,8 @@ fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack])
     let mut labels = Vec::new();
     for (directories, _) in index.cover(&wanted.collect(), |_| false, |_| false) {
         let label = directories + &ending;
-        if blocks.has_scopes_for(&label) || blocks.iter().any(|block| block.label == label) {
-            // A second block with one label is a mistake, so this one gets another spelling.
+        if blocks.has_scopes_for(&label) {
+            // One label cannot have `scopes` twice, so this one gets another spelling.
             labels.push(format!("{{{label}}}"));
         } else {
             labels.push(label);
@@ -146,17 +149,17 @@ fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack])
     labels
 }
 
-/// Plans the largest stack of each block with the new settings. All stacks would take too long.
-fn try_blocks(snapshot: &Snapshot, blocks: &[ScopeBlock]) -> Option<Snapshot> {
+/// The settings after the user has pasted the blocks.
+fn add_blocks(snapshot: &Snapshot, blocks: &[ScopeBlock]) -> Settings {
     let old = snapshot
         .workspace_file()
         .map_or("", |file| file.source().text());
     let new = String::from_iter(blocks.iter().map(|block| format!("\n{}\n", block.text)));
-    let path = Arc::from(snapshot.root.join(WORKSPACE_FILE));
-    let file = ConfigFile::parse(Arc::clone(&path), Source::new(&(old.to_owned() + &new)));
-    let files = EditedFiles::from([(path, Arc::new(file))]);
-    let is_tried = |id: &StackId| blocks.iter().any(|block| block.largest.id == *id);
-    Some(snapshot.with_files_in(&files, is_tried).ok()?.0)
+    let path = snapshot.root.join(WORKSPACE_FILE).into();
+    Settings::read_file(&ConfigFile::parse(
+        path,
+        Source::new(&(old.to_owned() + &new)),
+    ))
 }
 
 fn find_extent(stack: &LazyStack) -> Option<&GapExtent> {

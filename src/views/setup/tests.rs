@@ -457,3 +457,33 @@ fn an_unrelated_file_does_not_stop_a_clear_guess() {
         ],
     );
 }
+
+#[test]
+fn variable_files_show_the_environments_of_an_incomplete_backend() {
+    let asked = "The backend lacks `key`, and no backend file fits";
+    check(
+        "a/ bucket var.v
+         a/config/dev.tfvars: v
+         a/config/prod.tfvars: v
+         a/config/blue.tfvars: v",
+        &[
+            "a { backend_environments = [blue, dev, prod] var_files = [config/*.tfvars] }",
+            "a? Only variable files show the environments",
+            &format!("a? {asked}"),
+        ],
+    );
+    // These files may be passed together.
+    check(
+        "a/ bucket var.v
+         a/config/dns.tfvars: v
+         a/config/prod.tfvars: v",
+        &[&format!("a? {asked}")],
+    );
+    // The path has chosen an environment.
+    check(
+        "prod/a/ bucket var.v
+         config/dev.tfvars: v
+         config/prod.tfvars: v",
+        &[&format!("prod/a? {asked}")],
+    );
+}

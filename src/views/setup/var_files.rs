@@ -47,6 +47,25 @@ pub(super) fn choose(
     }
 }
 
+/// The variable files that seem to be made for a directory, if it has no environments.
+pub(super) fn list_reaching<'a>(
+    repository: &'a Repository,
+    directory: &'a StackDirectory,
+) -> Vec<&'a Path> {
+    let search = VariableSearch {
+        repository,
+        directory,
+        backend: &BackendChoice::default(),
+    };
+    let mut paths = Vec::new();
+    for home in directory.ancestors() {
+        let files = repository.files_for(home, directory, FileUse::Variables, search.own_names());
+        let files = files.into_iter().filter(|it| search.may_reach(it, home));
+        paths.extend(files.map(|it| &*it.path));
+    }
+    paths
+}
+
 /// Whether a directory without options for `init` is a stack whose pipeline is not known.
 fn may_get_files(directory: &StackDirectory) -> bool {
     let stack = directory.stack;
@@ -295,7 +314,7 @@ impl VariableSearch<'_> {
 }
 
 /// The name of a file up to its first dot.
-fn stem(path: &Path) -> Option<&str> {
+pub(super) fn stem(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()?.split('.').next()
 }
 

@@ -12,9 +12,10 @@ use rustc_hash::FxHashMap;
 use crate::base::files::{FileVersion, Overlay};
 use crate::engine::analysis::stack_cache::AnalysedStack;
 use crate::engine::analysis::{Snapshot, SnapshotDiff};
-use crate::engine::plan::{plan_stack, with_address_outputs};
+use crate::engine::plan::{LazyStack, plan_stack, with_address_outputs};
 use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::project::{StackDefinition, StackId, StackInput, is_module_file};
+use crate::inputs::settings::Settings;
 
 use super::MAX_ACTIVE_STACKS;
 use super::discovery::StackUpdates;
@@ -78,6 +79,12 @@ impl Snapshot {
             copy.update_elsewhere(&elsewhere.others, &mut diff);
         }
         Ok((copy, diff))
+    }
+
+    /// Plans one stack alone, with the `scopes` of other settings.
+    pub(crate) fn plan_with_scopes(&self, stack: &StackInput, settings: &Settings) -> LazyStack {
+        let stack = plan_stack(stack.with_scopes_of(settings), &self.registry, None);
+        LazyStack::planned(stack, &self.registry, None)
     }
 
     /// Returns the stacks that may read the file.

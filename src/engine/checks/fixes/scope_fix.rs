@@ -58,7 +58,8 @@ pub(crate) fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> S
 
 fn find_block(file: &ConfigFile, label: &str) -> Option<BlockId> {
     let blocks = file.blocks().filter(|block| block.keyword == "stack");
-    let block = blocks.filter(|block| block.label() == Some(label)).last()?;
+    let blocks = blocks.filter(|block| block.label() == Some(label));
+    let block = blocks.max_by_key(|block| file.body(block.id).attribute("scopes").is_some())?;
     Some(block.id)
 }
 

@@ -115,7 +115,7 @@ impl<'a> RootModules<'a> {
             && !self.is_shared(&module.directory)
             && !self.is_reusable(module, &name, &evidence)
             || evidence.has_missing_files
-            || is_locked
+            || is_locked && !(self.uses_backends && is_in_library(&name))
             || block.is_some();
         block.is_some_and(|block| *block.label == *name)
             || layout.stack_blocks.has_scopes_for(&name)
@@ -146,7 +146,7 @@ impl<'a> RootModules<'a> {
             let path = module.directory.join("terraform.tfvars");
             self.workspace.config_files.contains_key(&*path)
         };
-        let is_module = evidence.has_standard_files || name.split('/').any(|it| it == "modules");
+        let is_module = evidence.has_standard_files || is_in_library(name);
         name.split('/').any(|it| EXAMPLE_DIRECTORIES.contains(&it))
             || is_module && !evidence.has_provider && !has_values()
     }
@@ -158,6 +158,10 @@ impl<'a> RootModules<'a> {
                 .parent()
                 .is_some_and(|it| self.libraries.contains(it))
     }
+}
+
+fn is_in_library(name: &str) -> bool {
+    name.split('/').any(|step| step == "modules")
 }
 
 /// Finds the directories such as `modules`. At least half of their modules are called. The others

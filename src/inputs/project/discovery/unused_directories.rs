@@ -60,6 +60,7 @@ impl UnusedDirectory {
         Some(Self {
             module: module.clone(),
             is_shared: root_modules.is_shared(directory)
+                || **directory != *workspace.root && file_name(directory).starts_with('.')
                 || module.missing_files == Some(MissingFiles::Terragrunt)
                 || relative(&workspace.root, directory)
                     .split('/')
@@ -112,6 +113,8 @@ mod tests {
             ("stacks/a", format!("{needs_value}#- stacks/ab/dev.tfvars\nv = 1\n"), Some(Unclear)),
             ("modules/a", String::new(), Some(Module)),
             ("terraform-modules/aws/a", String::new(), Some(Module)),
+            ("stacks/.a", String::new(), Some(Module)),
+            ("modules/a", "#- modules/a/.terraform.lock.hcl\n".to_owned(), Some(Module)),
             ("examples/a", String::new(), Some(Module)),
             ("stacks/a", format!("#- bootstrap/call.tf\n{call}"), None),
             ("stacks/a", "#- unit/terragrunt.hcl\nterraform { source = \"../stacks/a\" }\n".to_owned(), None),

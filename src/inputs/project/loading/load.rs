@@ -32,7 +32,7 @@ pub(super) fn parse_config_file(
         ..TrackedConfigFile::default()
     };
     match bytes {
-        Err(error) => read.problem = Some(error.to_string()),
+        Err(error) => read.problem = Some(describe_failure(path, &error)),
         Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
         Ok(bytes) => match decode(path, &bytes) {
             Err(error) => read.problem = Some(error.to_string()),
@@ -50,6 +50,15 @@ pub(super) fn parse_config_file(
         },
     }
     read
+}
+
+fn describe_failure(path: &Path, error: &io::Error) -> String {
+    match path.read_link() {
+        Ok(target) if error.kind() == io::ErrorKind::NotFound => {
+            format!("it links to {}, which does not exist", target.display())
+        }
+        _ => error.to_string(),
+    }
 }
 
 /// Terraform refuses UTF-16, so this encoding is accepted only for files that Terraform does not read.

@@ -305,6 +305,25 @@ impl InputSources {
     }
 }
 
+impl StackInput {
+    /// The same with the `scopes` of other settings.
+    pub(crate) fn with_scopes_of(&self, settings: &Settings) -> Self {
+        let scopes = self.definition.scopes(settings);
+        Self {
+            completeness: Completeness::new(
+                self,
+                self.tree.as_ref().map(|tree| &**tree.root_module()),
+                self.backend.as_deref(),
+                &self.input_variables,
+                settings,
+                &scopes,
+            ),
+            scopes,
+            ..self.clone()
+        }
+    }
+}
+
 impl StackDefinition {
     /// Adds its backend files, which `find_file` has, and then the arguments of the settings.
     pub(super) fn add_backend_options<'a>(

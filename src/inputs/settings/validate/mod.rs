@@ -107,7 +107,7 @@ impl<'a> SettingsValidator<'a> {
 
     fn read_items(&mut self, holder: KeyHolder, items: &[SettingsItem<'a>]) -> SettingsMap {
         let mut values = SettingsMap::new();
-        let mut seen = HashSet::new();
+        let (mut seen, mut seen_in_blocks) = (HashSet::new(), HashSet::new());
         let mut unknown_keys = Vec::new();
         for item in items {
             let Some(key) = holder.keys.find(item.name) else {
@@ -125,7 +125,13 @@ impl<'a> SettingsValidator<'a> {
                 }
                 (ItemContent::Value(value), _) => self.read_value(item.name, key, keys, value),
                 (ItemContent::Block(block), Block(label, _)) => {
-                    if is_repeated {
+                    // Blocks with one label add up, so that users can paste each advice as it is.
+                    let mut has_repeated_key = false;
+                    for inner in body_items(&block.body) {
+                        has_repeated_key |=
+                            !seen_in_blocks.insert((item.name, item.labels(), inner.name));
+                    }
+                    if is_repeated && (label.is_none() || has_repeated_key) {
                         let title = format!("`{}` is in this file twice", self.text(block.header));
                         self.report(block.header, &title).consequence =
                             "if both set a key, the last one counts";

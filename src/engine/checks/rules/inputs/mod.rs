@@ -2,6 +2,7 @@
 
 pub(crate) mod analysis_limit;
 pub(crate) mod github_settings;
+mod hidden_settings;
 mod scope_contradictions;
 pub(crate) mod syntax;
 pub(crate) mod unreadable_file;

@@ -3,7 +3,8 @@
 //! gantrycd-ls ignores the setting: a check keeps its default severity, and a variable is unknown.
 //! A syntax error disables the block that contains it. All other settings apply.
 //!
-//! A value of `scopes` is reported as a warning if a provider block or a state contradicts it.
+//! A value of `scopes` is reported as a warning if a provider block or a state contradicts it. So are
+//! `var_files`, `variables` and `environment` that reach no stack, because another block counts for each.
 //!
 //! A mistake in one of your [provider files](../reference/provider-files.md) is reported there. No
 //! rule of that file counts. A provider file that is missing or unreadable is reported at the
@@ -49,6 +50,7 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Several(&[
         CheckScope::File(check),
         CheckScope::Workspace(super::scope_contradictions::check),
+        CheckScope::Workspace(super::hidden_settings::check),
         CheckScope::Workspace(check_provider_files),
         CheckScope::Workspace(check_unread_provider_files),
     ]),
@@ -308,8 +310,9 @@ stack "account" {}
 stack "elsewhere@prod" {}
        ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". Note: it is ignored.
 stack "{live/account@dev,live/other@dev}" {}
-stack "live/account" {}
-stack "live/account" {}
+stack "live/account" { var_files = [] }
+stack "live/account" { tool = "tofu" }
+stack "live/account" { tool = "tofu" }
 ^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` is in this file twice. Note: if both set a key, the last one counts.
 stack {}
 ^^^^^ workspace-file: `stack` needs a name in quotes. Note: it is ignored.
@@ -510,7 +513,7 @@ locals {
             .iter()
             .map(|finding| (finding.code, finding.message()))
             .collect();
-        let expected = "The settings cannot be read: No such file or directory (os error 2). \
+        let expected = "The settings cannot be read: it links to missing, which does not exist. \
                         Note: all settings in it are ignored."
             .to_owned();
         assert_eq!(messages, [("workspace-file", expected)]);

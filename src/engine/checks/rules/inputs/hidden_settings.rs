@@ -1,0 +1,102 @@
+//! The part of `workspace-file` that finds values which reach no stack, because another block counts.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Severity};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::settings::{Settings, StackSettings};
+use crate::language::eval::Location;
+use crate::language::syntax::string_literal;
+
+use super::workspace_file::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    // No block hides one with the exact name of a stack.
+    let blocks = snapshot.settings().stack.iter();
+    let weak = blocks.filter(|block| snapshot.stack_id(&block.label).is_none());
+    weak.filter_map(|block| check_block(snapshot, block))
+        .collect()
+}
+
+fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
+    let settings = snapshot.settings();
+    let mut first_loss = None;
+    for stack in snapshot.stacks.iter_lazy() {
+        let is_environment = stack.origin.is_backend_file() && block.matches(stack.base_name());
+        if !is_environment && !block.matches(&stack.name) {
+            continue;
+        }
+        let counting = stack.origin.find_block(&settings.stack)?;
+        // The block serves this stack, so the others are deliberate exceptions.
+        if counting.label == block.label {
+            return None;
+        }
+        first_loss = first_loss
+            .or(find_lost_key(settings, block, counting).map(|key| (key, stack, counting)));
+    }
+    let (key, stack, counting) = first_loss?;
+    let location = locate_key(snapshot.workspace_file()?, &block.label, key)?;
+    let counting = format!("`stack {}`", string_literal(&counting.label));
+    let finding = CHECK
+        .finding(location, format!("No stack gets this `{key}`"))
+        .with_label(format!("for {}, only {counting} counts", stack.name))
+        .with_help(format!("move the values into {counting}"));
+    Some(finding.with_severity(Severity::Warning))
+}
+
+/// The first key with values that a stack loses because another block counts.
+fn find_lost_key(
+    settings: &Settings,
+    hidden: &StackSettings,
+    counting: &StackSettings,
+) -> Option<&'static str> {
+    let [lost, kept] =
+        [hidden, counting].map(|it| settings.file_variables.names_for_label(&it.label));
+    let mut environment = hidden.environment.keys();
+    if hidden.var_files.is_some() && counting.var_files.is_none() {
+        Some("var_files")
+    } else if !lost.is_subset(&kept) {
+        Some("variables")
+    } else if environment.any(|name| !counting.environment.contains_key(name)) {
+        Some("environment")
+    } else {
+        None
+    }
+}
+
+fn locate_key(file: &ConfigFile, label: &str, key: &str) -> Option<Location> {
+    let blocks = file
+        .blocks()
+        .filter(|it| it.keyword == "stack" && it.label() == Some(label));
+    let mut spans = blocks.filter_map(|it| Some(file.body(it.id).attribute(key)?.span));
+    Some(Location::new(&file.path, spans.next()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+
+    #[test]
+    fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
+        let (x, y) = ("variables = { x = 1 }", "variables = { y = 1 }");
+        #[rustfmt::skip]
+        let cases = [
+            (x, "live/{a,b}", y, Some("variables")),
+            ("var_files = []", "live/{a,b}", y, Some("var_files")),
+            ("environment = { X = \"1\" }", "live/{a,b}", y, Some("environment")),
+            (x, "live/a", y, None),
+            (x, "live/{a,b}", "variables = { x = 2 }", None),
+            (x, "live/{a,b}", "scopes = { aws = \"dev\" }", None),
+        ];
+        for (first, label, second, key) in cases {
+            let stack = "terraform {\nbackend \"local\" {}\n}\n";
+            let text = format!(
+                "#- live/a/main.tf\n{stack}#- live/b/main.tf\n{stack}#- gantrycd.hcl\n\
+                 stack \"live/*\" {{ {first} }}\nstack \"{label}\" {{ {second} }}\n"
+            );
+            let findings = super::check(&Fixture::new(&text).snapshot());
+            let titles = Vec::from_iter(findings.iter().map(|it| it.title.to_string()));
+            let expected = key.map(|key| format!("No stack gets this `{key}`"));
+            assert_eq!(titles, Vec::from_iter(expected), "{text}");
+        }
+    }
+}
