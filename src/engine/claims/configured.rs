@@ -46,11 +46,14 @@ impl<T> HashIndex<T> {
         entries.map(|(_, stack, position)| (*stack, &self.lists[stack][*position as usize]))
     }
 
-    fn has(&self, stack: StackId, id: IdHash) -> bool {
-        let found = self
+    fn in_stack(&self, stack: StackId, id: IdHash) -> impl Iterator<Item = &T> {
+        let rest = &self.entries[self
             .entries
-            .binary_search_by_key(&(id, stack), |it| (it.0, it.1));
-        found.is_ok()
+            .partition_point(|it| (it.0, it.1) < (id, stack))..];
+        let entries = rest
+            .iter()
+            .take_while(move |it| (it.0, it.1) == (id, stack));
+        entries.map(|(_, stack, position)| &self.lists[stack][*position as usize])
     }
 
     fn of_stack(&self, stack: StackId) -> &[T] {
@@ -89,8 +92,17 @@ impl ConfiguredUses {
         self.names.of_stack(stack)
     }
 
+    pub(super) fn names_in(
+        &self,
+        stack: StackId,
+        id: IdHash,
+    ) -> impl Iterator<Item = &DeclaredName> {
+        self.names.in_stack(stack, id)
+    }
+
     /// Whether a stack mentions or declares a name.
     pub(super) fn has_name(&self, stack: StackId, id: IdHash) -> bool {
-        self.arguments.has(stack, id) || self.names.has(stack, id)
+        self.arguments.in_stack(stack, id).next().is_some()
+            || self.names_in(stack, id).next().is_some()
     }
 }

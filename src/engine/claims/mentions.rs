@@ -324,11 +324,14 @@ impl StackFacts {
         self.realms().any(|realm| realm == wanted)
     }
 
-    /// The realm of each managed object. A stack without objects has no realm.
+    /// The realms of its managed objects. A stack without objects has no realm.
     fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
-        let managed = self.objects.keys().iter().filter(|key| !key.is_reader);
-        let published = self.ids.published_realms.iter().map(Option::as_ref);
-        let mut realms = managed.map(|key| self.objects.realm(key)).chain(published);
+        let realms = self
+            .objects
+            .managed_realms()
+            .iter()
+            .chain(&self.ids.published_realms);
+        let mut realms = realms.map(Option::as_ref);
         std::iter::once(realms.next().flatten()).chain(realms)
     }
 }

@@ -18,6 +18,9 @@ use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries};
 use super::{ClaimIndex, ConfiguredUses, RowOrStack, StackDependency, StackFacts};
 
+/// A name of more recorded objects than this is no generated id, and an equal text says nothing.
+const MAX_NAMESAKES: usize = 64;
+
 /// The evidence that a stack needs an object.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
@@ -56,6 +59,14 @@ impl Grade {
 
     pub(crate) fn is_possible(self) -> bool {
         matches!(self, Self::Possible(_))
+    }
+
+    /// Whether the text is equal, but its attribute or its parent does not fit the object.
+    fn is_only_equal(self) -> bool {
+        matches!(
+            self,
+            Self::Possible(Uncertainty::OnlyText | Uncertainty::OtherParent)
+        )
     }
 }
 
@@ -169,35 +180,15 @@ impl ClaimIndex {
         also: Option<NameOwner<'a>>,
     ) -> Vec<(NameOwner<'a>, Grade)> {
         let (mut best, mut winners) = (None, Vec::new());
-        // A machine with a public address may mean its reservation, but no machine.
-        let own_names = used
-            .user
-            .row
-            .into_iter()
-            .flat_map(|row| self.facts(used.user.stack).ids.names_of_row(row));
-        let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
-        let own_type = generated
-            .find(|name| name.id == used.mention.id)
-            .map(|name| name.words);
         let known = self.list_candidates(used.mention.id, configured);
         let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
-        for owner in others.chain(also) {
-            let is_own = self.is_own(used, &owner);
-            // A state cannot mean an object that its stack has not created yet.
-            if is_own && used.is_recorded && owner.block.is_some()
-                || Some(owner.name.words) == own_type
-                || !is_own && !self.can_mean(used, &owner)
-            {
+        let is_crowded = self.is_crowded(used.mention.id);
+        for owner in others
+            .chain(also)
+            .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
+        {
+            let Some((rank, grade)) = self.rank(used, &owner, configured) else {
                 continue;
-            }
-            let Some((rank, grade)) = self.judge(used, &owner, configured) else {
-                continue;
-            };
-            // The user knows its own object better than its account.
-            let rank = Rank {
-                can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
-                is_in_place: rank.is_in_place || is_own,
-                ..rank
             };
             if Some(rank) > best {
                 (best, winners) = (Some(rank), Vec::new());
@@ -213,9 +204,89 @@ impl ClaimIndex {
         winners.retain(|(owner, grade)| {
             // The index shows too little of another repository to judge an equal text there.
             let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
-            self.compares(owner.facts.id, used.user.stack) && !(is_far && grade.is_possible())
+            self.compares(owner.facts.id, used.user.stack)
+                && !(is_far && grade.is_possible())
+                && !(is_crowded && grade.is_only_equal())
         });
         winners
+    }
+
+    /// Whether so many objects have the name that no mention means this one.
+    pub(super) fn is_meaningless(&self, name: &ObjectName) -> bool {
+        name.form == NameForm::Generated && self.is_crowded(name.id)
+    }
+
+    fn is_crowded(&self, id: IdHash) -> bool {
+        self.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
+    }
+
+    /// The grade with which a mention means one object. Thousands of stacks can have one name, so it
+    /// compares all candidates only if neither the object itself nor the user's own ones decide.
+    pub(super) fn find_grade_for(
+        &self,
+        used: &NameUse,
+        owner: NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<Grade> {
+        let (id, user) = (used.mention.id, self.facts(used.user.stack));
+        let (rank, grade) = self.rank(used, &owner, configured)?;
+        if self.is_own(used, &owner) || grade.is_only_equal() && self.is_crowded(id) {
+            return None;
+        }
+        let rows = self.name_entries.of_stack(id.into(), false, user.id).iter();
+        let recorded = rows.flat_map(|entry| NameOwner::recorded(user, entry.row));
+        let declared = configured
+            .names_in(user.id, id)
+            .map(|name| NameOwner::declared(user, name));
+        let own = recorded
+            .chain(declared)
+            .filter(|it| it.name.id == id && !self.is_meaningless(&it.name));
+        if own
+            .filter_map(|it| self.rank(used, &it, configured))
+            .any(|(own, _)| own >= rank)
+        {
+            return None;
+        }
+        let mut meant = self
+            .find_named_objects(used, configured, Some(owner))
+            .into_iter();
+        Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
+    }
+
+    /// `None` if the mention does not mean this object, even if no other has the name.
+    fn rank(
+        &self,
+        used: &NameUse,
+        owner: &NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<(Rank, Grade)> {
+        // This comes first, because it refuses most candidates without a search.
+        let (rank, grade) = self.judge(used, owner, configured)?;
+        // A machine with a public address may mean its reservation, but no machine.
+        let own_names = used
+            .user
+            .row
+            .into_iter()
+            .flat_map(|row| self.facts(used.user.stack).ids.names_of_row(row));
+        let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
+        let own_type = generated
+            .find(|name| name.id == used.mention.id)
+            .map(|name| name.words);
+        let is_own = self.is_own(used, owner);
+        // A state cannot mean an object that its stack has not created yet.
+        if is_own && used.is_recorded && owner.block.is_some()
+            || Some(owner.name.words) == own_type
+            || !is_own && !self.can_mean(used, owner)
+        {
+            return None;
+        }
+        // The user knows its own object better than its account.
+        let rank = Rank {
+            can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
+            is_in_place: rank.is_in_place || is_own,
+            ..rank
+        };
+        Some((rank, grade))
     }
 
     fn list_candidates<'a>(
@@ -274,6 +345,8 @@ impl ClaimIndex {
             }
             place => place,
         };
+        // The search for the parent is slow, and knowing it refuses no candidate.
+        find_grade(used, name, place, fit, true)?;
         let has_parent =
             (name.parent).is_none_or(|it| self.knows_parent(used.user.stack, it, configured));
         let grade = find_grade(used, name, place, fit, has_parent)?;

@@ -81,9 +81,9 @@ impl StackFacts {
     /// Whether the stack may use a changed output, and no reference decides by its name alone.
     pub(crate) fn needs_rehearsal(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
         let mut uses = self
-            .output_uses
+            .uses_of_state(state)
             .iter()
-            .filter(|used| used.name == name && *used.state == *state);
+            .filter(|used| used.name == name);
         let is_decided = owner.outputs.will_lack(name)
             && (uses
                 .clone()
@@ -96,8 +96,9 @@ impl StackFacts {
     }
 
     pub(crate) fn may_use_output(&self, state: &StateAddress, name: &str) -> bool {
-        let mut uses = self.output_uses.iter();
-        uses.any(|used| used.name == name && *used.state == *state)
+        self.uses_of_state(state)
+            .iter()
+            .any(|used| used.name == name)
             || self.escaping_states().any(|it| it == state)
     }
 
@@ -107,9 +108,15 @@ impl StackFacts {
             matches!(
                 owner.outputs.actions.get(&used.name),
                 None | Some(Action::Create)
-            ) && *used.state == *state
+            )
         };
-        self.output_uses.iter().any(is_unrecorded)
+        self.uses_of_state(state).iter().any(is_unrecorded)
+    }
+
+    fn uses_of_state(&self, state: &StateAddress) -> &[OutputUse] {
+        let all = &self.output_uses;
+        let rest = &all[all.partition_point(|used| *used.state < *state)..];
+        &rest[..rest.partition_point(|used| *used.state == *state)]
     }
 }
 
@@ -175,7 +182,6 @@ impl ClaimIndex {
                 && !used.is_mocked(self.facts(owner))
                 && self.compares(owner, reader)
                 && outputs.seems_to_lack(&used.name)
-                && *used.state == *state
             {
                 let victim = Victim {
                     doubt: self.facts(reader).reader_doubt(used.doubt.as_ref()),
@@ -266,23 +272,18 @@ impl ClaimIndex {
     pub(crate) fn output_readers(&self, state: &StateAddress) -> BTreeMap<&str, BTreeSet<StackId>> {
         let mut readers: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
         for (reader, used) in self.uses_of_outputs(state) {
-            if *used.state == *state {
-                readers.entry(&used.name).or_default().insert(reader);
-            }
+            readers.entry(&used.name).or_default().insert(reader);
         }
         readers
     }
 
-    /// All uses of the stacks that read a state. The caller compares the states last, which is slow.
-    fn uses_of_outputs<'a>(
-        &'a self,
-        state: &StateAddress,
-    ) -> impl Iterator<Item = (StackId, &'a OutputUse)> + use<'a> {
-        self.states.readers(state).iter().flat_map(|&reader| {
-            self.facts(reader)
-                .output_uses
-                .iter()
-                .map(move |used| (reader, used))
-        })
+    /// The uses of a state's outputs by all stacks.
+    fn uses_of_outputs(&self, state: &StateAddress) -> Vec<(StackId, &OutputUse)> {
+        let mut all = Vec::new();
+        for &reader in self.states.readers(state) {
+            let uses = self.facts(reader).uses_of_state(state).iter();
+            all.extend(uses.map(|used| (reader, used)));
+        }
+        all
     }
 }

@@ -1,6 +1,7 @@
 //! The objects that one stack uses. The index joins their hashes, and unpacks only the rows that
 //! meet another one.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
@@ -21,6 +22,8 @@ pub(super) struct PackedUses {
     keys: Box<[UseKey]>,
     /// Each realm once.
     realms: Box<[Option<Realm>]>,
+    /// The same without the realms that only readers have.
+    managed_realms: Box<[Option<Realm>]>,
     /// The id, the address and the role of each use.
     #[serde(with = "as_bytes")]
     bytes: Box<[u8]>,
@@ -72,7 +75,10 @@ impl PackedUses {
                 end: bytes.len() as u32,
             });
         }
+        let managed = keys.iter().filter(|key| !key.is_reader);
+        let managed = BTreeSet::from_iter(managed.map(|key| key.realm as usize));
         Self {
+            managed_realms: managed.into_iter().map(|at| realms[at].clone()).collect(),
             keys: keys.into(),
             realms: realms.into(),
             // Shrinking the vector may leave it in its larger allocation.
@@ -95,6 +101,10 @@ impl PackedUses {
 
     pub(super) fn realm(&self, key: &UseKey) -> Option<&Realm> {
         self.realms[key.realm as usize].as_ref()
+    }
+
+    pub(super) fn managed_realms(&self) -> &[Option<Realm>] {
+        &self.managed_realms
     }
 
     /// Does not keep the result.

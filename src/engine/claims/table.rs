@@ -86,8 +86,13 @@ impl ClaimTable {
 
     /// Whether a stack has an entry.
     pub(super) fn has(&self, hash: u64, is_reader: bool, stack: StackId) -> bool {
-        let entries = self.with_hash(hash);
-        (entries.binary_search_by_key(&(is_reader, stack), |it| (it.is_reader, it.stack))).is_ok()
+        !self.of_stack(hash, is_reader, stack).is_empty()
+    }
+
+    pub(super) fn of_stack(&self, hash: u64, is_reader: bool, stack: StackId) -> &[ClaimEntry] {
+        let (all, wanted) = (self.with_hash(hash), (is_reader, stack));
+        let rest = &all[all.partition_point(|it| (it.is_reader, it.stack) < wanted)..];
+        &rest[..rest.partition_point(|it| (it.is_reader, it.stack) == wanted)]
     }
 
     /// The entries that may have this id, in any realm and of any type.

@@ -137,12 +137,10 @@ impl ClaimIndex {
         owner: NameOwner,
         configured: &'a ConfiguredUses,
     ) -> Vec<User<'a>> {
-        let find_grade = |used: NameUse| {
-            let mut meant = self
-                .find_named_objects(&used, configured, Some(owner))
-                .into_iter();
-            Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
-        };
+        if self.is_meaningless(&owner.name) {
+            return Vec::new();
+        }
+        let find_grade = |used: NameUse| self.find_grade_for(&used, owner, configured);
         let mut users = Vec::new();
         for (row, used) in self.rows_mentioning(owner.name.id) {
             let grade = find_grade(NameUse::in_row(row.stack, used));
