@@ -9,6 +9,7 @@ use regex::Regex;
 const LAYERS: &[&str] = &[
     "base/limits",
     "base/durations",
+    "base/work",
     "base/lazy_list",
     "base/pool",
     "base/text",

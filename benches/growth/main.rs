@@ -8,11 +8,11 @@
 #[path = "../../tests/support/client.rs"]
 #[allow(dead_code)]
 mod client;
+#[path = "../../tests/support/growth/mod.rs"]
+mod growth;
 #[path = "../../tests/support/large_inputs.rs"]
 mod large_inputs;
-mod layouts;
 mod meter;
-mod shapes;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -23,9 +23,9 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use client::Client;
+use growth::{ENVIRONMENTS, GrowingShape, Usage, list_shapes};
 use large_inputs::{Files, LARGE_INPUTS, LargeInput, SLOW_INPUTS};
 use meter::{Cost, measure};
-use shapes::{GrowingShape, SHAPES, Usage};
 
 /// Ten times the input may take this many times the time and the memory.
 const MAX_RATIO: f64 = 15.0;
@@ -85,11 +85,7 @@ fn main() -> io::Result<ExitCode> {
         options.size,
         10 * options.size
     );
-    for shape in SHAPES
-        .iter()
-        .chain(layouts::LAYOUTS)
-        .filter(|it| it.name.contains(&options.word))
-    {
+    for shape in list_shapes().filter(|it| it.name.contains(&options.word)) {
         for usage in shape.usages {
             let cost = |size| options.cheapest(|| run_shape(&options.program, shape, *usage, size));
             let (small, large) = (cost(options.size)?, cost(10 * options.size)?);
@@ -165,17 +161,15 @@ fn count(list: &Value, key: &str, code: &str) -> usize {
 }
 
 fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) -> io::Result<Cost> {
-    let root = write((shape.files)(size))?;
+    let root = tempfile::tempdir()?;
+    shape.write(root.path(), size);
     let (code, expected) = (shape.code, (shape.findings)(size));
-    let options: &[&str] = match usage {
-        Usage::Text => &[],
-        Usage::Json => &["--format", "json"],
-        Usage::Sarif => &["--format", "sarif"],
-        Usage::Fix => &["--fix"],
+    let options = match usage {
         Usage::Move => return finish_move(program, root.path(), size),
         Usage::Init => return run_init(program, root.path(), size),
         Usage::Actions => return request_actions(program, root.path()),
         Usage::Typing => return type_prefix(program, root.path(), code),
+        _ => &usage.arguments().expect("the others are commands")[1..],
     };
     let (output, cost) = check(program, root.path(), options)?;
     let parsed = || serde_json::from_str::<Value>(&output);
@@ -206,8 +200,12 @@ fn finish_move(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
             .output()
     })?;
     assert!(output?.status.success(), "the move is refused");
-    let written = fs::read_to_string(root.join("b/main.tf"))?;
-    assert_eq!(written.matches("import {").count(), size);
+    let mut imports = 0;
+    for stack in fs::read_dir(root)? {
+        let text = fs::read_to_string(stack?.path().join("main.tf")).unwrap_or_default();
+        imports += text.matches("import {").count();
+    }
+    assert!([size, size / 10].contains(&imports), "{imports} imports");
     Ok(cost)
 }
 
@@ -218,10 +216,7 @@ fn run_init(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
     assert!(output?.status.success(), "init fails");
     let (output, _) = check(program, root, &["--format", "json"])?;
     let report: Value = serde_json::from_str(&output)?;
-    assert_eq!(
-        report["summary"]["stacks"],
-        size * layouts::ENVIRONMENTS.len()
-    );
+    assert_eq!(report["summary"]["stacks"], size * ENVIRONMENTS.len());
     Ok(cost)
 }
 

@@ -7,3 +7,4 @@ pub(crate) mod lazy_list;
 pub mod limits;
 pub(crate) mod pool;
 pub mod text;
+pub(crate) mod work;

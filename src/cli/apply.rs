@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::base::files::{self, create_replacement};
 use crate::base::text::{FileEncoding, Source};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixLister, align_edits};
+use crate::engine::checks::{Edit, Finding, Fix, FixKind, FixLister, align_edits};
 use crate::inputs::project::is_editable;
 
 use super::LoadedWorkspace;
@@ -87,6 +87,7 @@ pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), S
         title: String::new(),
         edits,
         is_safe: false,
+        kind: FixKind::Code,
     }];
     write(snapshot, &Batch { files, fixes })
 }
@@ -257,6 +258,7 @@ mod tests {
             title: "Mend it".to_owned(),
             edits,
             is_safe: true,
+            kind: FixKind::Code,
         }
     }
 

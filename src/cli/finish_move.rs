@@ -10,7 +10,10 @@ use similar::{ChangeTag, TextDiff};
 
 use crate::base::text::{Span, join_briefly, with_unix_line_ends};
 use crate::engine::analysis::{Snapshot, StackMove, find_data_losses, find_merged_stacks};
-use crate::engine::checks::{DirectoryMove, Edit, UnsoundState, describe_old_state};
+use crate::engine::checks::{
+    DirectoryMove, Edit, UnsoundState, describe_old_state, finish_together,
+};
+use crate::inputs::project::StackId;
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 use crate::views::setup::{Advisor, CoverageReport};
@@ -96,42 +99,64 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Finishes one move after the other, because two can edit one file. `None` if one is refused.
+/// `None` if a move is refused.
 fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
     let directory = if path.is_dir() { path } else { path.parent()? };
-    let (mut after, mut files) = (before.clone(), BTreeSet::new());
-    let (mut seen, mut is_refused) = (BTreeSet::new(), false);
-    for wanted in before.stack_moves().iter().filter(|it| !it.is_finished()) {
-        let directories = DirectoryMove::new(before, wanted).directories();
-        if !directories.iter().any(|it| it.starts_with(directory)) {
-            continue;
-        }
-        warn_if_likely(wanted);
-        let current = after
-            .stack_moves()
-            .iter()
-            .find(|it| (it.from, it.to) == (wanted.from, wanted.to));
-        let (Some(current), true) = (current, seen.insert(directories)) else {
-            continue;
-        };
-        let moves = DirectoryMove::new(&after, current);
-        match moves.finish() {
-            Ok((fix, snapshot)) => {
-                print_message(&fix.title);
-                warn_of_old_states(&after, &moves);
-                files.extend(fix.edits.into_iter().map(|edit| edit.location.path));
-                after = snapshot;
-            }
-            Err(refusal) => {
-                print_error(&format!("cannot finish the move of {}", moves.describe()));
-                for line in refusal.lines() {
-                    print_message(format!("  {line}"));
-                }
-                is_refused = true;
+    let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
+    for found in before.stack_moves().iter().filter(|it| !it.is_finished()) {
+        let stacks = [found.from, found.to];
+        let directories = stacks.map(|id| &before.stacks.lazy(id).directory);
+        if directories.iter().any(|it| it.starts_with(directory)) {
+            warn_if_likely(found);
+            if seen.insert(directories) {
+                wanted.push(stacks);
             }
         }
     }
-    (!is_refused).then_some(FinishedMoves { after, files })
+    let mut finished = FinishedMoves {
+        after: before.clone(),
+        files: BTreeSet::new(),
+    };
+    finished.add(&wanted).then_some(finished)
+}
+
+impl FinishedMoves {
+    /// Tries all moves at once. If that fails, it finishes one half after the other, until a single
+    /// move is refused. Returns whether none is.
+    fn add(&mut self, wanted: &[[StackId; 2]]) -> bool {
+        let before = self.after.clone();
+        let moves = Vec::from_iter(
+            wanted
+                .iter()
+                .filter_map(|it| DirectoryMove::between(&before, *it)),
+        );
+        if moves.is_empty() {
+            return true;
+        }
+        match (finish_together(&before, &moves), &moves[..]) {
+            (Ok(Some((fixes, after))), _) => {
+                for (fix, directory_move) in fixes.into_iter().zip(&moves) {
+                    print_message(&fix.title);
+                    warn_of_old_states(&before, directory_move);
+                    self.files
+                        .extend(fix.edits.into_iter().map(|edit| edit.location.path));
+                }
+                self.after = after;
+                true
+            }
+            (Err(refusal), [only]) => {
+                print_error(&format!("cannot finish the move of {}", only.describe()));
+                for line in refusal.lines() {
+                    print_message(format!("  {line}"));
+                }
+                false
+            }
+            _ => {
+                let (first, second) = wanted.split_at(wanted.len() / 2);
+                [self.add(first), self.add(second)] == [true; 2]
+            }
+        }
+    }
 }
 
 /// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::base::work::Work;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::{Phase, Workspace};
-use crate::language::syntax::parsed_block_count;
 
 /// Counts and timings of a check.
 pub(super) struct Stats {
@@ -48,8 +48,9 @@ impl Stats {
             .stacks
             .iter_lazy()
             .map(|it| it.unpacked_row_count());
+        self.counts
+            .extend(Work::ALL.map(|work| (work.name(), work.count())));
         self.counts.extend([
-            ("blocks parsed", parsed_block_count() as u64),
             ("stacks planned", planned.count() as u64),
             ("resources kept", kept.sum::<usize>() as u64),
         ]);

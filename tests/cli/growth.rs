@@ -1,10 +1,52 @@
-//! The output grows in proportion to the input. The benchmark `growth` measures time and memory.
+//! The output and the work grow in proportion to the input. The benchmark `growth` measures time and memory.
 
 use serde_json::Value;
 
 use super::{json, run};
 use crate::support::example::Example;
+use crate::support::growth::{GrowingShape, Usage, list_shapes};
 use crate::support::tools::can_run_slow;
+
+const COUNTS: [&str; 5] = [
+    "blocks parsed",
+    "evaluation steps",
+    "plans",
+    "resources unpacked",
+    "trials",
+];
+
+fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
+    let example = Example::empty();
+    shape.write(example.root(), size);
+    let arguments = [usage.arguments().unwrap(), &["--stats"]].concat();
+    let stats = run(example.root(), &arguments).err;
+    COUNTS.map(|name| {
+        let count = stats.lines().find_map(|line| line.strip_prefix(name));
+        count.expect(&stats).trim().parse().unwrap()
+    })
+}
+
+/// A square would give 16 times the work. Two threads can do one piece of work twice.
+#[test]
+fn four_times_the_input_is_at_most_nine_times_the_work() {
+    if !can_run_slow("four_times_the_input_is_at_most_nine_times_the_work") {
+        return;
+    }
+    let mut squares = Vec::new();
+    for shape in list_shapes() {
+        let mut usages = shape.usages.iter().copied();
+        let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
+            continue;
+        };
+        let [small, large] = [40, 160].map(|size| count_work(shape, usage, size));
+        for ((name, small), large) in COUNTS.into_iter().zip(small).zip(large) {
+            if large > 9 * small {
+                squares.push(format!("{}: {small} and {large} {name}", shape.name));
+            }
+        }
+    }
+    assert!(squares.is_empty(), "{squares:#?}");
+}
 
 /// Two stacks with the same buckets in one block, and more text in the first one.
 fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {

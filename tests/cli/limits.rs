@@ -1,14 +1,11 @@
 //! Inputs near and beyond the limits of the analysis.
 
-#[path = "../support/large_inputs.rs"]
-mod large_inputs;
-
 use serde_json::Value;
 
 use super::{json, run};
 use crate::support::example::Example;
+use crate::support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
 use crate::support::tools::can_run_slow;
-use large_inputs::{LARGE_INPUTS, LargeInput, repeat};
 
 fn workspace(input: &LargeInput) -> Example {
     let example = Example::empty();

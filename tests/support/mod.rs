@@ -5,7 +5,9 @@
 pub mod client;
 pub mod editor;
 pub mod example;
+pub mod growth;
 pub mod index_client;
+pub mod large_inputs;
 pub mod manual;
 pub mod names;
 pub mod organization;

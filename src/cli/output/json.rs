@@ -1,9 +1,7 @@
 //! Findings as JSON. Its keys and values are stable.
 //!
-//! The document can have many megabytes, so it is written in pieces. The fields of each type are
-//! sorted, as in all other documents.
+//! The fields of each type are sorted, as in all other documents.
 
-use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -13,14 +11,9 @@ use crate::engine::checks::{Finding, Fix};
 use crate::engine::claims::Harm;
 use crate::views::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 
+use super::json_list::write_document;
 use super::report::CheckReport;
-use super::{Writer, touched};
-
-/// One thread renders this many findings at once.
-const PIECE_LENGTH: usize = 8;
-
-/// The pieces of one batch. A batch is rendered while the previous one is written.
-const PIECES: usize = 16;
+use super::{Cleaner, Writer, touched};
 
 #[derive(Serialize)]
 struct JsonFinding<'a> {
@@ -71,22 +64,14 @@ struct JsonEdit<'a> {
     location: JsonLocation,
 }
 
-/// Writes the document of one check. Each piece passes through `clean`.
-pub(super) fn render(
-    report: &CheckReport,
-    clean: &(dyn Fn(String) -> String + Sync),
-    write: Writer,
-) -> Result<(), String> {
+/// Writes the document of one check.
+pub(super) fn render(report: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
     let frame = format_json(&json!({
         "version": FORMAT_VERSION,
         "findings": [],
         "summary": report.summary,
         "touched": Vec::from_iter(report.touched.iter().map(|it| touched::to_json(report.snapshot, it))),
     }));
-    let parts = frame.split_once("[]");
-    let Some((start, end)) = parts.filter(|_| !report.findings.is_empty()) else {
-        return write(&clean(frame));
-    };
     let (fixes, mut problems) = (report.list_fixes(), FxHashMap::default());
     for (position, problem) in report.problems.iter().enumerate() {
         problems.extend(
@@ -98,42 +83,8 @@ pub(super) fn render(
     let findings = report.findings.iter().zip(&fixes);
     let findings =
         Vec::from_iter(findings.map(|(it, fixes)| (it, fixes, problems[&std::ptr::from_ref(it)])));
-    write(&clean(format!("{start}[")))?;
-    let render_batch = |number: usize, batch: &[_]| {
-        let pieces = batch.par_chunks(PIECE_LENGTH).enumerate();
-        let pieces = pieces.map(|(position, findings)| {
-            let separator = if number + position == 0 { "" } else { "," };
-            render_piece(report, separator, findings).map(clean)
-        });
-        pieces
-            .collect::<serde_json::Result<Vec<_>>>()
-            .map_err(|error| error.to_string())
-    };
-    let mut ready = Vec::new();
-    for (number, batch) in findings.chunks(PIECES * PIECE_LENGTH).enumerate() {
-        let write_ready = || ready.drain(..).try_for_each(|piece: String| write(&piece));
-        let (written, next) = rayon::join(write_ready, || render_batch(number, batch));
-        ready = written.and(next)?;
-    }
-    ready.iter().try_for_each(|piece| write(piece))?;
-    write(&clean(format!("\n  ]{end}")))
-}
-
-/// Some elements of the list, after a separator and a line break.
-fn render_piece(
-    report: &CheckReport,
-    separator: &str,
-    findings: &[Entry],
-) -> serde_json::Result<String> {
-    let findings = findings.iter();
-    let findings = findings.map(|entry| JsonFinding::new(report, *entry));
-    // Two lists give the elements the indentation that they have in the document.
-    let text = serde_json::to_string_pretty(&[Vec::from_iter(findings)])?;
-    Ok([
-        separator,
-        &text["[\n  [".len()..text.len() - "\n  ]\n]".len()],
-    ]
-    .concat())
+    let to_element = |entry: &_| JsonFinding::new(report, *entry);
+    write_document((frame, "findings"), &findings, to_element, clean, write)
 }
 
 impl<'a> JsonFinding<'a> {

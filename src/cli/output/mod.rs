@@ -6,6 +6,7 @@ mod finding_group;
 mod github_annotations;
 mod gitlab;
 mod json;
+mod json_list;
 mod junit;
 mod markdown;
 mod problem;
@@ -88,6 +89,9 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
 /// Takes the output, piece by piece.
 type Writer<'a> = &'a mut (dyn FnMut(&str) -> Result<(), String> + Send);
 
+/// Removes sensitive names and commands for a pipeline from a piece of the output.
+type Cleaner<'a> = &'a (dyn Fn(String) -> String + Sync);
+
 /// Writes the report without sensitive names, and without commands for a pipeline.
 fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Result<(), String> {
     let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
@@ -98,7 +102,7 @@ fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Resul
         CheckFormat::Text => text::render(report, options),
         CheckFormat::Concise => concise::render(report),
         CheckFormat::Json => return json::render(report, &clean, write),
-        CheckFormat::Sarif => format_json(&sarif::log(report)),
+        CheckFormat::Sarif => return sarif::render(report, &clean, write),
         CheckFormat::Github => github_annotations::render(report),
         CheckFormat::Gitlab => format_json(&gitlab::issues(report)),
         CheckFormat::Markdown => return write(&escape(markdown::render(report, &redaction))),

@@ -11,9 +11,12 @@ use serde_json::{Value, json};
 use crate::cli::baseline::{fingerprints, with_harm};
 use crate::engine::checks::{self, Check, Finding, Fix, Severity};
 use crate::language::eval::Location;
+use crate::views::report::json::format_json;
 
+use super::json_list::write_document;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
+use super::{Cleaner, Writer};
 
 /// Stands for the root of the repository. Readers of the file replace it by their own path.
 const SOURCE_ROOT: &str = "%SRCROOT%";
@@ -28,30 +31,35 @@ const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-/// Renders the findings of one check.
-pub(super) fn log(checked: &CheckReport) -> Value {
+/// Writes the findings of one check.
+pub(super) fn render(checked: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
     let findings = checked.findings.iter().zip(checked.list_fixes());
-    let results = findings
-        .zip(fingerprints)
-        .map(|((finding, fixes), fingerprint)| result(&paths, finding, &fixes, &fingerprint));
+    let entries = Vec::from_iter(findings.zip(fingerprints));
     let driver = json!({
         "name": "gantrycd-ls",
         "version": env!("CARGO_PKG_VERSION"),
         "semanticVersion": env!("CARGO_PKG_VERSION"),
         "rules": checks::ALL.iter().map(rule).collect::<Vec<_>>(),
     });
-    json!({
+    let frame = format_json(&json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",
         "runs": [{
             "tool": { "driver": driver },
             "columnKind": "utf16CodeUnits",
             "properties": { "coverage": checked.summary.coverage },
-            "results": results.collect::<Vec<_>>(),
+            "results": [],
         }],
-    })
+    }));
+    write_document(
+        (frame, "results"),
+        &entries,
+        |((finding, fixes), fingerprint)| result(&paths, finding, fixes, fingerprint),
+        clean,
+        write,
+    )
 }
 
 fn rule(check: &Check) -> Value {

@@ -44,6 +44,7 @@ impl Snapshot {
         claims.shared.extend(update_searched_stacks(self));
         claims.shared.extend(self.claims.keys_of_readers(&changed));
         self.outputs.unstable_rows = Arc::default();
+        self.outputs.verdicts = Arc::default();
         self.overview = Arc::default();
         SnapshotDiff {
             stack_list_changed,

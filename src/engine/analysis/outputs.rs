@@ -26,6 +26,8 @@ pub(super) struct SharedOutputs {
     pub(super) reviewed: Arc<ReviewedReads>,
     /// The results so far. They are valid for one snapshot.
     pub(super) unstable_rows: Arc<DashMap<StackId, Arc<UnstableRows>>>,
+    /// The same for the rehearsal of each reader. The check of each state that it reads needs it.
+    pub(super) verdicts: Arc<DashMap<StackId, Arc<ReadVerdicts>>>,
 }
 
 pub(super) type ReviewedReads = BTreeMap<StateAddress, BTreeSet<StackId>>;
@@ -57,15 +59,13 @@ pub(super) fn add_failing_readers(
         .iter()
         .filter(|reader| has_changes || is_reviewed(snapshot, state, **reader))
     {
-        let mut verdicts = rehearse(snapshot, reader);
-        for ((read, name), verdict) in verdicts.changes {
-            if read == *state
-                && let Some(victim) = to_victim(snapshot, reader, verdict)
-            {
-                victims.entry(name).or_default().push(victim);
+        let verdicts = rehearse(snapshot, reader);
+        for (name, verdict) in verdicts.changes_of(state) {
+            if let Some(victim) = to_victim(snapshot, reader, verdict.clone()) {
+                victims.entry(name.clone()).or_default().push(victim);
             }
         }
-        let misfit = verdicts.misfits.remove(state);
+        let misfit = verdicts.misfits.get(state).cloned();
         misfits.extend(misfit.and_then(|verdict| to_victim(snapshot, reader, verdict)));
     }
     let new = victims.into_iter().filter_map(|(name, readers)| {
@@ -119,13 +119,13 @@ pub(super) fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<St
         let Some(owner) = find_output_owner(snapshot, state) else {
             continue;
         };
-        let changes = verdicts.changes.iter();
-        let changes = changes
-            .filter(|((read, _), verdict)| read == state && **verdict == ReadVerdict::Unknown);
+        let changes = verdicts
+            .changes_of(state)
+            .filter(|(_, verdict)| **verdict == ReadVerdict::Unknown);
         // The owner's next apply can pass on the change of a third stack.
-        let mut names = rehearse(snapshot, owner).reshaped;
+        let mut names = rehearse(snapshot, owner).reshaped.clone();
         names.retain(|name| facts.needs_rehearsal(snapshot.claims.facts(owner), state, name));
-        names.extend(changes.map(|((_, name), _)| name.clone()));
+        names.extend(changes.map(|(name, _)| name.clone()));
         if names.is_empty() && verdicts.misfits.get(state) == Some(&ReadVerdict::Unknown) {
             names.insert("outputs".into());
         }
@@ -134,7 +134,17 @@ pub(super) fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<St
     unknown
 }
 
-fn rehearse(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
+fn rehearse(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
+    let known = &snapshot.outputs.verdicts;
+    if let Some(verdicts) = known.get(&reader) {
+        return verdicts.clone();
+    }
+    let verdicts = Arc::new(find_verdicts(snapshot, reader));
+    known.insert(reader, verdicts.clone());
+    verdicts
+}
+
+fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
     if !snapshot.claims.has_stack(reader) {
         return ReadVerdicts::default();
     }
@@ -224,6 +234,7 @@ pub(super) fn review_reads(
     diff.shared
         .extend(reads.keys().cloned().map(SharedKey::State));
     snapshot.outputs.reviewed = reads;
+    snapshot.outputs.verdicts = Arc::default();
 }
 
 fn is_reviewed(snapshot: &Snapshot, state: &StateAddress, reader: StackId) -> bool {

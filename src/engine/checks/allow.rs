@@ -8,7 +8,7 @@ use crate::language::eval::Location;
 
 use super::fixes::indent_before;
 
-use super::{Edit, Finding, Fix};
+use super::{Edit, Finding, Fix, FixKind};
 
 impl Finding {
     /// Whether a comment hides the finding.
@@ -75,10 +75,10 @@ pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     }
     let code = finding.code;
     let edit = insert_comment(snapshot, &finding.location, code)?;
-    Some(Fix::new(
-        format!("Allow {code} here with a comment"),
-        vec![edit],
-    ))
+    Some(
+        Fix::new(format!("Allow {code} here with a comment"), vec![edit])
+            .with_kind(FixKind::Comment),
+    )
 }
 
 /// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.

@@ -39,12 +39,12 @@ pub(crate) use finding_cache::FindingCache;
 pub(crate) use finding_store::FindingsByFile;
 pub(crate) use findings::Findings;
 pub use fixes::Fix;
-pub(crate) use fixes::move_fix::DirectoryMove;
+pub(crate) use fixes::move_fix::{DirectoryMove, finish_together};
 pub(crate) use fixes::scope_fix;
 pub(crate) use fixes::trial::Trial;
 #[cfg(test)]
 pub(crate) use fixes::trial::try_edits;
-pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
+pub(crate) use fixes::{Edit, FixKind, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use fixes::{UnsoundState, align_edits, describe_old_state};
 pub(crate) use ignored_calls::calls_download;
 pub(crate) use preview::preview_findings;

@@ -1,6 +1,7 @@
 //! Which outputs does a stack read from other states, and how do its own outputs change?
 
 mod addresses;
+mod blame;
 mod blocks;
 mod changes;
 mod expressions;

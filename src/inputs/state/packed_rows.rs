@@ -7,6 +7,7 @@ use super::interner::Interner;
 use super::rows::{RecordedRows, RowSource};
 use super::{RecordedRow, State};
 use crate::base::cache::StoredBytes;
+use crate::base::work::Work;
 
 /// Reads the file of a state once more.
 pub(crate) type StateReader = Box<dyn Fn() -> Option<State> + Send + Sync>;
@@ -41,6 +42,7 @@ impl State {
 
 impl RowSource for PackedRows {
     fn read_all(&self) -> Option<Vec<RecordedRow>> {
+        Work::UnpackedRows.add(self.chunks.row_count());
         let stored = self.stored.read(self.chunks.byte_range());
         if let Some(rows) = stored.and_then(|bytes| self.chunks.decode_all(&bytes)) {
             return Some(rows);
@@ -56,6 +58,7 @@ impl RowSource for PackedRows {
         let bytes = self.stored.read(self.chunks.byte_range_of(chunk))?;
         let mut rows = Vec::with_capacity(ROWS_PER_CHUNK);
         (self.chunks).decode(chunk, &bytes, &mut Interner::default(), &mut rows)?;
+        Work::UnpackedRows.add(rows.len());
         rows.into_iter().nth(position % ROWS_PER_CHUNK)
     }
 }

@@ -5,6 +5,7 @@ use std::cell::Cell;
 use super::functions::RegexCache;
 use super::value::Value;
 use crate::base::limits::Limit;
+use crate::base::work::Work;
 
 /// The bytes of text that one step reads.
 pub(crate) const BYTES_PER_STEP: usize = 128;
@@ -63,6 +64,13 @@ impl ValueSize {
             return Err(Limit::ValueSize);
         }
         value.children().try_for_each(|it| self.add(it, depth + 1))
+    }
+}
+
+impl Drop for Budget {
+    fn drop(&mut self) {
+        // A refused request can have added any number.
+        Work::EvaluationSteps.add(self.stack_steps.get().min(Limit::StackSteps.maximum()));
     }
 }
 

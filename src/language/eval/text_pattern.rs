@@ -64,6 +64,11 @@ impl TextPattern {
         self.0.replace(GAP, "*")
     }
 
+    /// None of them is empty.
+    pub(crate) fn known_parts(&self) -> impl Iterator<Item = &str> {
+        self.0.split(GAP).filter(|part| !part.is_empty())
+    }
+
     /// Whether a known part has this character.
     pub(crate) fn contains(&self, character: char) -> bool {
         self.0.contains(character)

@@ -44,7 +44,7 @@ pub(crate) use guards::{Guard, Part};
 pub(crate) use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
 pub(crate) use json_size::JsonSize;
 pub use parser::parse_expression;
-pub(crate) use parser::{parse_template, parsed_block_count};
+pub(crate) use parser::parse_template;
 pub use string_literal::{string_literal, yaml_string};
 pub(crate) use syntax_path::SyntaxPath;
 pub(crate) use yaml::IgnoredYaml;

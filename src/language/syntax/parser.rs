@@ -10,10 +10,10 @@ mod expression;
 mod template;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
+use crate::base::work::Work;
 
 use super::expression::{Body, Expression, Name, unreadable};
 use super::lexer::{Lexer, StopReason};
@@ -27,21 +27,13 @@ const MAX_DEPTH: u32 = Limit::Nesting.maximum() as u32;
 const IN_WORD: [bool; 256] =
     byte_set(b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
 
-static PARSED_BLOCKS: AtomicUsize = AtomicUsize::new(0);
-
-/// The number of block bodies that this process has parsed. A body that was dropped and parsed
-/// again counts twice.
-pub(crate) fn parsed_block_count() -> usize {
-    PARSED_BLOCKS.load(Relaxed)
-}
-
 impl HclFile {
     /// Parses the body of a block. Syntax errors are in [`Body::errors`].
     ///
     /// # Panics
     /// May panic if `id` belongs to another file.
     pub fn parse_body(&self, id: BlockId) -> Body {
-        PARSED_BLOCKS.fetch_add(1, Relaxed);
+        Work::ParsedBlocks.add(1);
         let Some((_, span, error)) = self.index.block(id.index()) else {
             panic!("{id:?} belongs to another file");
         };

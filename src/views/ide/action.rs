@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::base::text::{Encoding, Span};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixLister, Trial, ignore_comment_fix};
+use crate::engine::checks::{Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::is_editable;
 use crate::views::report::ResourceReport;
@@ -130,6 +130,7 @@ fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix> {
         title: "Apply all safe gantrycd fixes in this file".to_owned(),
         edits,
         is_safe: true,
+        kind: FixKind::Code,
     })
 }
 
@@ -235,6 +236,7 @@ resource "aws_sqs_queue" "r" {
             title: String::new(),
             edits: edits.iter().map(edit).collect(),
             is_safe: true,
+            kind: FixKind::Code,
         }
     }
 

@@ -35,7 +35,7 @@ fn a_finding_of_the_disk_is_placed_in_the_text_of_the_client() {
 
     example.write(
         "main.tf",
-        &format!("# gantrycd-ls: allow nothing\n\n\n{text}"),
+        format!("\n# gantrycd-ls: allow nothing\n\n{text}"),
     );
     client.disk_changed("main.tf");
     tools::wait_until("the new finding is there", || {

@@ -3,7 +3,7 @@
 //! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
 //! file, or the readers of an output. Such a fix is computed once.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -17,12 +17,13 @@ use crate::engine::checks::finding_cache::{FindingCache, cached, has_local_fixes
 use crate::engine::checks::rules::tags::declaration_does_not_reach;
 use crate::language::eval::Location;
 
-use super::Fix;
-use super::trial::{Trial, are_contained};
+use super::trial::{Trial, needs_no_plan, try_fix};
+use super::{Edit, Fix};
 
-/// The number of fixes in one file for which a report plans stacks. Without a limit, its time would grow
-/// with the square of a stack's size.
-const MAX_PLANNED_FIXES: usize = 32;
+/// The number of fixes for which a report plans stacks, in one file and in all. Without them, its
+/// time would grow with the square of the size of a stack, or of the number of stacks.
+const MAX_TRIALS_PER_FILE: usize = 32;
+const MAX_TRIALS: usize = 256;
 
 /// A larger fix is listed only for the first of its findings. Otherwise, the output would grow with
 /// the square of their number.
@@ -121,7 +122,7 @@ pub(crate) fn list_fixes(
     cache: Option<&FindingCache>,
 ) -> Vec<Vec<Fix>> {
     let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
-    let fixes = by_file.flat_map_iter(|findings| {
+    let untried = by_file.map(|findings| {
         let path = &findings[0].location.path;
         let list = |part: &[&Finding]| {
             let mut lister = FixLister::new(snapshot);
@@ -145,29 +146,54 @@ pub(crate) fn list_fixes(
                 others.next()
             }
         });
-        // Plans can involve any stack, so the cache cannot keep their verdict.
-        let mut trial = Trial::with_limit(snapshot, MAX_PLANNED_FIXES);
-        let fixes = Vec::from_iter(fixes.map(|mut fixes| {
-            fixes.retain(|(fix, is_contained)| *is_contained || trial.passes(fix));
-            Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
-        }));
+        let fixes = Vec::from_iter(fixes);
         snapshot.file(path).inspect(|file| file.drop_bodies());
         fixes
+    });
+    let untried: Vec<_> = untried.collect();
+    // Plans can involve any stack, so the cache cannot keep their verdict.
+    let passed = select_trials(&untried)
+        .into_par_iter()
+        .filter(|fix| try_fix(snapshot, fix));
+    let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
+    let fixes = untried.into_iter().flatten().map(|mut fixes| {
+        fixes.retain(|(fix, is_contained)| *is_contained || passed.contains(&fix.edits));
+        Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
     });
     fixes.collect()
 }
 
+/// The fixes of one finding. Each says whether it passes the trial without a plan.
+type MarkedFixes = Vec<(Fix, bool)>;
+
+/// The first fixes that need plans, each once.
+fn select_trials(by_file: &[Vec<MarkedFixes>]) -> Vec<&Fix> {
+    let (mut selected, mut seen) = (Vec::new(), HashSet::new());
+    for findings in by_file {
+        let open = findings
+            .iter()
+            .flatten()
+            .filter(|(_, is_contained)| !is_contained);
+        let new = open
+            .map(|(fix, _)| fix)
+            .filter(|fix| seen.insert(&fix.edits));
+        selected.extend(new.take(MAX_TRIALS_PER_FILE));
+    }
+    selected.truncate(MAX_TRIALS);
+    selected
+}
+
 /// Adds to each fix whether it passes the trial without a plan. The key in the cache covers that proof
 /// only for the file at `path`.
-fn mark_contained(snapshot: &Snapshot, path: &Arc<Path>, fixes: Vec<Fix>) -> Vec<(Fix, bool)> {
-    let mut marked: Vec<(Fix, bool)> = Vec::with_capacity(fixes.len());
+fn mark_contained(snapshot: &Snapshot, path: &Arc<Path>, fixes: Vec<Fix>) -> MarkedFixes {
+    let mut marked = MarkedFixes::with_capacity(fixes.len());
     for fix in fixes {
         let is_contained = match marked.last() {
             // The fixes for several owners differ only in their title.
             Some((last, is_contained)) if last.edits == fix.edits => *is_contained,
             _ => {
                 fix.edits.iter().all(|it| it.location.path == *path)
-                    && are_contained(snapshot, &fix.edits)
+                    && needs_no_plan(snapshot, &fix)
             }
         };
         marked.push((fix, is_contained));

@@ -31,7 +31,7 @@ use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
 use crate::identity::comment::IGNORE_TRUE;
 use crate::inputs::config::{BlockRef, ConfigFile, is_override};
-use crate::inputs::project::is_editable;
+use crate::inputs::project::{StackId, is_editable};
 use crate::inputs::settings::SettingsFix;
 use crate::language::eval::Location;
 use crate::language::syntax::CommentPosition;
@@ -54,6 +54,19 @@ pub struct Fix {
     /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
     /// asking.
     pub(crate) is_safe: bool,
+    pub(crate) kind: FixKind,
+}
+
+/// Decides what the trial of a fix must show.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+pub(crate) enum FixKind {
+    /// It must do no new harm.
+    #[default]
+    Code,
+    /// It only adds a comment, so it needs no trial.
+    Comment,
+    /// It must also finish the move from one stack to another.
+    Move([StackId; 2]),
 }
 
 impl Fix {
@@ -63,7 +76,12 @@ impl Fix {
             title: title.into(),
             edits,
             is_safe: false,
+            kind: FixKind::Code,
         }
+    }
+
+    pub(super) fn with_kind(self, kind: FixKind) -> Self {
+        Self { kind, ..self }
     }
 
     /// Like [`Self::new`], with a single edit.

@@ -4,6 +4,7 @@
 //! The stacks of one directory share these blocks. So the fix finishes all moves between two
 //! directories, or none.
 
+mod batch;
 mod imports;
 mod providers;
 mod refusal;
@@ -22,11 +23,11 @@ use crate::inputs::project::StackId;
 use crate::inputs::terragrunt::UNIT_FILES;
 
 use super::forget_fix::{append_block, takes_blocks};
-use super::trial::try_edits;
-use super::{Edit, Fix, UnsoundState};
+use super::{Edit, Fix, FixKind, UnsoundState};
 
 use refusal::{MoveObstacle, Obstacles};
 
+pub(crate) use batch::finish_together;
 pub(crate) use refusal::MoveRefusal;
 
 /// All moves from one directory to another.
@@ -45,6 +46,13 @@ impl<'a> DirectoryMove<'a> {
             .filter(|it| directories(snapshot, it) == wanted)
             .collect();
         Self { snapshot, moves }
+    }
+
+    /// `None` if nothing moves from the first stack to the second.
+    pub(crate) fn between(snapshot: &'a Snapshot, [from, to]: [StackId; 2]) -> Option<Self> {
+        let all = snapshot.stack_moves();
+        let position = all.binary_search_by_key(&(from, to), |it| (it.from, it.to));
+        Some(Self::new(snapshot, &all[position.ok()?]))
     }
 
     /// The old and the new directory.
@@ -74,22 +82,18 @@ impl<'a> DirectoryMove<'a> {
         )
     }
 
-    /// The fix, and the snapshot after it.
+    /// The fix before its trial.
     ///
     /// # Errors
     /// The applies would still lose something, or the blocks have no place.
-    pub(crate) fn finish(&self) -> Result<(Fix, Snapshot), MoveRefusal> {
-        let edits = self.draft_edits()?;
-        let after = try_edits(self.snapshot, &edits)?;
-        self.check_result(&after)?;
-        Ok((
-            Fix::new(format!("Finish the move of {}", self.describe()), edits),
-            after,
-        ))
+    pub(crate) fn draft(&self) -> Result<Fix, MoveRefusal> {
+        let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
+        let title = format!("Finish the move of {}", self.describe());
+        Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }
 
-    /// The edits before their trial. This plans no stack again, so a check can call it.
-    pub(in crate::engine::checks) fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
+    /// This plans no stack again, so a check can call it.
+    fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
         if let Some(state) = (self.stacks()).find_map(|it| UnsoundState::find(self.snapshot, it.id))
         {
             return Err(state.into());
@@ -152,7 +156,7 @@ impl<'a> DirectoryMove<'a> {
 
     /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
     /// stack forgets an object which does not move.
-    fn check_result(&self, after: &Snapshot) -> Result<(), MoveRefusal> {
+    pub(super) fn check_result(&self, after: &Snapshot) -> Result<(), MoveRefusal> {
         let (before, mut obstacles) = (self.snapshot, Obstacles::default());
         for found in after
             .stack_moves()

@@ -11,33 +11,28 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::Source;
+use crate::base::work::Work;
 use crate::engine::analysis::{EditedFiles, Snapshot, SnapshotDiff};
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
 
-use super::{Edit, Fix};
+use super::move_fix::DirectoryMove;
+use super::{Edit, Fix, FixKind};
 
-pub(super) use contained_edits::are_contained;
+use contained_edits::are_contained;
 
 /// Decides which fixes of one snapshot are offered. It plans equal edits only once.
 pub(crate) struct Trial<'a> {
     snapshot: &'a Snapshot,
     verdicts: HashMap<Vec<Edit>, bool>,
-    max_planned: usize,
 }
 
 impl<'a> Trial<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
-        Self::with_limit(snapshot, usize::MAX)
-    }
-
-    /// After `max_planned` fixes that need plans, further ones fail.
-    pub(super) fn with_limit(snapshot: &'a Snapshot, max_planned: usize) -> Self {
         Self {
             snapshot,
             verdicts: HashMap::new(),
-            max_planned,
         }
     }
 
@@ -45,16 +40,30 @@ impl<'a> Trial<'a> {
         if let Some(verdict) = self.verdicts.get(&fix.edits) {
             return *verdict;
         }
-        if are_contained(self.snapshot, &fix.edits) {
+        if needs_no_plan(self.snapshot, fix) {
             return true;
         }
-        if self.verdicts.len() >= self.max_planned {
-            return false;
-        }
-        let verdict = try_edits(self.snapshot, &fix.edits).is_ok();
+        let verdict = try_fix(self.snapshot, fix);
         self.verdicts.insert(fix.edits.clone(), verdict);
         verdict
     }
+}
+
+pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
+    match fix.kind {
+        FixKind::Code => are_contained(snapshot, &fix.edits),
+        FixKind::Comment => true,
+        FixKind::Move(_) => false,
+    }
+}
+
+/// Plans the stacks that the fix edits.
+pub(super) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
+    try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
+        FixKind::Code | FixKind::Comment => true,
+        FixKind::Move(stacks) => DirectoryMove::between(snapshot, stacks)
+            .is_some_and(|it| it.check_result(&after).is_ok()),
+    })
 }
 
 /// The reason why some edits are not safe.
@@ -103,6 +112,7 @@ impl TrialFailure {
 /// # Errors
 /// The edits cause a problem. One that exists without them does not count.
 pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, TrialFailure> {
+    Work::Trials.add(1);
     let files = edit_files(snapshot, edits)?;
     let (after, diff) = snapshot
         .with_files(&files)

@@ -170,11 +170,11 @@ impl<'a> Evaluation<'a> {
         if let Some(value) = self.evident_placement(provider, part) {
             return Some(value);
         }
-        self.recorded_values(provider.rules, part).next()?;
         let (cache, key) = (&self.placements.by_provider, (provider.rules.name, part));
         if !cache.borrow().contains_key(&key) {
             // The key of a provider may depend on a placement. Such a cycle ends here.
             cache.borrow_mut().insert(key, FxHashMap::default());
+            self.recorded_values(provider.rules, part).next()?;
             let values = self.values_by_provider(provider.rules, part);
             cache.borrow_mut().insert(key, values);
         }

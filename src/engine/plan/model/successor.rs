@@ -52,9 +52,81 @@ pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct Successors {
     all: Box<[Successor]>,
-    /// Their positions, by the last segment of a known name and by its hash. `None` has all others.
     #[serde(skip)]
-    by_name: OnceLock<FxHashMap<Option<String>, Vec<usize>>>,
+    by_name: OnceLock<SuccessorIndex>,
+}
+
+/// The positions of successors.
+#[derive(Clone, Default, Debug)]
+struct SuccessorIndex {
+    /// By the last segment of a known name, by its hash, and by a template.
+    by_name: FxHashMap<String, Vec<usize>>,
+    /// By the rarest known part of a pattern, which a matching id contains. It can be empty.
+    by_part: FxHashMap<String, Vec<usize>>,
+    part_lengths: BTreeSet<usize>,
+}
+
+impl SuccessorIndex {
+    fn new(all: &[Successor]) -> Self {
+        let (mut index, mut patterns) = (Self::default(), Vec::new());
+        for (position, successor) in all.iter().enumerate() {
+            let mut add = |key| index.by_name.entry(key).or_default().push(position);
+            match &successor.name {
+                SuccessorName::Known(name) => {
+                    add(last_segment(name));
+                    add(hash_name(name));
+                }
+                SuccessorName::Template(template) => add(template.to_string()),
+                SuccessorName::Pattern(pattern) => {
+                    let mut pattern = pattern.clone();
+                    pattern.make_lowercase();
+                    patterns.push((position, pattern));
+                }
+            }
+        }
+        let mut counts = FxHashMap::<&str, usize>::default();
+        for part in patterns
+            .iter()
+            .flat_map(|(_, pattern)| pattern.known_parts())
+        {
+            *counts.entry(part).or_default() += 1;
+        }
+        for (position, pattern) in &patterns {
+            let part = pattern
+                .known_parts()
+                .min_by_key(|part| counts[part])
+                .unwrap_or_default();
+            index
+                .by_part
+                .entry(part.to_owned())
+                .or_default()
+                .push(*position);
+            index.part_lengths.insert(part.len());
+        }
+        index
+    }
+
+    /// All that may match, and some others.
+    fn find(&self, wanted: &LookupName) -> BTreeSet<usize> {
+        let segment = last_segment(&wanted.text);
+        let names = [&*segment].into_iter().chain(wanted.template.as_deref());
+        let mut lists = Vec::from_iter(names.filter_map(|name| self.by_name.get(name)));
+        // A pattern can have the final dot of a host name.
+        let id = wanted.text.to_ascii_lowercase() + ".";
+        if id.is_ascii() {
+            for &length in self.part_lengths.range(..=id.len()) {
+                let parts = (0..=id.len() - length).map(|start| &id[start..start + length]);
+                lists.extend(
+                    BTreeSet::from_iter(parts)
+                        .into_iter()
+                        .filter_map(|it| self.by_part.get(it)),
+                );
+            }
+        } else {
+            lists.extend(self.by_part.values());
+        }
+        lists.into_iter().flatten().copied().collect()
+    }
 }
 
 impl Successors {
@@ -67,25 +139,9 @@ impl Successors {
 
     /// Those that a reader may find, in their order.
     pub(crate) fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
-        let by_name = self.by_name.get_or_init(|| self.group_by_name());
-        let groups = [None, Some(last_segment(&wanted.text))].map(|key| by_name.get(&key));
-        let positions = BTreeSet::from_iter(groups.into_iter().flatten().flatten());
-        let candidates = positions.into_iter().map(|at| &self.all[*at]);
+        let index = self.by_name.get_or_init(|| SuccessorIndex::new(&self.all));
+        let candidates = index.find(wanted).into_iter().map(|at| &self.all[at]);
         candidates.filter(|it| it.name.may_match(wanted)).collect()
-    }
-
-    fn group_by_name(&self) -> FxHashMap<Option<String>, Vec<usize>> {
-        let mut groups: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        for (position, successor) in self.all.iter().enumerate() {
-            let mut add = |key| groups.entry(key).or_default().push(position);
-            if let SuccessorName::Known(name) = &successor.name {
-                add(Some(last_segment(name)));
-                add(Some(hash_name(name)));
-            } else {
-                add(None);
-            }
-        }
-        groups
     }
 
     /// Those with a known name and no row.

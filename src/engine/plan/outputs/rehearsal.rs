@@ -10,6 +10,7 @@ use crate::engine::plan::model::{Answers, Doubt, Stack, StackContext};
 use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use crate::language::eval::{Location, Value, ValueEntry};
 
+use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, OutputPrediction, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
@@ -52,15 +53,24 @@ pub(crate) struct ReadVerdicts {
     pub(crate) reshaped: BTreeSet<ArcStr>,
 }
 
+impl ReadVerdicts {
+    pub(crate) fn changes_of(
+        &self,
+        state: &StateAddress,
+    ) -> impl Iterator<Item = (&ArcStr, &ReadVerdict)> {
+        let rest = self.changes.range((state.clone(), ArcStr::new())..);
+        let own = rest.take_while(move |((read, _), _)| read == state);
+        own.map(|((_, name), verdict)| (name, verdict))
+    }
+}
+
 /// The outputs that one run gives to the reader.
 #[derive(Clone, Copy)]
 enum OutputVersion<'a> {
     Next,
     Recorded,
-    /// Only this output changes.
-    Only(&'a StateAddress, &'a ArcStr),
-    /// All but this output change.
-    Except(&'a StateAddress, &'a ArcStr),
+    /// Only the outputs that pass this test change.
+    Only(&'a dyn Fn(&StateAddress, &ArcStr) -> bool),
     /// All change, and nothing is known about this state.
     Hiding(&'a StateAddress),
 }
@@ -117,8 +127,7 @@ impl NextOutputs {
         let recorded = self.changed.iter().filter(|(name, _)| match version {
             OutputVersion::Next | OutputVersion::Hiding(_) => false,
             OutputVersion::Recorded => true,
-            OutputVersion::Only(other, output) => (other, output) != (state, *name),
-            OutputVersion::Except(other, output) => (other, output) == (state, *name),
+            OutputVersion::Only(changes) => !changes(state, name),
         });
         let entries = self
             .values
@@ -215,49 +224,52 @@ impl Rehearsal {
             after.reshaped = &after.reshaped - &before.reshaped;
         }
         ReadVerdicts {
-            changes: self.blame_changes(&after, run),
+            changes: self.judge_changes(&after, run),
             misfits: self.blame_states(&old, run),
             reshaped: after.reshaped,
         }
     }
 
     /// `new` has only the failures that the recorded outputs do not cause.
-    fn blame_changes(
+    fn judge_changes(
         &self,
         new: &Failures,
         run: Run,
     ) -> BTreeMap<(StateAddress, ArcStr), ReadVerdict> {
-        let count: usize = self.states.values().map(|it| it.changed.len()).sum();
+        let states = self.states.iter();
+        let changes = Vec::from_iter(states.flat_map(|(state, outputs)| {
+            outputs
+                .changed
+                .iter()
+                .map(move |(name, (change, _))| ((state, name), change))
+        }));
+        let blames = blame_changes(new, changes.len(), &|is_included| {
+            run(OutputVersion::Only(&|state, name| {
+                let position = changes.binary_search_by(|(output, _)| output.cmp(&(state, name)));
+                position.is_ok_and(is_included)
+            }))
+        });
         let mut verdicts = BTreeMap::new();
-        for (state, outputs) in &self.states {
-            for (name, (change, _)) in &outputs.changed {
-                let mut blamed = Vec::from_iter(&new.expressions);
-                if count > 1 && !blamed.is_empty() {
-                    // `[x, y]` fails for each change alone, and `try(x, y)` only for both.
-                    let alone = run(OutputVersion::Only(state, name));
-                    let others = run(OutputVersion::Except(state, name));
-                    blamed.retain(|(part, failure)| {
-                        alone.has(part, failure) || !others.has(part, failure)
-                    });
+        for (&((state, name), change), blame) in changes.iter().zip(blames) {
+            // The shape may be the old one. A warning or a vague gap would then never end.
+            let is_unrecorded = change.shape == Some(ShapeChange::Unrecorded);
+            let verdict = match blame
+                .failures
+                .iter()
+                .min_by_key(|(_, failure)| failure.doubt.is_some())
+            {
+                Some(_) if change.needs_default => ReadVerdict::Unknown,
+                Some((_, failure)) if is_unrecorded && failure.doubt.is_some() => {
+                    ReadVerdict::Unknown
                 }
-                // The shape may be the old one. A warning or a vague gap would then never end.
-                let is_unrecorded = change.shape == Some(ShapeChange::Unrecorded);
-                let verdict = match blamed
-                    .iter()
-                    .min_by_key(|(_, failure)| failure.doubt.is_some())
-                {
-                    Some(_) if change.needs_default => ReadVerdict::Unknown,
-                    Some((_, failure)) if is_unrecorded && failure.doubt.is_some() => {
-                        ReadVerdict::Unknown
-                    }
-                    Some(((argument, _), failure)) => {
-                        ReadVerdict::Fails(argument.clone(), failure.doubt.clone())
-                    }
-                    None if !is_unrecorded && new.has_lost(state, name) => ReadVerdict::Unknown,
-                    None => continue,
-                };
-                verdicts.insert((state.clone(), name.clone()), verdict);
-            }
+                Some(((argument, _), failure)) => {
+                    ReadVerdict::Fails(argument.clone(), failure.doubt.clone())
+                }
+                None if blame.is_untested => ReadVerdict::Unknown,
+                None if !is_unrecorded && new.has_lost(state, name) => ReadVerdict::Unknown,
+                None => continue,
+            };
+            verdicts.insert((state.clone(), name.clone()), verdict);
         }
         verdicts
     }

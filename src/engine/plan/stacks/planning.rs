@@ -1,5 +1,6 @@
 //! Plans a stack: its rows, its reads and its outputs.
 
+use crate::base::work::Work;
 use crate::engine::plan::model::{
     Doubt, LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
     StackPlan,
@@ -23,6 +24,7 @@ pub(crate) fn plan_stack(
 }
 
 pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) -> Stack {
+    Work::Plans.add(1);
     if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
         // The tree depends on the tool, so a change of the tool must be noticed.
         stack.tool();

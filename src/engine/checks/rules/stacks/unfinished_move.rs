@@ -99,7 +99,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         let Some(worst) = problems.first() else {
             continue;
         };
-        let refusal = DirectoryMove::new(snapshot, found).draft_edits().err();
+        let refusal = DirectoryMove::new(snapshot, found).draft().err();
         let report = MoveReport {
             snapshot,
             found,
@@ -127,12 +127,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         }
         _ => return Vec::new(),
     };
-    let moves = snapshot
-        .stack_moves()
-        .iter()
-        .filter(|it| (it.from, it.to) == (from, to));
-    let finished = moves.filter_map(|found| DirectoryMove::new(snapshot, found).finish().ok());
-    finished.map(|(fix, _)| fix).collect()
+    let found = DirectoryMove::between(snapshot, [from, to]);
+    Vec::from_iter(found.and_then(|it| it.draft().ok()))
 }
 
 /// Whether a check for duplicates or slots says that the old stack destroys the imported object.

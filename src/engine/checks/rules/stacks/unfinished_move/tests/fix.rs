@@ -14,9 +14,7 @@ pub(super) fn finish(text: &str) -> String {
         let findings = run_without_data_loss(&snapshot, &Default::default());
         let mut fixes = Vec::from_iter(findings.iter().map(|it| it.fixes(&snapshot)));
         fixes.dedup();
-        let refusal = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0])
-            .finish()
-            .err();
+        let refusal = finish_first_move(&snapshot).err();
         assert!(
             fixes.len() == 1 && fixes[0].len() == 1,
             "{refusal:?} {:#?}",
@@ -48,7 +46,7 @@ pub(super) fn finish(text: &str) -> String {
 pub(super) fn assert_refused(text: &str, cause: &str) {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
-    let result = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]).finish();
+    let result = finish_first_move(&snapshot);
     let refusal = result.err().expect("the move has a fix").to_string();
     assert!(refusal.contains(cause), "{refusal}");
     let findings = run_without_data_loss(&snapshot, &Default::default());
@@ -57,6 +55,18 @@ pub(super) fn assert_refused(text: &str, cause: &str) {
         .filter(|it| it.code == "unfinished-move")
         .peekable();
     assert!(moves.peek().is_some() && moves.all(|it| it.fixes(&snapshot).is_empty()));
+}
+
+pub(super) fn finish_first_move(
+    snapshot: &crate::engine::analysis::Snapshot,
+) -> Result<(checks::Fix, crate::engine::analysis::Snapshot), checks::fixes::move_fix::MoveRefusal>
+{
+    let moves = [checks::DirectoryMove::new(
+        snapshot,
+        &snapshot.stack_moves()[0],
+    )];
+    let (mut fixes, after) = checks::finish_together(snapshot, &moves)?.unwrap();
+    Ok((fixes.remove(0), after))
 }
 
 #[test]

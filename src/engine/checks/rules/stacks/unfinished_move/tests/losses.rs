@@ -171,8 +171,7 @@ fn an_object_that_the_provider_may_keep_moves_too() {
     let row = "aws_default_subnet.x .availability_zone=eu-west-1a \
                arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
     let snapshot = Fixture::new(&pasted(&[block], &[row])).snapshot();
-    let moves = checks::DirectoryMove::new(&snapshot, &snapshot.stack_moves()[0]);
-    let (fix, _) = moves.finish().unwrap();
+    let (fix, _) = super::fix::finish_first_move(&snapshot).unwrap();
     let written = String::from_iter(fix.edits.iter().map(|edit| &*edit.new_text));
     assert!(
         written.contains("removed {") && written.contains("import {"),

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::large_inputs::{Files, file, repeat};
-use crate::shapes::{GrowingShape, Usage, resource, shape, stack, stacks, state};
+use super::large_inputs::{Files, file, repeat};
+use super::shapes::{GrowingShape, Usage, resource, shape, stack, stacks, state};
 
 pub const ENVIRONMENTS: [&str; 3] = ["dev", "prod", "stage"];
 

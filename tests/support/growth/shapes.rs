@@ -1,8 +1,12 @@
 //! Workspaces whose size is one number, with the findings that they must have.
 
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
 use serde_json::{Value, json};
 
-use crate::large_inputs::{Files, file, repeat};
+use super::large_inputs::{Files, file, repeat};
 
 /// The way in which the binary is used.
 #[derive(Clone, Copy, Debug)]
@@ -11,6 +15,8 @@ pub enum Usage {
     Json,
     Sarif,
     Fix,
+    /// `check --since`, against a commit in which each `EDITED` is `y`.
+    Since,
     /// The command `finish-move --write`.
     Move,
     /// The command `init`.
@@ -30,6 +36,50 @@ pub struct GrowingShape {
     pub code: &'static str,
     /// The number of these findings in JSON. Two duplicates are one problem in the text.
     pub findings: fn(usize) -> usize,
+}
+
+impl GrowingShape {
+    /// Writes the workspace into an empty directory.
+    pub fn write(&self, root: &Path, size: usize) {
+        let files = (self.files)(size);
+        let write_all = |edited: &str| {
+            for (path, text) in files.iter().chain([&file("gantrycd.hcl", "")]) {
+                let path = root.join(path);
+                fs::create_dir_all(path.parent().unwrap()).unwrap();
+                fs::write(path, text.replace("EDITED", edited)).unwrap();
+            }
+        };
+        if self
+            .usages
+            .iter()
+            .any(|usage| matches!(usage, Usage::Since))
+        {
+            write_all("y");
+            let identity = "-c user.name=test -c user.email=test@example.test";
+            for arguments in ["init -q", "add -A", &format!("{identity} commit -qm all")] {
+                let mut git = Command::new("git");
+                let status = git.args(arguments.split(' ')).current_dir(root).status();
+                assert!(status.unwrap().success());
+            }
+        }
+        write_all("EDITED");
+    }
+}
+
+impl Usage {
+    /// `None` for a session of the server.
+    pub fn arguments(self) -> Option<&'static [&'static str]> {
+        Some(match self {
+            Self::Text => &["check"],
+            Self::Json => &["check", "--format", "json"],
+            Self::Sarif => &["check", "--format", "sarif"],
+            Self::Fix => &["check", "--fix"],
+            Self::Since => &["check", "--since", "HEAD"],
+            Self::Move => &["finish-move", "--write"],
+            Self::Init => &["init"],
+            Self::Actions | Self::Typing => return None,
+        })
+    }
 }
 
 const ALL: &[Usage] = &[
@@ -373,7 +423,7 @@ fn blocks(name: &str, count: usize) -> String {
     })
 }
 
-fn for_each_block(count: usize) -> String {
+pub fn for_each_block(count: usize) -> String {
     let keys = repeat(count, |it| format!("    \"files-{it}\",\n"));
     format!(
         "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset([\n{keys}  ])\n  bucket = each.key\n}}\n"
@@ -388,7 +438,7 @@ fn import(to: &str, number: usize) -> String {
     format!("import {{\n  to = aws_s3_bucket.{to}\n  id = \"files-{number}\"\n}}\n")
 }
 
-fn remote_state(name: &str, stack: &str) -> String {
+pub fn remote_state(name: &str, stack: &str) -> String {
     format!(
         "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  \
          config = {{ path = \"../{stack}/terraform.tfstate\" }}\n}}\n"
@@ -432,13 +482,13 @@ pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     })
 }
 
-fn buckets(name: &str, count: usize) -> Vec<Value> {
+pub fn buckets(name: &str, count: usize) -> Vec<Value> {
     (0..count)
         .map(|it| resource(&format!("{name}{it}"), vec![instance(it)]))
         .collect()
 }
 
-fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
+pub fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
     let keyed = |number| {
         let mut instance = instance(number);
         instance["index_key"] = json!(format!("files-{number}"));
@@ -469,7 +519,7 @@ pub fn stacks(count: usize, content: impl Fn(usize) -> (String, String)) -> File
         .collect()
 }
 
-fn two_stacks([a, b]: [(String, String); 2]) -> Files {
+pub fn two_stacks([a, b]: [(String, String); 2]) -> Files {
     [stack("a", a), stack("b", b)].concat()
 }
 

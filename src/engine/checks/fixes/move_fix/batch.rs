@@ -1,0 +1,80 @@
+//! Finishes several moves with one trial, because a stack can be split into many.
+
+use std::collections::{BTreeMap, HashMap};
+
+use crate::base::text::with_unix_line_ends;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::trial::try_edits;
+use crate::engine::checks::{Edit, Fix};
+
+use super::{DirectoryMove, MoveRefusal};
+
+/// The fix of each move, and the snapshot after all of them. `None` if two fixes get in each other's
+/// way, so that one must be written first. That needs at least two moves, and all have one snapshot.
+///
+/// # Errors
+/// One of the moves cannot be finished, or not together with the others.
+pub(crate) fn finish_together(
+    snapshot: &Snapshot,
+    moves: &[DirectoryMove],
+) -> Result<Option<(Vec<Fix>, Snapshot)>, MoveRefusal> {
+    let fixes: Vec<_> = moves
+        .iter()
+        .map(DirectoryMove::draft)
+        .collect::<Result<_, _>>()?;
+    if repeat_a_block(&fixes) {
+        return Ok(None);
+    }
+    let after = try_edits(snapshot, &merge_edits(snapshot, &fixes))?;
+    for directory_move in moves {
+        directory_move.check_result(&after)?;
+    }
+    Ok(Some((fixes, after)))
+}
+
+/// Whether two fixes forget one module call, or choose one label.
+fn repeat_a_block(fixes: &[Fix]) -> bool {
+    let mut writers = HashMap::new();
+    for (position, fix) in fixes.iter().enumerate() {
+        for edit in &fix.edits {
+            let text = with_unix_line_ends(&edit.new_text);
+            let labels = text.lines().filter(|line| line.starts_with("generate "));
+            for part in text.split("\n\n").chain(labels).map(str::trim) {
+                let key = (edit.location.path.clone(), part.to_owned());
+                if *writers.entry(key).or_insert(position) != position && !part.is_empty() {
+                    return true;
+                }
+            }
+        }
+    }
+    false
+}
+
+/// The blocks of several fixes that go to one place become one edit.
+fn merge_edits(snapshot: &Snapshot, fixes: &[Fix]) -> Vec<Edit> {
+    let (mut merged, mut earlier) = (Vec::<Edit>::new(), BTreeMap::new());
+    for fix in fixes {
+        let start = merged.len();
+        for edit in &fix.edits {
+            match earlier
+                .get(&edit.location)
+                .filter(|position| **position < start)
+            {
+                Some(&position) => {
+                    let source = snapshot.source(&edit.location.path);
+                    let blank_line = source.map_or("\n", |it| it.line_ending()).repeat(2);
+                    let known: &mut Edit = &mut merged[position];
+                    known.new_text.truncate(known.new_text.trim_end().len());
+                    known
+                        .new_text
+                        .extend([&*blank_line, edit.new_text.trim_start()]);
+                }
+                None => {
+                    earlier.insert(&edit.location, merged.len());
+                    merged.push(edit.clone());
+                }
+            }
+        }
+    }
+    merged
+}

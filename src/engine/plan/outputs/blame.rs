@@ -1,0 +1,84 @@
+//! Finds the changed outputs that cause each failure of a reader.
+//!
+//! Each question needs a run of the whole reader. With many changes, a run therefore tests half of
+//! them: the changes whose position has a certain bit. A failure with one cause then spells its position.
+
+use super::failures::{FailingPart, Failure, Failures};
+
+/// Up to this number of changes, two runs for each are no more than two runs for each bit.
+const FEW_CHANGES: usize = 8;
+
+/// A failure that several changes cause needs two runs for each change. Only this many get them.
+const MAX_SINGLE_TESTS: usize = 64;
+
+/// Runs the reader with the changes whose position passes a test.
+pub(super) type RunWith<'a> = &'a dyn Fn(&dyn Fn(usize) -> bool) -> Failures;
+
+/// The failures of one change.
+#[derive(Clone, Default)]
+pub(super) struct Blame<'a> {
+    /// In the order of their parts.
+    pub failures: Vec<(&'a FailingPart, &'a Failure)>,
+    /// Whether it may cause further ones.
+    pub is_untested: bool,
+}
+
+/// One result for each of `count` changes. `new` has the failures that all of them cause together.
+pub(super) fn blame_changes<'a>(new: &'a Failures, count: usize, run: RunWith) -> Vec<Blame<'a>> {
+    let mut blames = vec![Blame::default(); count];
+    let mut open = Vec::from_iter(&new.expressions);
+    if open.is_empty() {
+        return blames;
+    }
+    if let [only] = &mut blames[..] {
+        only.failures = open;
+        return blames;
+    }
+    if count > FEW_CHANGES {
+        let bits = 0..count.next_power_of_two().ilog2();
+        let halves =
+            bits.map(|bit| [0, 1].map(|side| run(&|position| (position >> bit) & 1 == side)));
+        let halves = Vec::from_iter(halves);
+        open.retain(|&(part, failure)| {
+            let cause = find_single_cause(&halves, part, failure).and_then(|it| blames.get_mut(it));
+            cause
+                .map(|blame| blame.failures.push((part, failure)))
+                .is_none()
+        });
+    }
+    if open.is_empty() {
+        return blames;
+    }
+    for (tested, blame) in blames.iter_mut().enumerate() {
+        if tested >= MAX_SINGLE_TESTS {
+            blame.is_untested = true;
+            continue;
+        }
+        // `[x, y]` fails for each change alone, and `try(x, y)` only for both.
+        let alone = run(&|position| position == tested);
+        let others = run(&|position| position != tested);
+        let own = open
+            .iter()
+            .filter(|(part, failure)| alone.has(part, failure) || !others.has(part, failure));
+        blame.failures.extend(own);
+        blame.failures.sort_by_key(|(part, _)| *part);
+    }
+    blames
+}
+
+/// `None` unless, for each bit, exactly one half has the failure.
+fn find_single_cause(
+    halves: &[[Failures; 2]],
+    part: &FailingPart,
+    failure: &Failure,
+) -> Option<usize> {
+    let mut position = 0;
+    for (bit, sides) in halves.iter().enumerate() {
+        match sides.each_ref().map(|side| side.has(part, failure)) {
+            [true, false] => {}
+            [false, true] => position |= 1 << bit,
+            _ => return None,
+        }
+    }
+    Some(position)
+}

@@ -1,0 +1,177 @@
+//! Workspaces in which one edit reaches many stacks or many objects.
+
+use serde_json::{Value, json};
+
+use super::large_inputs::{Files, file, repeat};
+use super::shapes::{
+    GrowingShape, Usage, buckets, for_each_block, keyed_buckets, remote_state, resource, shape,
+    stack, stacks, state, two_stacks,
+};
+
+const JSON: &[Usage] = &[Usage::Json];
+const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
+
+pub const CHANGES: &[GrowingShape] = &[
+    shape(
+        "one reader of a renamed key",
+        JSON,
+        ("breaks-reader", |n| n),
+        |n| with_one_reader(n, "{ renamed = \"x\", b = \"y\" }"),
+    ),
+    shape(
+        "one reader beside a dropped key",
+        JSON,
+        ("breaks-reader", |_| 0),
+        |n| with_one_reader(n, "{ a = \"x\" }"),
+    ),
+    shape(
+        "one reader of an edited module",
+        &[Usage::Since],
+        ("breaks-reader", |_| 0),
+        |n| with_one_reader(n, "{ a = \"x\", b = \"EDITED\" }"),
+    ),
+    shape(
+        "a split into many stacks",
+        &[Usage::Json, Usage::Move],
+        ("unfinished-move", |n| n / 10 * 2),
+        |n| {
+            // Each pair of stacks is compared, and a split has far fewer stacks than a repository.
+            let n = n / 10;
+            let block = |it| {
+                format!("resource \"aws_s3_bucket\" \"b{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+            };
+            let mut files = stacks(n, |it| (block(it), state(Vec::new())));
+            files.extend(stack("a", (BACKEND.into(), state(buckets("b", n)))));
+            files
+        },
+    ),
+    shape(
+        "units that share a state",
+        JSON,
+        ("shared-state", |n| n),
+        with_one_state_for_all_units,
+    ),
+    shape(
+        "a new label for unknown names",
+        JSON,
+        ("breaks-reader", |n| n),
+        |n| {
+            let owner = for_each_block(n)
+                .replace("\"b\"", "\"renamed\"")
+                .replace("each.key", "\"${var.prefix}${each.key}\"");
+            let mut read = keyed_buckets("b", n);
+            read[0]["mode"] = json!("data");
+            two_stacks([
+                (
+                    owner + "variable \"prefix\" {}\n",
+                    state(keyed_buckets("b", n)),
+                ),
+                (for_each_block(n).replace("resource", "data"), state(read)),
+            ])
+        },
+    ),
+    shape(
+        "replaced objects with one name",
+        JSON,
+        ("breaks-reader", |_| 0),
+        with_one_name_in_many_accounts,
+    ),
+    shape(
+        "missing outputs among many",
+        JSON,
+        ("missing-output", |n| n),
+        |n| {
+            let declared = repeat(n, |it| {
+                format!("output \"other_{it}\" {{\n  value = 1\n}}\n")
+            });
+            let reads = repeat(n, |it| {
+                format!(
+                    "output \"o{it}\" {{\n  value = data.terraform_remote_state.a.outputs.absent_{it}\n}}\n"
+                )
+            });
+            two_stacks([
+                (declared, state(Vec::new())),
+                (remote_state("a", "a") + &reads, state(Vec::new())),
+            ])
+        },
+    ),
+    shape(
+        "equal stacks with one state",
+        JSON,
+        ("shared-state", |_| 0),
+        |n| {
+            let text = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"one\"\n  }\n}\n\
+                        resource \"aws_vpc\" \"v\" {}\n";
+            Vec::from_iter((0..n).map(|it| file(format!("s{it}/main.tf"), text)))
+        },
+    ),
+];
+
+/// Each stack has the output of one module, whose recorded value has the keys `a` and `b`. The
+/// stack `hub` reads `a` from all.
+fn with_one_reader(count: usize, value: &str) -> Files {
+    let with_outputs = |outputs: Value| {
+        state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"))
+    };
+    let recorded = json!({ "x": {
+        "value": { "a": "x", "b": "y" },
+        "type": ["object", { "a": "string", "b": "string" }],
+    } });
+    let owner = "module \"m\" {\n  source = \"../m\"\n}\noutput \"x\" {\n  value = module.m.x\n}\n";
+    let mut files = stacks(count, |_| {
+        (owner.to_owned(), with_outputs(recorded.clone()))
+    });
+    let reads = repeat(count, |it| {
+        let name = format!("s{it}");
+        remote_state(&name, &name)
+            + &format!(
+                "output \"{name}\" {{\n  value = data.terraform_remote_state.{name}.outputs.x.a\n}}\n"
+            )
+    });
+    files.extend(stack("hub", (reads, state(Vec::new()))));
+    files.push(file(
+        "m/main.tf",
+        format!("output \"x\" {{\n  value = {value}\n}}\n"),
+    ));
+    files
+}
+
+fn with_one_state_for_all_units(count: usize) -> Files {
+    let root = "remote_state {\n  backend = \"s3\"\n  \
+                config  = { bucket = \"states\", key = \"one\", region = \"eu-west-1\" }\n}\n";
+    let mut files = vec![file("root.hcl", root)];
+    for number in 0..count {
+        let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+        let module = format!(
+            "terraform {{\n  backend \"s3\" {{}}\n}}\nresource \"aws_vpc\" \"v{number}\" {{}}\n"
+        );
+        files.push(file(format!("s{number}/terragrunt.hcl"), unit));
+        files.push(file(format!("s{number}/main.tf"), module));
+    }
+    files
+}
+
+/// Each stack is in another account, and renames its role `deploy`.
+fn with_one_name_in_many_accounts(count: usize) -> Files {
+    stacks(count, |number| {
+        let arn = format!("arn:aws:iam::{:012}:role/deploy", number + 1);
+        let rows = [
+            (
+                "aws_iam_role",
+                json!({ "arn": arn, "id": "deploy", "name": "deploy", "unique_id": "a1b2c3d4e5f6a7b8c9d0e" }),
+            ),
+            (
+                "aws_iam_instance_profile",
+                json!({ "arn": arn.replace("role/", "instance-profile/"), "role": "deploy" }),
+            ),
+        ];
+        let rows = rows.map(|(resource_type, attributes)| {
+            let mut row = resource("r", vec![json!({ "attributes": attributes })]);
+            row["type"] = json!(resource_type);
+            row
+        });
+        let blocks = "resource \"aws_iam_role\" \"r\" {\n  name = \"renamed\"\n}\n\
+                      resource \"aws_iam_instance_profile\" \"r\" {}\n";
+        (blocks.to_owned(), state(rows.into()))
+    })
+}
