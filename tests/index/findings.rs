@@ -313,7 +313,7 @@ fn slots_and_parents_are_compared() {
     assert!(
         parent.len() == 1
             && parent[0].starts_with("warning destroys-parent:")
-            && parent[0].ends_with(ORDERS),
+            && parent[0].ends_with(&format!("{ORDERS} needs")),
         "{parent:?}"
     );
 

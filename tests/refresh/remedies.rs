@@ -391,8 +391,7 @@ fn give_values(user: &mut User) {
     user.edit("unknown values (var.v): set", settings);
 
     user.open_stack(&format!(
-        "variable \"v\" {{}}\n{provider}{QUEUE}#- a/prod.tfvars\nv = \"eu-west-1\"\n\
-         #- Makefile\napply:\n\tterraform -chdir=a apply -var-file=prod.tfvars\n"
+        "variable \"v\" {{}}\n{provider}{QUEUE}#- a/common.tfvars\nv = \"eu-west-1\"\n"
     ));
     user.files.remove("gantrycd.hcl");
     user.run_command("gantrycd-ls init");
@@ -400,7 +399,7 @@ fn give_values(user: &mut User) {
     user.write("#- gantrycd.hcl\nstack \"a\" { var_files = [\"*.tfvars\"] }\n");
     user.edit(
         "create a/default.tfvars",
-        "#- gantrycd.hcl\nstack \"a\" { var_files = [\"prod.tfvars\"] }\n",
+        "#- gantrycd.hcl\nstack \"a\" { var_files = [\"common.tfvars\"] }\n",
     );
 
     // HCP Terraform usually sets variables, so no default counts.

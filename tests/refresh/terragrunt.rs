@@ -183,7 +183,7 @@ fn a_downloaded_module_counts_until_its_version_changes() {
     assert_eq!(codes(&check()), [""; 0]);
     let text = run_binary(units.gantrycd_ls("").arg("check")).out;
     assert!(
-        text.contains("not installed (live/network): run `gantrycd-ls refresh --modules`"),
+        text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
         "{text}"
     );
 }

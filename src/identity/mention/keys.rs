@@ -50,6 +50,8 @@ pub(super) struct WordLists {
     fillers: FxHashSet<&'static str>,
     /// A key that ends with one of these selects a setting, as in `instance_type`.
     setting_words: FxHashSet<&'static str>,
+    /// Settings whose value is free text, such as a document with ids.
+    open_setting_words: FxHashSet<&'static str>,
     /// Alone, these fit too many types: a `user` is mostly no user of the cloud.
     pub vague_nouns: FxHashSet<&'static str>,
     /// A key that ends with one of these has an address in a network.
@@ -68,6 +70,8 @@ pub(crate) struct KeyMeaning {
     pub is_ignored: bool,
     pub is_secret: bool,
     pub is_setting: bool,
+    /// False for a setting with a fixed set of values.
+    pub may_hold_id: bool,
     /// Whether it says that its value is a name or an id.
     pub takes_name: bool,
     /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
@@ -100,11 +104,14 @@ impl KeyMeaning {
         let is_filler = |word: &CompactString| WORDS.fillers.contains(word.as_str());
         let takes_name = words.last().is_some_and(is_filler);
         words.retain(|word| !is_filler(word));
+        let ends_in =
+            |list: &FxHashSet<&'static str>| words.last().is_some_and(|it| list.contains(&**it));
         Self {
             is_ignored: DESCRIBING_WORDS.contains(&last)
                 || all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
             is_secret: holds_secret(key),
-            is_setting: (words.last()).is_some_and(|it| WORDS.setting_words.contains(&**it)),
+            is_setting: ends_in(&WORDS.setting_words) || ends_in(&WORDS.open_setting_words),
+            may_hold_id: takes_name || !ends_in(&WORDS.setting_words),
             takes_name,
             is_free: key.bytes().any(|byte| byte.is_ascii_uppercase()),
             words: words.join("_").into(),

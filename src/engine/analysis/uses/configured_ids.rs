@@ -123,7 +123,7 @@ pub(in crate::engine::analysis) fn find_unknown_uses(
     // Without its remote state, each block looks new. That stack has a gap already, and so
     // has a directory that may be only a module.
     if claims.losses().next().is_none()
-        || !stack.completeness.is_deployed()
+        || !stack.completeness.is_root_module()
         || !claims.has_stack(user)
         || !snapshot.knows_all_rows(user) && has_state_file(stack).is_none()
     {
@@ -209,6 +209,7 @@ resource "aws_x" "old" { topic = var.x }
             (r#"resource "aws_x" "n" { topic = aws_x.old.arn }"#, false),
             (r#"resource "aws_x" "n" { size = var.size }"#, false),
             (r#"resource "aws_x" "n" { description = var.x }"#, false),
+            (r#"resource "aws_x" "n" { event_pattern = var.x }"#, true),
             (r#"resource "aws_x" "n" { location = var.x }"#, false),
             (r#"resource "google_x" "n" { topic = var.x }"#, false),
         ] {

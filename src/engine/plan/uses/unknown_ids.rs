@@ -89,8 +89,7 @@ pub(super) fn find_unknown_ids(
             BlockKind::Resource => {
                 let id = find_pattern(evaluation, &instance, name);
                 // An argument such as `location` or `instance_type` names no object.
-                let meaning = KeyMeaning::find(name);
-                if meaning.is_setting && !meaning.takes_name && !id.has_text() {
+                if !KeyMeaning::find(name).may_hold_id && !id.has_text() {
                     return Vec::new();
                 }
                 let own_type = address.resource_type.clone();
