@@ -26,10 +26,11 @@ fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     })
 }
 
-/// A square would give 16 times the work. Two threads can do one piece of work twice.
+/// A square would give 9 times the work. Two threads can do one piece of work twice. Up to 64 stacks,
+/// the analysis takes other ways, so both sizes are larger.
 #[test]
-fn four_times_the_input_is_at_most_nine_times_the_work() {
-    if !can_run_slow("four_times_the_input_is_at_most_nine_times_the_work") {
+fn three_times_the_input_is_at_most_seven_times_the_work() {
+    if !can_run_slow("three_times_the_input_is_at_most_seven_times_the_work") {
         return;
     }
     let mut squares = Vec::new();
@@ -38,9 +39,9 @@ fn four_times_the_input_is_at_most_nine_times_the_work() {
         let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
             continue;
         };
-        let [small, large] = [40, 160].map(|size| count_work(shape, usage, size));
+        let [small, large] = [70, 210].map(|size| count_work(shape, usage, size));
         for ((name, small), large) in COUNTS.into_iter().zip(small).zip(large) {
-            if large > 9 * small {
+            if large > 7 * small {
                 squares.push(format!("{}: {small} and {large} {name}", shape.name));
             }
         }

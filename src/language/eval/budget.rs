@@ -27,6 +27,8 @@ pub struct Budget {
     /// The steps of all expressions whose evaluation has not ended.
     expression_steps: Cell<usize>,
     stack_steps: Cell<usize>,
+    /// The part of them that a kept result has spared.
+    spared_steps: Cell<usize>,
     produced_bytes: Cell<usize>,
     kept_values: Cell<usize>,
     /// The limit that caused the last refusal, until it is reported.
@@ -70,7 +72,8 @@ impl ValueSize {
 impl Drop for Budget {
     fn drop(&mut self) {
         // A refused request can have added any number.
-        Work::EvaluationSteps.add(self.stack_steps.get().min(Limit::StackSteps.maximum()));
+        let steps = self.stack_steps.get().min(Limit::StackSteps.maximum());
+        Work::EvaluationSteps.add(steps - self.spared_steps.get());
     }
 }
 
@@ -141,12 +144,17 @@ impl Budget {
                 used.produced_bytes,
             ),
         ];
-        parts
-            .iter()
-            .all(|(counter, limit, more)| limit.allows(counter.get().saturating_add(*more)))
-            && parts
-                .iter()
-                .all(|(counter, limit, more)| self.add(counter, *limit, *more))
+        let fits = |(counter, limit, more): &(&Cell<usize>, Limit, usize)| {
+            limit.allows(counter.get().saturating_add(*more))
+        };
+        if !parts.iter().all(fits) {
+            return false;
+        }
+        for (counter, _, more) in parts {
+            counter.set(counter.get() + more);
+        }
+        self.spared_steps.set(self.spared_steps.get() + used.steps);
+        true
     }
 
     /// Takes steps for the current expression.
