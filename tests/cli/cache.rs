@@ -177,6 +177,36 @@ fn a_cached_replacement_depends_on_the_lock_file() {
 
 #[cfg(unix)]
 #[test]
+fn a_stack_that_reads_files_is_planned_only_after_their_edit() {
+    let workspace = Workspace::new();
+    workspace.write("b/terraform.tfstate", &state("vpc-2"));
+    workspace.write(
+        "b/bucket.tf",
+        "locals {\n  all = yamldecode(file(trimspace(file(\"choice.txt\"))))\n}\n\
+         resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"files\"\n  \
+         tags = { \"gantrycd:resource-identity-realm\" = local.all.realm }\n}\n\
+         resource \"aws_sqs_queue\" \"q\" {\n  policy = file(\"policy.json\")\n}\n",
+    );
+    workspace.write("b/policy.json", "{}");
+    workspace.write("b/second.yaml", "realm: good\n");
+    for (file, text, is_malformed) in [
+        ("b/choice.txt", "first.yaml", false),
+        ("b/first.yaml", "realm: not/good\n", true),
+        ("b/choice.txt", "second.yaml", false),
+        ("b/second.yaml", "realm: also/bad\n", true),
+    ] {
+        workspace.write(file, text);
+        wait_until_cacheable();
+        let fresh = workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
+        assert_eq!(fresh.contains("[malformed-realm]"), is_malformed, "{fresh}");
+        assert_eq!(workspace.run(&[]), fresh, "{file}");
+        assert_eq!(workspace.run(&[]), fresh, "{file}");
+        assert_eq!(workspace.count_plans().1, 0, "{file}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
 fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
     const DESTROYED: &str = "vpc-0123456789abcdef0";
     let workspace = Workspace::new();

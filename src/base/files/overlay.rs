@@ -37,6 +37,13 @@ impl Overlay {
         Self((!files.is_empty()).then(|| files.into()))
     }
 
+    /// The same with versions of further files.
+    pub(crate) fn with_versions(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Self {
+        let own = self.0.iter().flat_map(|files| files.iter());
+        files.extend(own.map(|(path, version)| (path.clone(), version.clone())));
+        Self::new(files)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_none()
     }

@@ -24,6 +24,15 @@ impl ReadLog {
         }
     }
 
+    /// Adds the paths of another log, with the stamps that they have there.
+    pub(crate) fn extend(&self, other: &Self) {
+        let new = other.stamps();
+        let mut stamps = self.0.lock();
+        for (path, stamp) in new {
+            stamps.entry(path).or_insert(stamp);
+        }
+    }
+
     pub(crate) fn stamps(&self) -> FileStamps {
         self.0.lock().clone()
     }

@@ -10,6 +10,7 @@ mod data_losses;
 mod deleted_blocks;
 mod diff;
 mod elsewhere;
+mod file_entries;
 mod indexes;
 mod labels;
 mod module_nodes;

@@ -1,19 +1,27 @@
 //! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
 
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
 use std::hash::Hash;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dashmap::DashMap;
 use rayon::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::base::cache::{Cache, Digest};
+use crate::base::files::{self, FileStamp, FileVersion, ReadLog, normalize};
+use crate::base::limits::Limit;
+use crate::base::text::Source;
 use crate::engine::claims::StackFacts;
-use crate::engine::plan::{LazyStack, Stack, StackOutline};
+use crate::engine::plan::{LazyStack, PinnedFiles, Stack, StackOutline};
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::{StackInput, StateAddress, Workspace};
 
 use super::Snapshot;
+use super::file_entries::{FileEntries, Lookup};
 
 /// A stack with new inputs.
 pub(super) struct AnalysedStack {
@@ -34,7 +42,13 @@ pub(super) struct StackCache<'a> {
     cache: &'a Cache,
     settings: Digest,
     registry: &'a Arc<IdentityRegistry>,
+    /// The files that cached stacks have read, by their content. Many stacks can read one file.
+    contents: DashMap<Digest, Arc<[u8]>>,
+    sources: DashMap<Arc<[u8]>, Source>,
 }
+
+/// The outline and the facts, and the files in which findings can be located.
+type CachedStack = (StackOutline, StackFacts, Vec<PathBuf>);
 
 impl<'a> StackCache<'a> {
     /// `None` if no stack can be cached.
@@ -48,6 +62,8 @@ impl<'a> StackCache<'a> {
             cache,
             settings: workspace.settings_digest(),
             registry: &snapshot.registry,
+            contents: DashMap::new(),
+            sources: DashMap::new(),
         })
     }
 
@@ -67,40 +83,125 @@ impl<'a> StackCache<'a> {
         let states = input.readable_states.clone();
         let to_key = |read: &[StateAddress]| Some(Digest::new((list_key, states.digest(read)?)));
         let listed: Box<[StateAddress]> = self.cache.get(list_key).unwrap_or_default();
-        if let Some(key) = to_key(&listed)
-            && let Some((outline, facts)) = self.cache.get::<(StackOutline, StackFacts)>(key)
-        {
-            input.readable_states = states.select(&listed);
-            let stack = LazyStack::deferred(input, (outline, key), self.registry, toolchain);
-            return AnalysedStack { stack, facts };
-        }
+        let lookup = to_key(&listed).map(|key| self.entries(&input).look_up::<CachedStack>(key));
+        let free_key = match lookup {
+            Some(Lookup::Found {
+                result: (outline, facts, data_paths),
+                key,
+                files,
+            }) => {
+                if let Some(pinned) = self.pin_files(&input, &files, &data_paths) {
+                    input.readable_states = states.select(&listed);
+                    input.read_log.extend(&files);
+                    let stack = LazyStack::deferred(
+                        input,
+                        (outline, key),
+                        self.registry,
+                        toolchain,
+                        pinned,
+                    );
+                    return AnalysedStack { stack, facts };
+                }
+                // Its plan cannot wait, but the digest still finds its findings.
+                let stack = plan(input);
+                return AnalysedStack::new(
+                    stack,
+                    self.registry,
+                    files.is_unchanged().then_some(key),
+                );
+            }
+            Some(Lookup::Missing(key)) => Some(key),
+            Some(Lookup::Uncacheable) | None => None,
+        };
+
         let stack = plan(input);
         let read = stack.read_states();
-        let Some(key) = to_key(&read) else {
-            return AnalysedStack::new(stack, self.registry, None);
+        let key = if read == listed {
+            free_key
+        } else {
+            to_key(&read)
         };
-        let files = stack.read_log.stamps();
-        if !files.is_empty() {
-            // This stack reads files, which could change before a deferred plan. So each run plans it.
-            let boundary = stack.file_boundary();
-            let contents = files.iter().map(|(path, stamp)| match stamp {
-                // The cache must not get the hash of a file that no function may read.
-                Some(_) if !boundary.contains(path, &stack.overlay) => None,
-                Some(stamp) => Some((path, Some(self.cache.content_digest(path, *stamp)?))),
-                None => Some((path, None)),
-            });
-            let digest = contents
-                .collect::<Option<Vec<_>>>()
-                .map(|contents| Digest::new((key, contents)));
-            return AnalysedStack::new(stack, self.registry, digest);
+        let digest = key.and_then(|key| self.entries(&stack).add_contents(key, &stack.read_log));
+        let analysed = AnalysedStack::new(stack, self.registry, digest);
+        if let Some(key) = key {
+            if listed.is_empty() && !read.is_empty() {
+                self.cache.insert(list_key, &read);
+            }
+            let (stack, facts) = (&analysed.stack, &analysed.facts);
+            let data_files = stack.data_files().into_iter().flatten();
+            let data_paths = Vec::from_iter(data_files.map(|(path, _)| &**path));
+            self.entries(stack)
+                .insert(key, &(&stack.outline, facts, data_paths));
         }
-        if listed.is_empty() && !read.is_empty() {
-            self.cache.insert(list_key, &read);
-        }
-        let analysed = AnalysedStack::new(stack, self.registry, Some(key));
-        self.cache
-            .insert(key, &(&analysed.stack.outline, &analysed.facts));
         analysed
+    }
+
+    fn entries<'s>(&'s self, stack: &'s StackInput) -> FileEntries<'s> {
+        FileEntries {
+            cache: self.cache,
+            stack,
+        }
+    }
+
+    /// Keeps the files of a cached stack, because they could change before its plan. `None` if it has
+    /// listed a directory, or if a file has changed already.
+    fn pin_files(
+        &self,
+        stack: &StackInput,
+        files: &ReadLog,
+        data_paths: &[PathBuf],
+    ) -> Option<PinnedFiles> {
+        let mut pinned = PinnedFiles::default();
+        let mut contents = BTreeMap::new();
+        let boundary = LazyCell::new(|| stack.file_boundary());
+        for (path, stamp) in files.stamps() {
+            let version = match stamp {
+                _ if !boundary.contains(&path, &stack.overlay) => continue,
+                Some(stamp) => FileVersion::Content(self.read_content(&path, stamp)?),
+                None => FileVersion::Missing,
+            };
+            contents.insert(normalize(&path), version);
+        }
+        for path in data_paths {
+            let of_unit = stack
+                .unit
+                .as_ref()
+                .and_then(|it| it.data_files.get(&**path));
+            let source = match (of_unit, contents.get(path)) {
+                (Some(source), _) => source.clone(),
+                (None, Some(FileVersion::Content(bytes))) => self.decode(bytes)?,
+                (None, _) => return None,
+            };
+            pinned.data_files.insert(path.as_path().into(), source);
+        }
+        if !contents.is_empty() {
+            pinned.overlay = Some(stack.overlay.with_versions(contents));
+        }
+        Some(pinned)
+    }
+
+    /// The bytes that the digest of the file stands for.
+    fn read_content(&self, path: &Path, stamp: FileStamp) -> Option<Arc<[u8]>> {
+        let digest = self.cache.content_digest(path, stamp)?;
+        if let Some(known) = self.contents.get(&digest) {
+            return Some(known.clone());
+        }
+        if !Limit::FileSize.allows(usize::try_from(stamp.length).ok()?) {
+            return None;
+        }
+        let bytes = files::read(path)
+            .ok()
+            .filter(|it| Digest::new(it) == digest)?;
+        Some(self.contents.entry(digest).or_insert(bytes.into()).clone())
+    }
+
+    fn decode(&self, bytes: &Arc<[u8]>) -> Option<Source> {
+        let text = str::from_utf8(bytes).ok()?;
+        let source = self
+            .sources
+            .entry(bytes.clone())
+            .or_insert_with(|| Source::new(text));
+        Some(source.clone())
     }
 }
 
@@ -112,16 +213,15 @@ impl Snapshot {
         stack: &LazyStack,
         compute: impl FnOnce() -> T,
     ) -> T {
-        let Some((cache, key)) = self.locate_answer(kind, stack) else {
-            return compute();
-        };
-        cache.get(key).unwrap_or_else(|| {
-            let result = compute();
-            if !stack.has_read_further_files() {
-                cache.insert(key, &result);
+        match self.look_up_answer(kind, stack) {
+            Some((_, Lookup::Found { result, .. })) => result,
+            Some((entries, Lookup::Missing(key))) => {
+                let result = compute();
+                entries.insert(key, &result);
+                result
             }
-            result
-        })
+            Some((_, Lookup::Uncacheable)) | None => compute(),
+        }
     }
 
     /// Like [`Self::query`], but only the cache is asked.
@@ -130,13 +230,25 @@ impl Snapshot {
         kind: impl Hash,
         stack: &LazyStack,
     ) -> Option<T> {
-        let (cache, key) = self.locate_answer(kind, stack)?;
-        cache.get(key)
+        match self.look_up_answer(kind, stack)?.1 {
+            Lookup::Found { result, .. } => Some(result),
+            Lookup::Missing(_) | Lookup::Uncacheable => None,
+        }
     }
 
-    fn locate_answer(&self, kind: impl Hash, stack: &LazyStack) -> Option<(&Cache, Digest)> {
+    fn look_up_answer<'a, T: DeserializeOwned>(
+        &'a self,
+        kind: impl Hash,
+        stack: &'a LazyStack,
+    ) -> Option<(FileEntries<'a>, Lookup<T>)> {
         let cache = self.outputs.cache.as_deref()?;
-        Some((cache, Digest::new((kind, stack.digest?))))
+        let entries = FileEntries { cache, stack };
+        let lookup = entries.look_up(Digest::new((kind, stack.digest?)));
+        // An edit of these files must still reach the stack.
+        if let Lookup::Found { files, .. } = &lookup {
+            stack.read_log.extend(files);
+        }
+        Some((entries, lookup))
     }
 
     /// Saves the cache after the first checks.

@@ -41,5 +41,6 @@ pub(crate) use outputs::{
 };
 pub(crate) use real_plan::is_needed_argument;
 pub(crate) use stacks::{
-    GapExtent, LazyStack, PossibleState, ResourceCoverage, StackOutline, Stacks, plan_stack,
+    GapExtent, LazyStack, PinnedFiles, PossibleState, ResourceCoverage, StackOutline, Stacks,
+    plan_stack,
 };

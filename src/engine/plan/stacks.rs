@@ -12,7 +12,7 @@ mod stack_list;
 mod used_paths;
 
 pub(crate) use coverage::{GapExtent, ResourceCoverage};
-pub(crate) use lazy_stack::LazyStack;
+pub(crate) use lazy_stack::{LazyStack, PinnedFiles};
 pub(crate) use outline::StackOutline;
 pub(crate) use planning::plan_stack;
 pub(crate) use possible_states::PossibleState;

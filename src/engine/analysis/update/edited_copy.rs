@@ -37,7 +37,7 @@ impl Snapshot {
     }
 
     /// Like [`Self::with_files`], but the other stacks that use the files keep their plans.
-    pub(crate) fn with_files_in(
+    pub(in crate::engine::analysis) fn with_files_in(
         &self,
         files: &EditedFiles,
         is_chosen: impl Fn(&StackId) -> bool,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::base::cache::Digest;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{LazyStack, StackOutline, Stacks};
+use crate::engine::plan::{LazyStack, PinnedFiles, StackOutline, Stacks};
 use crate::inputs::project::Workspace;
 
 use super::AnalysisCache;
@@ -29,8 +29,8 @@ impl Snapshot {
                 (StackOutline::default(), Digest::new(())),
                 input.read_toolchain(),
             );
-            let mut stack =
-                LazyStack::deferred(input, results, &analysis.snapshot.registry, toolchain);
+            let (registry, files) = (&analysis.snapshot.registry, PinnedFiles::default());
+            let mut stack = LazyStack::deferred(input, results, registry, toolchain, files);
             stack.digest = None;
             Arc::new(stack)
         });

@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use crate::base::cache::Digest;
+use crate::base::files::Overlay;
 use crate::engine::plan::evaluation::Evaluation;
 use crate::engine::plan::model::{
     Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext,
@@ -32,12 +33,21 @@ pub(crate) struct LazyStack {
 #[derive(Clone)]
 enum Planning {
     Done(Arc<Stack>),
-    /// The plan read no file except those that name the toolchain. So a later plan has the same result.
+    /// It keeps all that the plan has read from the disk. So a later plan has the same result.
     Deferred {
         registry: Arc<IdentityRegistry>,
         toolchain: Toolchain,
+        files: PinnedFiles,
         stack: OnceLock<Arc<Stack>>,
     },
+}
+
+/// The files that the cached plan of a stack has read, as they were then.
+#[derive(Clone, Default)]
+pub(crate) struct PinnedFiles {
+    /// `None` if its expressions have read no file.
+    pub(crate) overlay: Option<Overlay>,
+    pub(crate) data_files: DataFiles,
 }
 
 /// The fields of the input can be used without a plan.
@@ -64,10 +74,12 @@ impl LazyStack {
         (outline, digest): (StackOutline, Digest),
         registry: &Arc<IdentityRegistry>,
         toolchain: Toolchain,
+        files: PinnedFiles,
     ) -> Self {
         let planning = Planning::Deferred {
             registry: registry.clone(),
             toolchain,
+            files,
             stack: OnceLock::new(),
         };
         Self::new(input, outline, Some(digest), planning)
@@ -96,9 +108,14 @@ impl LazyStack {
             Planning::Deferred {
                 registry,
                 toolchain,
+                files,
                 stack,
             } => stack.get_or_init(|| {
-                let context = StackContext::new(self.input.clone(), None).with_toolchain(toolchain);
+                let mut input = self.input.clone();
+                if let Some(overlay) = &files.overlay {
+                    input.overlay = overlay.clone();
+                }
+                let context = StackContext::new(input, None).with_toolchain(toolchain);
                 let stack = plan_in_context(context, registry);
                 stack.drop_root_bodies();
                 stack.into_packed(registry).into()
@@ -158,7 +175,7 @@ impl LazyStack {
     pub(crate) fn data_files(&self) -> Option<&DataFiles> {
         let files = match &self.planning {
             Planning::Done(stack) => &stack.footprint.data_files,
-            Planning::Deferred { .. } => &self.unit.as_ref()?.data_files,
+            Planning::Deferred { files, .. } => &files.data_files,
         };
         (!files.is_empty()).then_some(files)
     }
