@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rayon::prelude::*;
+
 use crate::engine::claims::RowRef;
 
 use super::Snapshot;
@@ -13,15 +15,15 @@ pub(crate) fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
         let named = found.lost_objects().chain(&found.accepted);
         moving.extend(named.map(|object| found.old_row(object)));
     }
-    let mut losses = Vec::new();
-    let stacks = snapshot.stacks.iter_lazy();
-    for stack in stacks.filter(|it| it.outline.loses_data) {
-        let rows = stack.force().rows_that_lose_data();
-        let rows = rows.map(|row| RowRef {
-            stack: stack.id,
-            row,
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let losses = stacks
+        .filter(|it| it.outline.loses_data)
+        .flat_map_iter(|stack| {
+            let rows = stack.force().rows_that_lose_data();
+            rows.map(|row| RowRef {
+                stack: stack.id,
+                row,
+            })
         });
-        losses.extend(rows.filter(|row| !moving.contains(row)));
-    }
-    losses
+    losses.filter(|row| !moving.contains(row)).collect()
 }

@@ -395,16 +395,20 @@ impl Findings {
             finding.move_to_written_text(snapshot);
         }
         findings.retain(|it| !self.settings.excludes(snapshot, it));
-        for finding in &mut findings {
-            self.settings.apply_severity(finding);
-            state_age::append_state_age(snapshot, &self.settings.states, finding);
-            state_age::append_published_age(&self.settings.states, finding);
-            append_outdated_copies(snapshot, finding);
-            if let Some(generator) = snapshot.generator(&finding.location.path) {
-                finding.add_note(generator.describe());
-            }
-            finding.add_cause_sites(snapshot);
-        }
+        // The search for a cause evaluates the stack again.
+        findings
+            .par_iter_mut()
+            .with_min_len(16)
+            .for_each(|finding| {
+                self.settings.apply_severity(finding);
+                state_age::append_state_age(snapshot, &self.settings.states, finding);
+                state_age::append_published_age(&self.settings.states, finding);
+                append_outdated_copies(snapshot, finding);
+                if let Some(generator) = snapshot.generator(&finding.location.path) {
+                    finding.add_note(generator.describe());
+                }
+                finding.add_cause_sites(snapshot);
+            });
         findings
     }
 }

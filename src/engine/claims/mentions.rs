@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rustc_hash::FxHashSet;
+
 use crate::engine::plan::uses::{LostIds, RowMention, StackIds};
 use crate::engine::plan::{Action, LookupName};
 use crate::identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
@@ -57,15 +59,14 @@ impl ClaimIndex {
         &self,
         id: IdHash,
     ) -> impl Iterator<Item = (RowRef, &RowMention)> {
-        let entries = self.id_entries.with_hash(id.into()).iter();
-        entries
-            .filter(|entry| entry.is_reader)
-            .flat_map(move |entry| {
-                let facts = self.facts(entry.stack);
-                let mentions = facts.ids.mentions_of_row(entry.row).iter();
-                let mentions = mentions.filter(move |used| used.mention.id == id);
-                mentions.map(|used| (facts.row(used.row), used))
-            })
+        let entries = self.id_entries.with_hash(id.into());
+        let mentions = &entries[entries.partition_point(|entry| !entry.is_reader)..];
+        let by_stack = mentions.chunk_by(|a, b| a.stack == b.stack);
+        by_stack.flat_map(|entries| {
+            let facts = self.facts(entries[0].stack);
+            let mentions = entries.iter().map(|it| &facts.ids.mentions[it.row.index()]);
+            mentions.map(|used| (facts.row(used.row), used))
+        })
     }
 
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
@@ -147,9 +148,8 @@ impl ClaimIndex {
         let mentions = facts.ids.mentions.iter().map(|used| used.mention.id);
         // A name can mean its object in place of a removed one.
         let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
-        let mentioned = mentions
-            .chain(names)
-            .flat_map(|id| self.loss_keys_of_id(id));
+        let ids = FxHashSet::from_iter(mentions.chain(names));
+        let mentioned = ids.into_iter().flat_map(|id| self.loss_keys_of_id(id));
         let own = facts.ids.lost.iter();
         let own = own.map(|lost| self.loss_key(facts.row(lost.row)));
         own.chain(mentioned)
@@ -291,7 +291,8 @@ impl ClaimIndex {
     }
 }
 
-/// A lost id sorts before its mentions.
+/// A lost id sorts before its mentions. The entry of a mention has its position in place of its row:
+/// 100,000 rows can have one text, and a search in each stack would take most of the time.
 fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let lost = facts.ids.lost.iter();
@@ -299,8 +300,8 @@ fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
         lost.ids_and_names()
             .map(move |id| entry(lost.row, id, false))
     });
-    let mentions = facts.ids.mentions.iter();
-    lost.chain(mentions.map(move |used| entry(used.row, used.mention.id, true)))
+    let mentions = facts.ids.mentions.iter().enumerate();
+    lost.chain(mentions.map(move |(at, used)| entry(RowId::new(at), used.mention.id, true)))
 }
 
 impl StackFacts {

@@ -109,7 +109,10 @@ impl Comparison<'_> {
         let lacks_block = self.recorded == [ValueDigest::NoBlock];
         // The state of an older provider, or of an import, can lack a default.
         let may_lack_default = self.recorded.is_empty() || lacks_block || has_several_blocks;
-        let is_ignored = argument.has(Trait::Ignorable) && self.set_values().next().is_none();
+        // A provider drops the last dot of a DNS name, so it records the name `.` as empty.
+        let may_be_unrecorded =
+            argument.has(Trait::Ignorable) || new == ValueDigest::from_text(".");
+        let is_ignored = may_be_unrecorded && self.set_values().next().is_none();
         if is_ignored || may_lack_default && argument.is_default(new) {
             return ArgumentChange::Same;
         }

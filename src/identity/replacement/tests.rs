@@ -55,6 +55,8 @@ fn only_another_value_of_the_same_form_replaces() {
         (r#""may""#, "old", "new", MayReplace),
         ("", "westeurope", "West Europe", Same),
         ("", "example.com.", "example.com", Same),
+        ("", "", ".", Same),
+        ("", "www", ".", Replaces),
         ("", "80", "080.0", Same),
         ("", key, "1234", Same),
         ("", group, &format!("{group}:*"), Same),

@@ -11,10 +11,10 @@ use rayon::prelude::*;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
 use crate::engine::checks::finding::FixData;
 use crate::engine::checks::finding_cache::{FindingCache, cached, has_local_fixes};
 use crate::engine::checks::rules::tags::declaration_does_not_reach;
+use crate::engine::checks::{Finding, Severity};
 use crate::language::eval::Location;
 
 use super::trial::{Trial, needs_no_plan, try_fix};
@@ -24,6 +24,9 @@ use super::{Edit, Fix};
 /// time would grow with the square of the size of a stack, or of the number of stacks.
 const MAX_TRIALS_PER_FILE: usize = 32;
 const MAX_TRIALS: usize = 256;
+
+/// The part of them for findings that fail no check. A pending change can give thousands of these.
+const MAX_TRIALS_FOR_NOTES: usize = 16;
 
 /// A larger fix is listed only for the first of its findings. Otherwise, the output would grow with
 /// the square of their number.
@@ -152,7 +155,7 @@ pub(crate) fn list_fixes(
     });
     let untried: Vec<_> = untried.collect();
     // Plans can involve any stack, so the cache cannot keep their verdict.
-    let passed = select_trials(&untried)
+    let passed = select_trials(findings, &untried)
         .into_par_iter()
         .filter(|fix| try_fix(snapshot, fix));
     let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
@@ -167,19 +170,23 @@ pub(crate) fn list_fixes(
 type MarkedFixes = Vec<(Fix, bool)>;
 
 /// The first fixes that need plans, each once.
-fn select_trials(by_file: &[Vec<MarkedFixes>]) -> Vec<&Fix> {
-    let (mut selected, mut seen) = (Vec::new(), HashSet::new());
-    for findings in by_file {
-        let open = findings
-            .iter()
-            .flatten()
-            .filter(|(_, is_contained)| !is_contained);
-        let new = open
-            .map(|(fix, _)| fix)
-            .filter(|fix| seen.insert(&fix.edits));
-        selected.extend(new.take(MAX_TRIALS_PER_FILE));
+fn select_trials<'a>(findings: &[Finding], by_file: &'a [Vec<MarkedFixes>]) -> Vec<&'a Fix> {
+    let (mut selected, mut seen, mut for_notes) = (Vec::new(), HashSet::new(), 0);
+    let mut findings = findings.iter();
+    for lists in by_file {
+        let end = MAX_TRIALS.min(selected.len() + MAX_TRIALS_PER_FILE);
+        for (fixes, finding) in lists.iter().zip(&mut findings) {
+            let is_note = finding.severity < Severity::Warning;
+            for (fix, is_contained) in fixes {
+                let has_room =
+                    selected.len() < end && (!is_note || for_notes < MAX_TRIALS_FOR_NOTES);
+                if !is_contained && has_room && seen.insert(&fix.edits) {
+                    selected.push(fix);
+                    for_notes += usize::from(is_note);
+                }
+            }
+        }
     }
-    selected.truncate(MAX_TRIALS);
     selected
 }
 
