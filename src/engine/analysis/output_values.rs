@@ -78,10 +78,9 @@ type LastPlan = Mutex<Option<(Vec<GivenOutputs>, Arc<LaterPlan>)>>;
 
 /// The losses of objects that hold data, or that further stacks need. Sorted.
 pub(crate) fn find_output_losses(snapshot: &Snapshot) -> Vec<OutputLoss> {
+    let reached = find_reached_readers(snapshot);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let readers = stacks.filter(|stack| {
-        may_get_other_values(snapshot, stack.id, MAX_DEPTH) && may_lose_much(snapshot, stack)
-    });
+    let readers = stacks.filter(|it| reached.contains(&it.id) && may_lose_much(snapshot, it));
     let mut losses: Vec<_> = readers
         .flat_map_iter(|stack| find_cached_losses(snapshot, stack))
         .collect();
@@ -99,20 +98,36 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
     Vec::from_iter(owners.filter(|(_, owner)| !snapshot.is_same_state(*owner, reader)))
 }
 
-/// Decides from the cache alone.
-fn may_get_other_values(snapshot: &Snapshot, reader: StackId, depth: usize) -> bool {
-    if !snapshot.claims.has_stack(reader) || snapshot.stacks.lazy(reader).plan.is_some() {
-        return false;
-    }
-    list_owners(snapshot, reader)
-        .into_iter()
-        .any(|(state, owner)| {
-            let mut names = find_output_changes(snapshot, owner)
+/// The stacks that may get other values, also through stacks that pass them on. It needs no plan.
+fn find_reached_readers(snapshot: &Snapshot) -> BTreeSet<StackId> {
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let predicted = stacks.filter(|it| is_predicted(snapshot, it));
+    let readers: Vec<_> = predicted
+        .map(|it| (it.id, list_owners(snapshot, it.id)))
+        .collect();
+    let direct = readers.par_iter().filter(|(reader, owners)| {
+        let facts = snapshot.claims.facts(*reader);
+        owners.iter().any(|(state, owner)| {
+            let mut names = find_output_changes(snapshot, *owner)
                 .list_telling()
                 .into_iter();
-            names.any(|name| snapshot.claims.facts(reader).may_use_output(state, name))
-                || depth > 0 && may_get_other_values(snapshot, owner, depth - 1)
+            names.any(|name| facts.may_use_output(state, name))
         })
+    });
+    let mut reached: BTreeSet<_> = direct.map(|(reader, _)| *reader).collect();
+    for _ in 0..MAX_DEPTH {
+        let next = readers
+            .iter()
+            .filter(|(_, owners)| owners.iter().any(|(_, it)| reached.contains(it)));
+        let next = Vec::from_iter(next.map(|(reader, _)| *reader));
+        reached.extend(next);
+    }
+    reached
+}
+
+/// A real plan has the values of today, whatever the owners do next.
+fn is_predicted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    snapshot.claims.has_stack(stack.id) && stack.plan.is_none()
 }
 
 /// Whether the object of a row holds data, or further stacks need it.
@@ -208,7 +223,7 @@ fn list_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Vec
             causes.push((name.clone(), OutputRef { owner, state, name }));
         }
         let mut value = None;
-        if depth > 0 && may_get_other_values(snapshot, owner, depth - 1) {
+        if depth > 0 && is_predicted(snapshot, stack) {
             let earlier = list_given_outputs(snapshot, owner, depth - 1);
             let mut origins = earlier.iter().flat_map(|outputs| &outputs.causes);
             if let (Some((outputs, passed_on)), Some((_, origin))) = (

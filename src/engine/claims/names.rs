@@ -211,7 +211,7 @@ impl ClaimIndex {
         winners
     }
 
-    /// Whether so many objects have the name that no mention means this one.
+    /// Whether the name is a generated id of too many objects to mean this one.
     pub(super) fn is_meaningless(&self, name: &ObjectName) -> bool {
         name.form == NameForm::Generated && self.is_crowded(name.id)
     }

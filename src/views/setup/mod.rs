@@ -88,7 +88,7 @@ enum FileQuestion {
     MixedBackendFiles(String),
     #[error(
         "{0}, and no backend file fits. Set `backend_config` or `backend_files`, or list the \
-         directory in `exclude` if nobody applies it"
+         directory in `exclude` if it is no stack"
     )]
     NoBackendFile(String),
     #[error("gantrycd-ls cannot fetch the states of this backend type. Use `import-state`")]

@@ -22,7 +22,7 @@ use super::{Edit, Fix, FixKind};
 
 use contained_edits::are_contained;
 
-/// Decides which fixes of one snapshot are offered. It plans equal edits only once.
+/// Decides which fixes of one snapshot are offered. It judges equal edits only once.
 pub(crate) struct Trial<'a> {
     snapshot: &'a Snapshot,
     verdicts: HashMap<Vec<Edit>, bool>,
@@ -40,10 +40,7 @@ impl<'a> Trial<'a> {
         if let Some(verdict) = self.verdicts.get(&fix.edits) {
             return *verdict;
         }
-        if needs_no_plan(self.snapshot, fix) {
-            return true;
-        }
-        let verdict = try_fix(self.snapshot, fix);
+        let verdict = needs_no_plan(self.snapshot, fix) || try_fix(self.snapshot, fix);
         self.verdicts.insert(fix.edits.clone(), verdict);
         verdict
     }

@@ -14,7 +14,7 @@ use crate::inputs::project::Workspace;
 
 use super::root_modules::{EXAMPLE_DIRECTORIES, RootEvidence, RootModules};
 
-/// Besides examples and modules, these directories have code that nobody applies as it is.
+/// Besides examples and modules, these directories have code that users do not apply as it is.
 const SAMPLE_DIRECTORIES: [&str; 4] = ["fixtures", "template", "templates", "tests"];
 
 #[derive(Clone)]
