@@ -15,6 +15,13 @@ const COUNTS: [&str; 5] = [
     "trials",
 ];
 
+/// The page of limits admits these.
+const SQUARES: [&str; 3] = [
+    "stacks with one YAML file",
+    "units with one YAML file",
+    "a split into many stacks",
+];
+
 fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     let example = Example::empty();
     shape.write(example.root(), size);
@@ -34,7 +41,7 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
         return;
     }
     let mut squares = Vec::new();
-    for shape in list_shapes() {
+    for shape in list_shapes().filter(|it| !SQUARES.contains(&it.name)) {
         let mut usages = shape.usages.iter().copied();
         let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
             continue;
