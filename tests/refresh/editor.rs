@@ -26,10 +26,16 @@ fn start(world: &World, options: &Value) -> Client {
     let mut command: Command = world.command(&["--log"]);
     command.arg(log).arg("--record").arg(record);
     let mut client = Client::run(&mut command, world.workspace.root());
-    client.initialize_with(&[""], capabilities(), options.clone());
+    client.initialize_with(&[""], capabilities(), without_data_loss(options.clone()));
     client.notify("initialized", json!({}));
     client.answer_request("client/registerCapability");
     client
+}
+
+/// The states have a queue without a block. Its finding would arrive at any time after a refresh.
+fn without_data_loss(mut settings: Value) -> Value {
+    settings["checks"]["data-loss"] = json!("off");
+    settings
 }
 
 fn refresh_command(argument: &Value) -> Value {
@@ -251,7 +257,8 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     client.hover("a/main.tf", 3, 12);
     assert_eq!(world.take_calls(), [""; 0]);
 
-    client.configure(json!({ "gantrycd": { "states": { "refresh_on_save": true } } }));
+    let settings = without_data_loss(json!({ "states": { "refresh_on_save": true } }));
+    client.configure(json!({ "gantrycd": settings }));
     client.hover("a/main.tf", 3, 12);
     save(&mut client, &world);
     let token = receive_token(&mut client);
