@@ -224,6 +224,7 @@ impl VariableSearch<'_> {
                 .parent()
                 .is_some_and(|it| self.repository.has_stack(it));
         let declared = self.directory.count_declared(file);
+        // A file outside of the directory counts if the stack declares at least half of its names.
         let may_be_shared = || {
             2 * declared >= file.names.len() && !self.names_neighbour(&path_from(home, &file.path))
         };

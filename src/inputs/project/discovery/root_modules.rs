@@ -110,6 +110,8 @@ impl<'a> RootModules<'a> {
         let block = block.filter(|it| {
             *it.label == *name || !it.completes_backend() || !self.matches_backend(&it.label)
         });
+        // The rest is a guess, because a script may copy a backend into each directory. A lock file
+        // or a matching glob outweighs the signs of a module.
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
         let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)
