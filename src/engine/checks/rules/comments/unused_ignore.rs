@@ -1,8 +1,7 @@
 //! An ignore comment is not needed, because the resource has no identity anyway.
 //!
 //! You can remove it. Keep it if the resource should stay excluded when a later version of the
-//! provider adds an ARN to its type. At the call of a downloaded module, the comment is not needed
-//! if no resource of the module has an identity.
+//! provider adds an ARN to its type.
 //!
 //! # Example
 //!
@@ -21,9 +20,6 @@
 //! ```hcl
 //! #- main.tf
 //! resource "aws_security_group_rule" "a" {}
-//!
-//! #- terraform.tfstate
-//! aws_security_group_rule.a untaggable
 //! ```
 
 use crate::engine::analysis::Snapshot;

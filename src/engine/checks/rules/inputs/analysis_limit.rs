@@ -1,12 +1,11 @@
 //! A stack is beyond a limit of the analysis.
 //!
-//! gantrycd-ls [limits](../reference/limits.md) the time and the memory that one stack can take.
-//! Values and instances beyond a limit are unknown, so findings that depend on them are missing. The
-//! resources in the state are still compared, and all other stacks are checked as usual.
+//! gantrycd-ls [limits](../reference/limits.md) the time and the memory for one stack. Values
+//! beyond a limit are unknown, so findings that depend on them are missing. The resources in the
+//! state are still compared.
 //!
-//! The finding is at the first code that exceeds the limit. Make this value smaller, split the
-//! stack, or [check its real plan](../guide/next-apply.md#check-a-real-plan). To fail a pipeline in
-//! this case, give the check the severity `error` in the [settings](../reference/settings.md).
+//! Make the marked value smaller, split the stack, or
+//! [check its real plan](../guide/next-apply.md#check-a-real-plan).
 //!
 //! # Example
 //!

@@ -1,12 +1,11 @@
 //! The settings file for GitHub has an error.
 //!
-//! `gantrycd-ls github plan` and `github apply` reject `.github/settings.hcl` or
-//! `.github/settings.yml` until the error is fixed. Two problems are only warnings: the variables of
-//! the repository are too large for workflows, or a workflow uses an environment that pruning
-//! deletes.
+//! [`github plan` and `github apply`](../guide/github.md) reject the file until the error is fixed.
+//! You get a warning if the variables are too large for workflows, or if a workflow uses an
+//! environment that pruning deletes.
 //!
-//! Other tools also use `.github/settings.yml`. The check skips a YAML file that has neither
-//! `environments` nor `variables`, or that has a key such as `_extends` or `custom_branches`.
+//! The check skips a `.github/settings.yml` that belongs to another tool: one without
+//! `environments` and `variables`, or with a key such as `_extends`.
 //!
 //! # Example
 //!

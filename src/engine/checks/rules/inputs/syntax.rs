@@ -1,14 +1,8 @@
 //! A file has a syntax error.
 //!
-//! gantrycd-ls ignores the code with the error, and values that depend on it are unknown. It
-//! analyses the rest of the file. In an editor this is only a hint, because Terraform's own
-//! language server reports the error, too.
-//!
-//! Terraform 0.11 has another syntax. So it is only a hint if each stack that uses the file asks for
-//! such a version, in `required_version` or `.terraform-version`.
-//!
-//! Terragrunt's files count too: those of units, stack files, and the files that they include or
-//! read as configuration.
+//! gantrycd-ls analyses the rest of the file, but values that depend on the broken code are
+//! unknown. In an editor this is only a hint, because Terraform's own language server reports the
+//! error too. It is also a hint in stacks that ask for Terraform 0.11, which has another syntax.
 //!
 //! # Example
 //!

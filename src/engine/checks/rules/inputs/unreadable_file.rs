@@ -1,14 +1,8 @@
 //! A file or a directory cannot be read.
 //!
-//! Its resources, stacks or values are unknown, so gantrycd-ls cannot find the harm that they do or
-//! suffer. A variable file or a backend file counts if Terraform reads it by itself, or if
-//! `gantrycd.hcl` names it.
-//! Without this finding, a pipeline would pass although it checked only a part of the repository.
-//!
-//! - If the permission is denied, run gantrycd-ls as a user who may read the path.
-//! - If a link is broken, create its target before the check, or remove the link.
-//! - If the file is in UTF-16, save it as UTF-8. Terraform does not read UTF-16 either.
-//! - If a directory has no stacks, add it to `exclude` in `gantrycd.hcl`.
+//! Its resources, stacks or values are unknown, so findings may be missing. The message names the
+//! cause, such as a denied permission, a broken link or UTF-16. If a directory has no stacks, add
+//! it to `exclude` in `gantrycd.hcl`.
 //!
 //! # Example
 //!

@@ -1,14 +1,11 @@
 //! `gantrycd.hcl` has an unknown setting or an invalid value.
 //!
-//! gantrycd-ls ignores the setting: a check keeps its default severity, and a variable is unknown.
-//! A syntax error disables the block that contains it. All other settings apply.
+//! gantrycd-ls ignores the setting, or after a syntax error its block. All other settings apply. A
+//! mistake in a [provider file](../reference/provider-files.md) turns off all rules of that file.
 //!
-//! A value of `scopes` is reported as a warning if a provider block or a state contradicts it. So are
-//! `var_files`, `variables` and `environment` that reach no stack, because another block counts for each.
-//!
-//! A mistake in one of your [provider files](../reference/provider-files.md) is reported there. No
-//! rule of that file counts. A provider file that is missing or unreadable is reported at the
-//! setting `provider_files`.
+//! You get a warning for `scopes` that a provider block or a state contradicts, and for values that
+//! reach no stack, because
+//! [another `stack` block counts](../guide/repository.md#accounts-and-variables).
 //!
 //! # Example
 //!

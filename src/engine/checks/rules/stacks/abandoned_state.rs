@@ -5,34 +5,24 @@
 //! then starts with an empty state and gives no warning. The apply creates everything a second time,
 //! or fails at the first name that exists.
 //!
-//! [Move the state](../guide/states.md#move-a-state) before the next apply, and run
-//! `gantrycd-ls refresh`. If the stack should start empty, accept the finding. The old objects then
-//! stay, without a stack.
+//! [Move the state](../guide/states.md#move-a-state) before the next apply. If the stack should
+//! start empty, accept the finding; the old objects then stay without a stack.
 //!
-//! Two changes are usually intended, and need no copy of the state:
+//! If you rename a workspace of `cloud` or `remote`, rename it in the service too. To retire a
+//! stack, destroy or move its objects before you remove its backend. These two changes are only
+//! information, unless a stored state shows that resources stay behind.
 //!
-//! | change | what to do |
-//! |---|---|
-//! | a new workspace name in `cloud` or in the `remote` backend | Rename the workspace in the service, which keeps its state. |
-//! | a stack loses its backend, for example a generated file | Its objects are orphaned. To retire the stack, destroy them first, or move them to another stack. |
+//! The check knows the old address only from [`--since`](../reference/since.md), or from a copy
+//! that `refresh` has stored. It misses these changes:
 //!
-//! These two are only information. They are warnings if a stored copy shows resources in the old
-//! state, or if the new state is known to be empty.
-//!
-//! The old address comes from [`check --since`](../reference/since.md), or from a copy that `refresh`
-//! has stored. The title says "may" if the content of the new address is not stored, and no plan
-//! shows it. These cases have no finding:
-//!
-//! - The new state has resources, or `import` blocks cover all of them. After a split, one state with
-//!   resources is enough.
-//! - The old state is known to be empty, or another stack writes it.
-//! - One of the addresses is unknown, or has a placeholder.
-//! - A directory is deleted, and a similar one is added whose objects all have other names.
+//! - One of the addresses is unknown.
+//! - The new state has some resources. After a split, one such state is enough.
 //! - A directory is deleted, and its blocks go into a stack that has a state. Move them in a change
 //!   of its own first.
-//! - A directory gets one backend file, and its `backend` block alone still has the old address.
-//! - Without `--since`: a directory was moved, and none of its ids can be predicted.
-//! - Without a stored copy: only `backend_config` in `gantrycd.hcl` has changed.
+//! - A directory is moved, and all its objects get other names. Without `--since`, the same holds
+//!   if their names are unknown.
+//! - A directory gets one backend file, and its `backend` block still has the old address.
+//! - Only `backend_config` in `gantrycd.hcl` changes, and there is no stored copy.
 //!
 //! # Example
 //!

@@ -1,28 +1,19 @@
 //! The next apply is safe only after the apply of another stack.
 //!
-//! One change often edits two stacks. The finding is in the stack that must wait, until the state
-//! of the other stack shows its part of the change. A stack must wait if its next apply:
+//! One change often edits two stacks. The finding is in the stack that must wait, and ends when the
+//! state of the other stack shows its part. A stack must wait if its next apply:
 //!
-//! - deletes a parent or an object that the state of another stack still uses, and that stack's next
-//!   apply ends the use
-//! - writes a list, while another stack is about to delete its own entry there
-//! - creates an object or fills a slot that another stack is about to destroy. This needs the states
-//!   of both. If the object could move instead, the finding is `unfinished-move`.
+//! - deletes an object or a list entry that another stack still uses, but is about to give up
+//! - creates an object that another stack is about to destroy
 //! - forgets an object that another stack is about to import
-//! - reads an output that the other stack declares, but its state lacks. A state also lacks each
+//! - needs an object or an output that another stack is about to create. A state also lacks each
 //!   output whose value is null.
-//! - needs an object that only the next apply of another stack creates: it asks for it by name or
-//!   id, puts something into it, or switches to its id from that of a removed object
 //!
-//! A data source or an output that a stack no longer reads needs no order, because no plan fails.
+//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order, and
+//! [`check --before-apply`](../guide/ci.md#before-each-apply) fails if the planned stack must wait.
 //!
-//! If stacks must wait for each other, each order does harm, and the finding is a warning. Split
-//! the change: first add the new objects and outputs, and move their users. Remove the old ones in
-//! a second change.
-//!
-//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order.
-//! [`check --before-apply`](../guide/ci.md#before-each-apply) makes this finding an error for the
-//! stack that is about to be applied.
+//! If stacks must wait for each other, the finding is a warning. Split the change: first add the
+//! new objects and move their users, then remove the old ones.
 //!
 //! # Example
 //!

@@ -5,58 +5,24 @@
 //! The guide has the steps to [replace an object](../guide/replace-a-shared-object.md) and to
 //! [retire an output](../guide/retire-an-output.md).
 //!
-//! For objects, this is reported in these cases:
+//! It is an error if the reader's plan certainly fails: a data source loses its object, or an
+//! output [is removed](../reference/harm.md#a-removed-output) or gets
+//! [another shape](../reference/harm.md#a-new-shape). It is a warning if the other stack:
 //!
-//! - A data source reads the object by its name or id. It is not reported if its block is deleted or
-//!   asks for another object, or if a new object certainly gets the same name. A data source that asks
-//!   for a KMS key by an alias also needs that alias.
-//! - A data source of [another provider](../guide/providers.md) reads it, such as a Kubernetes
-//!   secret. This is a warning if the data source then gives empty values, because no plan fails.
-//!   So is a rename in place, while another stack has the old name.
-//! - A resource [uses the object](../reference/harm.md#an-id-that-another-stack-uses): its state or
-//!   its configuration has the id, or a unique name such as a host name. This is a warning, because no plan fails.
-//! - A block has [the plain name](../reference/links.md) of the object, or any other data source has
-//!   found it. This is a warning, or information if the name may mean another object.
-//! - A data source [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters,
-//!   and will find nothing, or a second object. This is a warning, because only the cloud knows all objects.
-//! - An object is destroyed and [created with the same id](../reference/harm.md#a-new-object-with-the-same-id),
-//!   while another stack needs its data, holds it, or has a grant for it. This is a warning, because
-//!   no plan fails.
+//! - has [the id](../reference/harm.md#an-id-that-another-stack-uses) or
+//!   [the name](../reference/links.md) of the object in a resource, so that no plan fails
+//! - [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters, and will find
+//!   nothing, or a second object
+//! - needs the data or the grants of an object that is
+//!   [created again with the same id](../reference/harm.md#a-new-object-with-the-same-id)
+//! - destroys its own data because of [the new value](../reference/harm.md#a-new-value) of an
+//!   output or a parameter
+//! - has a data source that then gives empty values, as for a Kubernetes secret
 //!
-//! An output is reported if the state has it, and the configuration no longer declares it. The same
-//! references count as for `missing-output`. After you rename an output, a quick fix updates its
-//! readers. Apply the owner before them. A reader that takes all outputs as one value, as in `merge`,
-//! [is evaluated](../reference/harm.md#a-removed-output).
-//!
-//! It is also reported if the output gets [another shape](../reference/harm.md#a-new-shape), and an
-//! expression of the reader then certainly fails. For example, the reader needs an attribute that the
-//! output loses.
-//!
-//! You get a warning if [the new value](../reference/harm.md#a-new-value) of an output or a parameter
-//! makes a reader destroy an object that holds data.
-//!
-//! A reader counts until its configuration proves that it is gone or asks for something else. If that
-//! is unknown, the finding is a warning, and a note says why:
-//!
-//! - The reader is in a module that is not installed or is outdated, in a Terragrunt unit that is not
-//!   downloaded, or in text with a syntax error. A recorded data source also counts in a stack without
-//!   configuration.
-//! - Its name, its `count` or a condition around it is unknown, as in `"${var.env}-pages"`. The known
-//!   parts of a name can prove that it asks for another object.
-//! - It reads an output of this name from a state whose address is only partly known.
-//! - It passes all outputs of the state to a module that is not installed.
-//!
-//! It is also a warning if the owner may create an object with the same name:
-//!
-//! - A new resource of the type has an unknown `count`, or an unknown name whose known parts fit. If
-//!   the reader builds its name from the same texts and root variables, there is no finding.
-//! - The owner calls an outdated module, or one that is not installed. A module with resources in the
-//!   state counts only for their types.
-//!
-//! A reader whose state exists and is empty was destroyed, so the finding is only information. A stack
-//! that was never applied has no state, and its reads of outputs count. A new data source and an
-//! `ephemeral` block count if
-//! [their arguments show the object](../reference/prediction.md#new-readers).
+//! A reader counts until its configuration proves that it is gone or asks for something else. If
+//! that is unknown, or if the owner may create another object with the same name, the finding is a
+//! warning with the reason. It is only information if the reader's state is empty, as after
+//! `destroy`.
 //!
 //! A `terraform_remote_state` inside a module that is not installed gives no finding, because
 //! only its code shows which outputs it needs.

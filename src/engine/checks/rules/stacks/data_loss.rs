@@ -1,14 +1,11 @@
 //! The next apply destroys an object that holds data.
 //!
-//! This needs no second stack. A new `hash_key` replaces a table, and the new table is empty. A block
-//! that you cut from one stack may be the first half of a [move](../guide/move-a-resource.md).
+//! This check needs no second stack. It also reports encryption keys, and other lasting losses,
+//! such as the messages of a queue. A deletion is often intended, so raise the
+//! [severity](../reference/settings.md#checks) if it should fail `check`. For a block that you cut
+//! from one stack, [finish the move](../guide/move-a-resource.md).
 //!
-//! A deletion is often intended, so this is only information. To make it fail `check`, raise its
-//! [severity](../reference/settings.md#checks). It also reports encryption keys, and objects that lose
-//! something else for good, such as the messages of a queue or the address of an elastic IP.
-//!
-//! There is no finding if the apply only may destroy the object, or if `unfinished-move` reports it.
-//! The cloud can still refuse the deletion, for example for a bucket that is not empty.
+//! There is no finding if the destruction is uncertain.
 //!
 //! # Example
 //!

@@ -1,21 +1,12 @@
 //! Stacks depend on each other in a cycle.
 //!
-//! A stack must be applied after the stacks whose objects it reads. For the stacks of a cycle there
-//! is no such order: you cannot create them in a new account, and gantrycd cannot sort them. Remove
-//! one of the data sources, or move the object that it reads to another stack. A move needs an
-//! `import` block and a `removed` block with `destroy = false`: cut and paste alone destroys the object.
+//! A stack must be applied after the stacks whose objects or states it reads. A cycle has no such
+//! order, so you cannot create its stacks in a new account. Remove one of the data sources, or
+//! [move its object](../guide/move-a-resource.md) to another stack. Do not just cut and paste the
+//! block, because that destroys the object.
 //!
-//! Each data source on a cycle has a finding. The text output of `check` has one report for all
-//! stacks that depend on each other, and counts it once.
-//!
-//! A `terraform_remote_state` data source is a dependency on the stack whose state it reads. If
-//! nothing refers to such a block of the cycle, the finding names it: deleting it is safe.
-//!
-//! The finding lists the stacks of the cycle. If more than 128 stacks depend on each other, it may
-//! only count them.
-//!
-//! A new data source counts before its first apply if the value of its `arn` argument is known. If
-//! your edit removes a cycle, the finding becomes information until you apply.
+//! Before its first apply, a data source counts only if its `arn` argument is known. If your edit
+//! removes a cycle, the finding is information until you apply.
 //!
 //! # Example
 //!
@@ -49,15 +40,6 @@
 //!
 //! #- network/terraform.tfstate
 //! aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
-//!
-//! #- web/main.tf
-//! resource "aws_lb" "public" {}
-//!
-//! data "aws_vpc" "main" {}
-//!
-//! #- web/terraform.tfstate
-//! aws_lb.public arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/public/1
-//! data.aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
 //! ```
 
 mod unused_reads;

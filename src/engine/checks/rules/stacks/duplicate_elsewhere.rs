@@ -1,17 +1,11 @@
 //! A stack of another repository manages the same object.
 //!
-//! It is `duplicate-identity` between repositories, and needs the
-//! [organization index](../guide/organization-index.md). The finding rests on what the other
-//! repository has published, so it is never an error.
+//! This is `duplicate-identity` between repositories, and needs the
+//! [organization index](../guide/organization-index.md). It is a warning if your next apply creates
+//! the duplicate or destroys the object, and information if both states have it already.
 //!
-//! - If both states have the object already, it is information: the pipeline of another repository
-//!   must not fail yours.
-//! - If your next apply creates the duplicate, or destroys the object of the other stack, it is a
-//!   warning.
-//!
-//! A note links to the line in the other repository, and says when it was published and whom to ask.
-//! Agree on one stack that manages the object. In the other one, replace the resource by a `removed`
-//! block with `destroy = false`, and read it with a data source.
+//! A note links to the other repository, and says whom to ask. Agree on one owner, and
+//! [end the duplicate](../guide/end-a-duplicate.md).
 //!
 //! # Example
 //!

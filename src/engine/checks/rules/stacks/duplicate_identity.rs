@@ -1,39 +1,16 @@
 //! Several stacks manage the same object.
 //!
-//! Each apply in one stack overwrites the changes of the other, and if one stack destroys the
-//! object, it is gone for both. gantrycd cannot put these stacks in an order. Keep the resource in
-//! one stack, and replace it in the others by a data source and a `removed` block with
-//! `destroy = false`. If the objects only look the same, for
-//! example on two emulators, give them different realms.
+//! Each apply in one stack overwrites the changes of the other. If one stack deletes the block or
+//! changes the name, the object is gone for both, and the finding says so before the apply. It also
+//! reports a new resource with the name of an existing object.
 //!
-//! The quick fix "Read it here, manage it in STACK" turns the resource into a data source, changes
-//! the references, and adds a `removed` block, so that the next apply keeps the object.
-//! [End a duplicate](../guide/end-a-duplicate.md) has all steps.
+//! [End the duplicate](../guide/end-a-duplicate.md): keep the resource in one stack, and replace it
+//! in the others by a data source and a `removed` block with `destroy = false`. The finding is then
+//! information until you apply. If the objects only look the same, as on two emulators,
+//! [give them different realms](../guide/keep-emulators-apart.md).
 //!
-//! You see the result of an edit before you apply it:
-//!
-//! - If you delete one of the resources, or its key of `for_each`, the next apply destroys the
-//!   object for both stacks. A `removed` block with `destroy = false` prevents this.
-//! - The same happens if you delete a resource that another stack takes over with an `import` block.
-//! - If you change a name, the apply replaces the object. A quick fix restores the recorded name.
-//!   [An opt-out does not hide this](../guide/next-apply.md#no-fix-hides-a-harm).
-//! - If a new resource has the name of an existing object, the message says whether the apply fails
-//!   or takes over the object.
-//! - If your edit resolves the duplicate, the finding becomes information until you apply.
-//!
-//! If the same stacks also manage settings of the object, such as the policy of a bucket, the
-//! finding lists them. They get their own findings once the object is no longer a duplicate.
-//!
-//! If a stack uses an emulator and the object has no realm, the objects may only look the same. The
-//! help then names [realms](../guide/keep-emulators-apart.md) first, and no quick fix turns the
-//! resource into a data source.
-//!
-//! Two S3-compatible servers can have buckets with one ARN. If the `endpoints` of the provider blocks
-//! name different public servers, the finding is only information.
-//!
-//! Two directories with the same `backend` settings and the same state lineage are two checkouts of
-//! one stack. They share a state, so their resources are not duplicates. An empty `backend` block
-//! is not enough to tell.
+//! Two directories with the same `backend` settings and the same state lineage count as one stack,
+//! so their resources are no duplicates.
 //!
 //! # Example
 //!

@@ -1,14 +1,9 @@
 //! Two resources of one stack are the same object.
 //!
-//! Either the object was imported twice, or `count` or `for_each` repeats one id. gantrycd cannot
-//! tell which of the resources manages the object. If they are two objects, give each its own identity
-//! tag. Otherwise replace one by a `removed` block with `destroy = false`. Deleting its block, or
-//! changing its name, destroys the object for both.
-//!
-//! A new resource with the name of another one is reported too, such as a copied subnet. The account
-//! may be unknown, because one provider configuration has one account. An unknown name counts if both
-//! blocks are in one module and have the same expression, without `each`, `count` or a function such
-//! as `uuid`.
+//! The object was imported twice, a block was copied with its name, or `count` or `for_each`
+//! repeats one id. If they are two objects, give each its own name or identity tag. Otherwise
+//! replace one by a `removed` block with `destroy = false`. Deleting an applied block, or changing
+//! its name, destroys the object for both.
 //!
 //! # Example
 //!

@@ -1,15 +1,14 @@
 //! A list in one stack removes a resource of another stack.
 //!
-//! Some arguments own all children of an object: the `route` blocks of a route table, the roles of an
-//! `aws_iam_policy_attachment`, or the members of a Google IAM binding. Each apply deletes the
-//! children that the list lacks, without any edit. The other stack then creates them again.
+//! Some arguments own all children of an object, such as the `route` blocks of a route table or the
+//! members of a Google IAM binding. Each apply deletes the children that the list lacks, even
+//! without an edit.
 //!
-//! Add the child to the list, or put the argument into `ignore_changes`. You can also switch to
-//! resources that add one child each. If the resource with the list then goes away, replace it by a
-//! `removed` block with `destroy = false`: destroying it removes the children of all stacks.
+//! Add the child to the list, put the argument into `ignore_changes`, or switch to resources that
+//! add one child each. If the resource with the list then goes away, replace it by a `removed`
+//! block with `destroy = false`: destroying it removes the children of all stacks.
 //!
-//! It is not reported if the configuration does not set the list, or if an unknown entry may be the
-//! child. If the list is in another repository, the finding is at the child.
+//! There is no finding if an unknown entry may be the child.
 //!
 //! # Example
 //!

@@ -1,27 +1,18 @@
 //! A stack reads an output that the other stack does not declare.
 //!
 //! `validate` accepts such a reference, but the reader's plan fails. The check needs no state. It
-//! follows `terraform_remote_state` and `tfe_outputs` through locals, indexes, loops and modules.
-//! It also checks the outputs of Terragrunt's `dependency` blocks.
+//! follows `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency` through locals,
+//! loops and modules. If the owner's state still has the output, the owner also gets the error
+//! `breaks-reader`.
 //!
-//! If the owner's state still has the output, the owner also gets the error `breaks-reader`.
-//! Otherwise an editor shows this warning at the line where you have just removed the output, too.
+//! It is only information if the reader's state is empty, as after `destroy`. There is no finding:
 //!
-//! It is only information if the reader's state exists and is empty, as after `destroy`.
-//!
-//! Only a certain failure is reported, or one whose condition the finding
-//! [names](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also
-//! warns of a possible one. There is no finding:
-//!
-//! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
-//! - in a branch, loop or block that Terraform skips, or may skip because a value is unknown
+//! - if the reader has a fallback, such as `try` or `defaults`
+//! - in a branch, loop or block that Terraform may skip
 //! - in a provisioner, an `import` block or an unused `provider` block
-//! - if a file of the owner cannot be read, or if it is a Terragrunt unit whose module or generated
-//!   code is unknown
-//!
-//! A declared output counts as present, even if its value is null or `nonsensitive_values` hides it.
-//! But while the owner removes or reshapes an output, [its readers are evaluated](../reference/harm.md#a-removed-output).
-//! An expression that fails both before and after that apply then gets this warning too.
+//! - if a file of the owner cannot be read, or
+//!   [is unknown in Terragrunt](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part)
+//! - if the output is declared, but its value is null
 //!
 //! # Example
 //!

@@ -1,26 +1,17 @@
 //! A stack depends on a unit or a state that no stack has.
 //!
 //! This happens when you delete or rename a directory, or change the key of a backend, and forget a
-//! reader. It is reported in two cases:
+//! reader:
 //!
-//! - A `dependency` block or an entry of `dependencies` names a directory without a `terragrunt.hcl`.
-//!   Terragrunt then fails, or applies the units in the wrong order. There is no finding for a
-//!   dependency with `enabled = false`, in a unit that `exclude` or `skip` turns off, for a path outside
-//!   of the workspace, or for a path that a stack file may generate. A dependency on a stack file is
-//!   reported if it reads the outputs of a unit that this file lacks.
-//! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more. The
-//!   reader gets outdated outputs, or fails once the old state is deleted.
+//! - A Terragrunt dependency names a directory of the workspace without a unit. Terragrunt then
+//!   fails, or applies the units in the wrong order.
+//! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more.
+//!   It gets outdated outputs, or fails once the old state is deleted.
+//! - With [`--since`](../reference/since.md), a block needs an object of a deleted stack.
 //!
-//! The second case needs proof that a stack had the address: a state that `refresh` has stored, or the
-//! older revision of [`check --since`](../reference/since.md). So a state of another repository is
-//! never reported. The finding ends when `refresh` replaces or deletes that copy.
-//!
-//! `check --since` also reports a block that needs an object of a deleted stack, unless another stack
-//! manages that object. The block can read it, search for it, have its id, or lie inside it.
-//!
-//! The finding also counts for `check PATH` of the stack that has moved.
-//!
-//! It is only information if the reader's state exists and is empty, as after `destroy`.
+//! The second case needs proof that a stack had the address: a copy that `refresh` has stored, or
+//! `--since`. So a state of another repository is never reported. The finding is only information
+//! if the reader's state is empty, as after `destroy`.
 //!
 //! # Example
 //!

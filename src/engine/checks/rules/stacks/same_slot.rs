@@ -1,16 +1,14 @@
 //! Several stacks fill a place that holds only one thing.
 //!
-//! A slot is a unique name, a setting of an object, or a setting of an account. A bucket has one
-//! notification configuration, and a zone has one record for each name and type. A second resource
-//! makes the apply fail, or overwrites the first one, although its plan shows only a creation.
-//!
-//! The IPv4 range of a subnet is a slot too: no other range in its network may overlap it.
-//!
-//! Stacks can share some slots, such as a grant of Google Cloud or an enabled API. These are reported
-//! when one stack destroys its resource, because the other stack loses the grant too.
+//! A slot is a unique name, the range of a subnet, or a setting of an object or an account. For
+//! example, a bucket has one notification configuration. A second resource makes the apply fail, or
+//! overwrites the first one, although its plan shows only a creation.
 //!
 //! Manage the slot in one stack, and remove it from the other with a `removed` block and
-//! `destroy = false`. If both resources have one identity, the finding is `duplicate-identity`.
+//! `destroy = false`.
+//!
+//! Stacks can share some slots, such as a grant of Google Cloud. These are reported when one stack
+//! destroys its resource, because the other stack loses the grant too.
 //!
 //! # Example
 //!

@@ -1,31 +1,20 @@
 //! Two directories with different configurations write the same state.
 //!
 //! This happens if you copy a directory and keep its backend `key`. The first apply of the copy
-//! loads the state of the original, and destroys each resource that the copy does not declare.
-//!
-//! It is an error if a known state has a resource that one directory destroys and the other keeps.
-//! Otherwise it is a warning. These cases have no finding:
-//!
-//! - Both have the same blocks, inputs and known values, also those from data files. Comments,
-//!   formatting, outputs, and unused locals and variables do not count.
-//! - They are in two git worktrees, or at the same path in two clones.
-//! - Their known states have different lineages.
-//! - The backend is partial, or a workflow passes an argument such as `key` with `-backend-config`.
-//!   Set `backend_files` or `backend_config` to have such stacks compared.
-//! - `.terraform/environment` or workflows select different Terraform workspaces.
-//! - A directory seems to be made for workspaces, and no state shows that `default` is in use.
-//!   Signs are `terraform.workspace`, `workspace_key_prefix`, and a workflow that may select one.
-//!   But an equal `workspace_key_prefix` is reported if it seems to be copied: it ends with the name
-//!   of one of the directories, or for each copy, another directory with this key has its own prefix.
-//! - The backend is a template. It has a name that it cannot accept, such as the bucket
-//!   `UPDATE_ME`, or a placeholder with `$`, `<` or `{`.
-//! - A directory has no resources, or a stack calls it as a module.
-//!
-//! Each directory has a finding. The text output of `check` has one report for a state, and counts
-//! it once.
-//!
-//! The [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also
+//! loads the state of the original, and destroys each resource that the copy does not declare. It
+//! is an error if a known state has such a resource, and otherwise a warning. The
+//! [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also
 //! finds a copy in another repository.
+//!
+//! These cases have no finding:
+//!
+//! - Both directories have the same resources and values, or are two checkouts of one directory.
+//! - Their known states have different lineages.
+//! - The backend is partial, has a placeholder, or gets arguments from a workflow. Set
+//!   `backend_files` or `backend_config` to have such stacks compared.
+//! - They select different Terraform workspaces. The same holds if a directory seems to be made for
+//!   workspaces, as with `terraform.workspace`, and no state shows that `default` is in use.
+//! - A directory has no resources, or a stack calls it as a module.
 //!
 //! # Example
 //!

@@ -1,17 +1,15 @@
 //! A resource moves to another stack, but its object does not.
 //!
 //! If you cut a block from one stack and paste it into another, the old stack destroys the object,
-//! and the new stack creates an empty one. To keep it, the old stack needs a `removed` block with
-//! `destroy = false`, and the new stack an `import` block. The quick fix "Finish the move" and
-//! `gantrycd-ls finish-move` write both.
-//!
-//! An import does not read every argument. If the block sets one such as `snapshot_identifier` or
-//! `value_wo_version`, the apply replaces the object or overwrites its secret. The check reports that
-//! for each pending import, and the fix adds the argument to `ignore_changes`.
-//!
-//! One move has one finding in each stack. Without a loss or a failing apply, it is only
-//! information. To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
+//! and the new stack creates an empty one. The quick fix "Finish the move" and
+//! `gantrycd-ls finish-move` write the blocks that keep it.
 //! [Move a resource](../guide/move-a-resource.md) has all steps.
+//!
+//! The check also reports an import that would replace the object or overwrite its secret, because
+//! it does not read an argument such as `snapshot_identifier`. The fix adds that argument to
+//! `ignore_changes`.
+//!
+//! To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
 //!
 //! # Example
 //!

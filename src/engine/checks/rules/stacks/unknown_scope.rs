@@ -1,14 +1,11 @@
 //! New resources would collide with another stack if both stacks had one scope.
 //!
 //! A scope is an account, a project, a subscription, a cluster or a server. Most provider blocks do
-//! not name it, and a stack without a state cannot show it. So gantrycd-ls cannot tell a copied name
-//! from the same name in another account.
+//! not name it. So in a stack without a state, a copied name looks like the same name in another
+//! account. Set [`scopes`](../reference/scopes.md) in `gantrycd.hcl`. With the same scope, each
+//! collision becomes an error.
 //!
-//! Set `scopes` in `gantrycd.hcl`. The two quick fixes give the stacks the same scope, or different
-//! ones. With the same scope, each collision becomes an error.
-//!
-//! A stack gets one finding, which names the stack with the most collisions. There is none if the
-//! provider blocks differ in their profile or role.
+//! There is no finding if the provider blocks differ in their profile or role.
 //!
 //! # Example
 //!

@@ -1,8 +1,7 @@
 //! Default tags or labels, or a shared map, set a realm or opt out, but this resource type takes none.
 //!
-//! The realm or the opt-out has no effect on the resource: it keeps its id as identity, without a
-//! realm. If two emulators have the same id, for example, their resources look like one object. To
-//! exclude the resource, add an ignore comment. For a
+//! The resource keeps its id, without a realm. So the resources of two emulators can look like one
+//! object. To exclude the resource, add an ignore comment. For a
 //! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
 //!
 //! # Example

@@ -1,10 +1,8 @@
 //! The resources of an emulator have no realm.
 //!
-//! Emulators give their objects the same ARNs, most of them in account 000000000000. Without a
-//! realm, the objects in your emulator and in that of a colleague look like duplicates. Set a realm
-//! in the `default_tags` of the provider. The same holds for a `*_custom_endpoint` of Google, where
-//! the realm belongs in `default_labels`.
-//! [Keep emulators apart](../guide/keep-emulators-apart.md) has all steps.
+//! Emulators give their objects the same ARNs. Without a realm, the objects in your emulator and in
+//! that of a colleague look like duplicates. Set a realm in `default_tags`, or for Google in
+//! `default_labels`. [Keep emulators apart](../guide/keep-emulators-apart.md) has all steps.
 //!
 //! # Example
 //!

@@ -1,10 +1,8 @@
 //! `ignore_tags` or `ignore_changes` hide a gantrycd tag or label.
 //!
-//! Tags in the `ignore_tags` of a provider are not written to the state, so gantrycd does not see
-//! them. Changes to tags in the `ignore_changes` of a resource are never applied, so gantrycd keeps
-//! using the old value in the state. Remove the tag from these lists. For the `labels` of Google and
-//! the `tags` of Azure, only `ignore_changes` exists. Ignoring `effective_labels` also keeps the old
-//! labels; ignoring `terraform_labels` does not.
+//! A tag in the `ignore_tags` of a provider never reaches the state. A tag in the `ignore_changes`
+//! of a resource keeps its old value there. Remove the tag from these lists. For Google, ignoring
+//! `effective_labels` also keeps the old labels.
 //!
 //! # Example
 //!

@@ -34,20 +34,6 @@
 //! # Fixed
 //!
 //! ```hcl
-//! #- a/main.tf
-//! provider "aws" {
-//!   default_tags {
-//!     tags = { "gantrycd:resource-identity-realm" = "localstack-bob" }
-//!   }
-//! }
-//!
-//! #- b/main.tf
-//! provider "aws" {
-//!   default_tags {
-//!     tags = { "gantrycd:resource-identity-realm" = "localstack-bob" }
-//!   }
-//! }
-//!
 //! #- c/main.tf
 //! provider "aws" {
 //!   default_tags {

@@ -1,17 +1,12 @@
 //! A realm is not valid.
 //!
-//! Resources with this realm have no identity, so gantrycd finds neither their duplicates nor their
-//! dependencies. A realm has 1 to 64 characters of `A-Z a-z 0-9 . _ -`. gantrycd does not correct
-//! it, because the corrected realm could be that of other resources.
+//! A realm has 1 to 64 characters of `A-Z a-z 0-9 . _ -`, or in a label of Google at most 63 of
+//! `a-z 0-9 _ -`. Resources with any other realm have no identity, so neither their duplicates nor
+//! their dependencies are found. gantrycd does not correct the realm, because the result could be
+//! that of other resources.
 //!
-//! The realm is also found beside unknown tags, as in `merge(var.tags, { … })`, and in a module
-//! that no stack uses. It is not reported if unknown tags after it may replace it.
-//!
-//! A computed realm such as `"team/${var.who}"` is malformed for each value of `who`, so it is
-//! reported even if `who` is unknown. The quick fix then writes `"team-${var.who}"`. If the
-//! character comes from a variable, the fix wraps the value in `replace`.
-//!
-//! In a label of Google, a realm has at most 63 characters of `a-z 0-9 _ -`.
+//! `"team/${var.who}"` is reported even if `who` is unknown. A realm is not reported if unknown
+//! tags after it in a `merge` may replace it.
 //!
 //! # Example
 //!

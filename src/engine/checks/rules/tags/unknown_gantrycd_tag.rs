@@ -1,12 +1,7 @@
 //! gantrycd does not know this tag or label.
 //!
-//! The key looks like one of gantrycd, but gantrycd only reads `gantrycd:resource-identity` and
-//! `gantrycd:resource-identity-realm`. Any other key has no effect: it sets no id and no realm, and
-//! does not opt out.
-//!
-//! Google refuses `:` in the key of a label, so its keys are `gantrycd_resource-identity` and
-//! `gantrycd_resource-identity-realm`. Each provider has only its own spelling. An entry that also
-//! reaches a provider with that spelling is not reported.
+//! gantrycd reads only `gantrycd:resource-identity` and `gantrycd:resource-identity-realm`. Google
+//! refuses `:` in a label, so its keys start with `gantrycd_`. Any other key has no effect.
 //!
 //! # Example
 //!

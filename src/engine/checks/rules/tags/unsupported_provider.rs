@@ -1,9 +1,8 @@
 //! A resource has a gantrycd tag or label, but gantrycd does not support its provider.
 //!
-//! It has no effect. gantrycd supports hashicorp/aws, hashicorp/google, hashicorp/google-beta and
-//! hashicorp/azurerm from the registries of Terraform and OpenTofu. The same provider from another
-//! registry counts as a different provider. The block `identity` of `gantrycd.hcl` can turn a provider
-//! off.
+//! gantrycd supports hashicorp/aws, google, google-beta and azurerm from the registries of
+//! Terraform and OpenTofu. A copy in another registry counts as a different provider. The block
+//! `identity` of `gantrycd.hcl` can also turn a provider off.
 //!
 //! # Example
 //!

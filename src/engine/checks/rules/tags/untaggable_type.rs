@@ -1,17 +1,11 @@
 //! A resource has a gantrycd tag or label, but its type takes none.
 //!
-//! The tag has no effect: it sets no id and no realm, and does not opt out. To exclude the
-//! resource, use an ignore comment. If the resource has no identity anyway, the message says why,
-//! and you can remove the tag.
+//! This type takes no tags that gantrycd can read, so the tag has no effect. To exclude the
+//! resource, use an ignore comment. If the type has no argument `tags` at all, the plan fails too,
+//! and the quick fixes delete that argument.
 //!
-//! If the type has no argument `tags` at all, Terraform refuses the block and the plan fails. The quick
-//! fixes then delete that argument.
-//!
-//! The message also names the evidence: a resource of this type in the state of the stack, or the
-//! schema of the provider with its version.
-//!
-//! A tag in a shared map is not reported if it has an effect on another resource, or reaches
-//! `default_tags`. The resource then gets `declaration-does-not-reach`.
+//! A tag in a shared map that also reaches other resources gives `declaration-does-not-reach`
+//! instead.
 //!
 //! # Example
 //!
