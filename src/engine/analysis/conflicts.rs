@@ -29,15 +29,7 @@ pub(crate) fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Confli
         }
     }
     for owner in snapshot.claims.losing_rows(key) {
-        // An editor also asks for the keys of its old findings, and an edit can remove their rows.
-        let lost = snapshot
-            .claims
-            .facts(owner.stack)
-            .ids
-            .lost_by_row(owner.row);
-        if lost.is_some() || snapshot.stack(owner).rows.get(owner.row).is_some() {
-            conflicts.extend(find_harmed_users(snapshot, owner));
-        }
+        conflicts.extend(find_harmed_users(snapshot, owner));
     }
     locate_victims(snapshot, &mut conflicts);
     if let SharedKey::State(state) = key {

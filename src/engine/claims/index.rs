@@ -14,6 +14,7 @@ use rustc_hash::FxBuildHasher;
 use crate::identity::overlap::OverlapKey;
 use crate::inputs::project::StackId;
 
+use super::common_names::PointingMentions;
 use super::facts::ObjectUse;
 use super::families::Families;
 use super::object_uses::ObjectUses;
@@ -35,6 +36,7 @@ pub(crate) struct ClaimIndex {
     pub(super) key_entries: ClaimTable,
     /// Like `entries`, for the ids that rows mention or lose.
     pub(super) id_entries: ClaimTable,
+    pub(super) pointing_mentions: PointingMentions,
     /// Like `entries`, for the names that rows own.
     pub(super) name_entries: ClaimTable,
     /// Like `entries`, for the objects that blocks ask for without a row.

@@ -1,6 +1,7 @@
 //! Joins the ids that rows mention with the rows that own them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
@@ -29,6 +30,9 @@ impl ClaimIndex {
             &SortedEntries::new(old.flat_map(id_entries).collect()),
             &SortedEntries::new(new.flat_map(id_entries).collect()),
         );
+        if changes.iter().any(|change| has_other_mentions(change)) {
+            self.pointing_mentions = Arc::default();
+        }
         for change in &changes {
             change.update_set(&mut self.losing_stacks, |facts| !facts.ids.lost.is_empty());
         }
@@ -59,14 +63,19 @@ impl ClaimIndex {
         &self,
         id: IdHash,
     ) -> impl Iterator<Item = (RowRef, &RowMention)> {
+        let entries = self.mention_entries(id).iter();
+        entries.map(|entry| self.mention_at(entry))
+    }
+
+    pub(super) fn mention_entries(&self, id: IdHash) -> &[ClaimEntry] {
         let entries = self.id_entries.with_hash(id.into());
-        let mentions = &entries[entries.partition_point(|entry| !entry.is_reader)..];
-        let by_stack = mentions.chunk_by(|a, b| a.stack == b.stack);
-        by_stack.flat_map(|entries| {
-            let facts = self.facts(entries[0].stack);
-            let mentions = entries.iter().map(|it| &facts.ids.mentions[it.row.index()]);
-            mentions.map(|used| (facts.row(used.row), used))
-        })
+        &entries[entries.partition_point(|entry| !entry.is_reader)..]
+    }
+
+    pub(super) fn mention_at(&self, entry: &ClaimEntry) -> (RowRef, &RowMention) {
+        let facts = self.facts(entry.stack);
+        let used = &facts.ids.mentions[entry.row.index()];
+        (facts.row(used.row), used)
     }
 
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
@@ -289,6 +298,14 @@ impl ClaimIndex {
         let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
         uses.find(|used| used.removes_object()).map(|it| it.key())
     }
+}
+
+fn has_other_mentions(change: &FactsChange) -> bool {
+    let [old, new] = [&change.old, &change.new].map(|facts| {
+        let mentions = facts.iter().flat_map(|it| &it.ids.mentions);
+        mentions.map(|used| &used.mention)
+    });
+    !old.eq(new)
 }
 
 /// A lost id sorts before its mentions. The entry of a mention has its position in place of its row:

@@ -5,6 +5,7 @@
 //! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
 
 mod aliases;
+mod common_names;
 mod configured;
 mod conflict;
 mod dependencies;

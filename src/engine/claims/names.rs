@@ -216,7 +216,7 @@ impl ClaimIndex {
         name.form == NameForm::Generated && self.is_crowded(name.id)
     }
 
-    fn is_crowded(&self, id: IdHash) -> bool {
+    pub(super) fn is_crowded(&self, id: IdHash) -> bool {
         self.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
     }
 

@@ -142,7 +142,12 @@ impl ClaimIndex {
         }
         let find_grade = |used: NameUse| self.find_grade_for(&used, owner, configured);
         let mut users = Vec::new();
-        for (row, used) in self.rows_mentioning(owner.name.id) {
+        let mentions = if self.is_crowded(owner.name.id) {
+            self.rows_pointing_to(&owner.name)
+        } else {
+            Vec::from_iter(self.rows_mentioning(owner.name.id))
+        };
+        for (row, used) in mentions {
             let grade = find_grade(NameUse::in_row(row.stack, used));
             users.extend(grade.map(|grade| User::Mention(row, used, grade)));
         }

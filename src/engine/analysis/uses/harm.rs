@@ -36,6 +36,11 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         .object_of(owner)
         .with_key(claims.removed_object(owner));
     let configured = configured_uses(snapshot);
+    let users = claims.users_of(&object, configured);
+    // Most objects have none, and their row then stays packed.
+    if users.is_empty() {
+        return Vec::new();
+    }
     let [lost, emptied] = list_lost_hashes(claims, configured, owner);
     // A new resource has put no data into the old object.
     let is_lost = |mention: &Mention, is_new: bool| {
@@ -51,7 +56,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     );
     let (mut readers, mut searches) = (Vec::new(), BTreeSet::new());
     let (mut mentions, mut arguments) = (Vec::new(), Vec::new());
-    for user in claims.users_of(&object, configured) {
+    for user in users {
         match user {
             User::Reader(reader) => readers.push(reader),
             User::Search(row) => _ = searches.insert(row),
