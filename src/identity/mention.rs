@@ -138,6 +138,7 @@ impl BindingAttributes {
 pub struct Mention {
     pub id: IdHash,
     /// The name of the top-level attribute.
+    #[serde(deserialize_with = "attributes::deserialize_shared")]
     pub attribute: ArcStr,
     pub kind: MentionKind,
     /// `None` for an id, which needs no attribute to show its type.

@@ -1,14 +1,17 @@
 //! Decides in which attributes an id counts as a mention.
 
+use std::cell::RefCell;
 use std::sync::OnceLock;
 
+use arcstr::ArcStr;
 use compact_str::format_compact;
-use rustc_hash::FxHashMap;
-use serde::Deserialize;
+use rustc_hash::{FxHashMap, FxHashSet};
+use serde::{Deserialize, Deserializer};
 
-use super::KeyMeaning;
 use crate::identity::provider::is_type_without_objects;
 use crate::identity::{CLOUDS, ProviderRules, ResourceType};
+
+use super::KeyMeaning;
 
 /// The content of a `computed.json`. A name is `ATTRIBUTE`, or `BLOCK.ATTRIBUTE` for any depth below
 /// a top-level block.
@@ -82,4 +85,20 @@ pub fn is_echo(resource_type: &str, attribute: &str) -> bool {
     let known = ResourceType::find(resource_type);
     let mut lists = known.keys.rules.iter().filter_map(|id| id.rule().list);
     known.echoes.contains(&attribute) || lists.any(|list| list == attribute)
+}
+
+/// The cache has few attributes in a million mentions, so each thread keeps one copy of each.
+pub(super) fn deserialize_shared<'de, D: Deserializer<'de>>(source: D) -> Result<ArcStr, D::Error> {
+    thread_local! {
+        static KNOWN: RefCell<FxHashSet<ArcStr>> = RefCell::default();
+    }
+    let attribute = <&str>::deserialize(source)?;
+    Ok(KNOWN.with_borrow_mut(|known| {
+        if let Some(shared) = known.get(attribute) {
+            return shared.clone();
+        }
+        let shared = ArcStr::from(attribute);
+        known.insert(shared.clone());
+        shared
+    }))
 }
