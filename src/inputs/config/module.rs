@@ -46,6 +46,8 @@ pub struct Module {
     pub(crate) ephemeral_blocks: Vec<MergedBlock>,
     /// `provider` blocks, in order.
     providers: Vec<MergedBlock>,
+    /// Whether text with a syntax error may be a further one. Each resource asks for its provider.
+    has_unparsed_provider: OnceLock<bool>,
     /// `module` blocks by name.
     pub calls: NamedBlocks,
     /// `variable` blocks by name.
@@ -150,6 +152,7 @@ impl Module {
             outputs: NamedBlocks::default(),
             locals: Vec::new(),
             local_positions: OnceLock::new(),
+            has_unparsed_provider: OnceLock::new(),
             settings: Vec::new(),
             facts: ModuleFacts::default(),
             refactorings: Vec::new(),
@@ -383,9 +386,8 @@ impl Module {
         alias: Option<&str>,
     ) -> Option<Vec<usize>> {
         let mut files = self.files.iter();
-        if self.missing_files.is_some()
-            || files.any(|file| file.may_have_unparsed_block("provider"))
-        {
+        let search = || files.any(|file| file.may_have_unparsed_block("provider"));
+        if self.missing_files.is_some() || *self.has_unparsed_provider.get_or_init(search) {
             return None;
         }
         let mut found = Vec::new();
