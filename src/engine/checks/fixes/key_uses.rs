@@ -6,14 +6,35 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+
 use crate::engine::analysis::Snapshot;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::StackId;
+
+/// Whether the files of a stack use a key. Each of its findings can ask that.
+#[derive(Default)]
+struct SearchedKeys(Mutex<FxHashMap<Box<str>, bool>>);
 
 /// Whether a stack with the file has `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` or `KEY = string`.
 pub(in crate::engine::checks) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
-    let paths = configuration_paths(snapshot, path).into_iter();
-    let mut files = paths.filter_map(|path| snapshot.file(path));
-    // Removing the comments copies the text, so it comes second.
-    files.any(|file| has_use(file.source().text(), key) && has_use(&file.code(), key))
+    let has_key = |path: &Arc<Path>| {
+        // Removing the comments copies the text, so it comes second.
+        let file = snapshot.file(path);
+        file.is_some_and(|file| has_use(file.source().text(), key) && has_use(&file.code(), key))
+    };
+    let is_in_stack = |id: StackId| {
+        let stack = snapshot.stacks.lazy(id);
+        let SearchedKeys(known) = stack.answers.get_or_init(SearchedKeys::default);
+        let search = || list_paths(stack).any(has_key);
+        *known.lock().entry(key.into()).or_insert_with(search)
+    };
+    snapshot.github().paths().iter().any(has_key)
+        || snapshot
+            .stacks_affected_by(path)
+            .into_iter()
+            .any(is_in_stack)
 }
 
 fn has_use(code: &str, key: &str) -> bool {
@@ -42,10 +63,13 @@ pub(super) fn configuration_paths<'a>(
 ) -> BTreeSet<&'a Arc<Path>> {
     let mut paths = BTreeSet::from_iter(snapshot.github().paths());
     for id in snapshot.stacks_affected_by(path) {
-        let stack = snapshot.stacks.lazy(id);
-        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-        paths.extend(modules.flat_map(|it| &it.files).map(|file| &file.path));
-        paths.extend(stack.unit.iter().flat_map(|unit| unit.read_files()));
+        paths.extend(list_paths(snapshot.stacks.lazy(id)));
     }
     paths
+}
+
+fn list_paths(stack: &LazyStack) -> impl Iterator<Item = &Arc<Path>> {
+    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+    let files = modules.flat_map(|it| &it.files).map(|file| &file.path);
+    files.chain(stack.unit.iter().flat_map(|unit| unit.read_files()))
 }
