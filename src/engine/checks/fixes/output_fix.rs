@@ -16,6 +16,10 @@ use crate::language::eval::Location;
 
 use super::{Edit, Fix, conflict_fixes};
 
+/// A stack with more outputs gets no suggestion for a misspelt name, because each missing name would be
+/// compared with all of them.
+const MAX_COMPARED_OUTPUTS: usize = 500;
+
 /// The line of an open file at which the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let root = snapshot.stacks.get(output.owner)?.module()?;
@@ -107,6 +111,9 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
 ) -> Option<&'a str> {
     let owner = snapshot.stacks.get(output.owner)?;
     find_new_name(snapshot, output).or_else(|| {
+        if owner.outputs.planned().nth(MAX_COMPARED_OUTPUTS).is_some() {
+            return None;
+        }
         let name = nearest(&output.name, owner.outputs.planned())?.word;
         // The deleted `subnet_a` is no misspelling of `subnet_b`.
         let is_replacement = || owner.has_output_value([&output.name, name]) == Some(true);
