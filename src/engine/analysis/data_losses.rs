@@ -10,11 +10,7 @@ use super::Snapshot;
 
 /// A deletion is mostly intended. But it can also be half of a move that nothing shows.
 pub(crate) fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
-    let mut moving = BTreeSet::new();
-    for found in snapshot.stack_moves() {
-        let named = found.lost_objects().chain(&found.accepted);
-        moving.extend(named.map(|object| found.old_row(object)));
-    }
+    let moving = list_named_moves(snapshot);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let losses = stacks
         .filter(|it| it.outline.loses_data)
@@ -26,4 +22,14 @@ pub(crate) fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
             })
         });
     losses.filter(|row| !moving.contains(row)).collect()
+}
+
+/// The rows whose loss a finding about a move names, or a comment accepts.
+pub(crate) fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
+    let mut moving = BTreeSet::new();
+    for found in snapshot.stack_moves() {
+        let named = found.lost_objects().chain(&found.accepted);
+        moving.extend(named.map(|object| found.old_row(object)));
+    }
+    moving
 }

@@ -207,6 +207,12 @@ impl Snapshot {
         deleted.any(|old| old.has_header(old_header) && old.body == digest_body(file, block))
     }
 
+    /// Whether an unsaved file in a directory has lost a block.
+    pub(crate) fn has_deleted_blocks_in(&self, directory: &Path) -> bool {
+        let mut paths = self.deleted_blocks.0.keys();
+        paths.any(|path| path.parent() == Some(directory))
+    }
+
     /// Whether the location of a finding can depend on earlier edits.
     pub(crate) fn has_deleted_blocks(&self) -> bool {
         self.deleted_blocks

@@ -58,19 +58,18 @@ impl FileEntries<'_> {
         }
     }
 
-    /// Stores a result that depends on all files that the stack has read so far.
-    pub(super) fn insert<T: Serialize>(self, key: Digest, result: &T) {
+    /// Stores a result that depends on all files that the stack has read so far. Returns its key.
+    pub(super) fn insert<T: Serialize>(self, key: Digest, result: &T) -> Option<Digest> {
         // Another query of the stack may read further files meanwhile.
         let files = ReadLog::default();
         files.extend(&self.stack.read_log);
-        let Some(last) = self.add_contents(key, &files) else {
-            return;
-        };
+        let last = self.add_contents(key, &files)?;
         if last != key {
             let paths = files.stamps().into_keys().map(|it| it.to_path_buf());
             self.cache.insert(key, &Entry::<()>::Files(paths.collect()));
         }
         self.cache.insert(last, &Entry::Result(result));
+        Some(last)
     }
 
     /// The key itself if there are no files.

@@ -3,6 +3,7 @@
 
 mod abandoned_states;
 mod address_arguments;
+mod cached_queries;
 mod configuration_digest;
 mod conflicts;
 mod coverage;
@@ -19,6 +20,7 @@ mod output_values;
 mod outputs;
 mod overview;
 mod passed_values;
+mod pinned_files;
 mod preview;
 mod revision;
 mod skipped_files;
@@ -45,7 +47,7 @@ pub(crate) use conflicts::find_conflicts;
 pub(crate) use coverage::{
     Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
 };
-pub(crate) use data_losses::find_data_losses;
+pub(crate) use data_losses::{find_data_losses, list_named_moves};
 pub use diff::SnapshotDiff;
 pub(crate) use labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
 pub(crate) use order::find_order_conflicts;
@@ -59,7 +61,9 @@ pub(crate) use revision::{
 pub(crate) use skipped_files::is_skipped;
 pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
-pub(crate) use stack_moves::{StackMove, UNFINISHED_MOVE, declaration_locations};
+pub(crate) use stack_moves::{
+    StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
+};
 pub(crate) use state_gap::{StateGap, find_state_gap};
 pub(crate) use tag_destination::{TagDestination, find_tag_destination, supports_block};
 pub(crate) use touched::{ChangeReach, TouchedObject};

@@ -36,10 +36,7 @@ const MAX_PAIRS_PER_TYPE: usize = 256;
 
 /// Sorted by the old and then by the new stack.
 pub(super) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
-    let pairs = find_common_signs(snapshot).into_iter();
-    let mut moves = Vec::from_iter(
-        pairs.filter_map(|((from, to), signs)| compare_stacks(snapshot, from, to, &signs)),
-    );
+    let mut moves = find_move_candidates(snapshot, |_| true);
     keep_best(
         &mut moves,
         |it, object| (it.from, object.old_row),
@@ -64,6 +61,17 @@ pub(super) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
         }));
     }
     moves
+}
+
+/// The moves between some pairs of stacks, with the objects that fit another pair better.
+pub(crate) fn find_move_candidates(
+    snapshot: &Snapshot,
+    is_wanted: impl Fn([StackId; 2]) -> bool,
+) -> Vec<StackMove> {
+    let mut pairs = find_common_signs(snapshot);
+    pairs.retain(|&(from, to), _| is_wanted([from, to]));
+    let compare = |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs);
+    Vec::from_iter(pairs.into_iter().filter_map(compare))
 }
 
 /// By the old and the new stack.

@@ -88,12 +88,10 @@ pub struct Finding {
     pub(super) link: Option<Arc<Path>>,
     pub(super) changing_parties: Vec<ChangingParty>,
     /// The changes of the first of these parties.
-    #[serde(skip)]
     pub(super) impact: Option<Arc<Impact>>,
     /// Whether it sums up the findings of one cause. Its notes then name the victims.
     pub(crate) is_story: bool,
     /// The texts outside of its block that may cause the harm.
-    #[serde(skip)]
     pub(super) cause_sites: Vec<CauseSite>,
     /// The edit that a report blames. See [`choose_causes`](super::choose_causes).
     #[serde(skip)]
@@ -125,6 +123,8 @@ pub(super) enum FixData {
     RealmKey(Box<str>),
     /// Another finding lists the fix for all readers, or for the whole file.
     WithoutSharedFix,
+    /// No fix is possible, so a report need not plan the stack to look for one.
+    WithoutFix,
     /// The realm reaches its resource through a reference.
     PassedRealm,
 }

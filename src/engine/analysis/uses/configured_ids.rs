@@ -77,11 +77,7 @@ pub(in crate::engine::analysis) fn argument_ids<'a>(
     snapshot: &Snapshot,
     stack: &'a LazyStack,
 ) -> &'a ArgumentIds {
-    let find = || {
-        let ids = find_argument_ids(stack.force());
-        stack.drop_inactive_bodies();
-        ids
-    };
+    let find = || find_argument_ids(stack.force());
     stack
         .answers
         .get_or_init(|| snapshot.query(QUERY, stack, find))

@@ -4,6 +4,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
@@ -15,7 +17,7 @@ use crate::inputs::project::{NodeId, StackId, is_editable};
 use crate::language::eval::Location;
 
 /// The changes of one stack that lead to a finding.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(in crate::engine::checks) struct Impact {
     pub(super) stack: StackId,
     /// The change that does the harm.
@@ -29,7 +31,7 @@ pub(in crate::engine::checks) struct Impact {
 }
 
 /// The change of a resource or an output.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct NamedChange {
     pub(super) verb: ChangeVerb,
     pub(super) noun: Box<str>,
@@ -44,7 +46,7 @@ pub(super) struct NamedChange {
     pub(super) deleted: Option<DeletedBlock>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) enum ChangeVerb {
     Destroy,
     Replace,
@@ -55,7 +57,7 @@ pub(super) enum ChangeVerb {
 }
 
 /// A block that a module no longer has. All stacks with that module share it.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct DeletedBlock {
     pub(super) directory: Arc<Path>,
     /// The keyword and the labels.

@@ -32,7 +32,7 @@ pub(in crate::engine::checks) struct ChangingParty {
 }
 
 /// A text that may decide the harmful change of one party of a finding.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(in crate::engine::checks) struct CauseSite {
     pub(super) location: Location,
     party: RowOrStack,
@@ -130,8 +130,12 @@ impl Finding {
         self
     }
 
-    /// Finds the impact and the cause sites. The cache has neither.
+    /// Finds the impact and the cause sites.
     pub(in crate::engine::checks) fn add_cause_sites(&mut self, snapshot: &Snapshot) {
+        // A check whose findings are cached has added them already.
+        if self.impact.is_some() {
+            return;
+        }
         for changing in self.changing_parties.clone() {
             let Some((impact, sources)) = self.find_sources(snapshot, changing.party) else {
                 continue;

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{Snapshot, StackMove};
+use crate::engine::analysis::{Snapshot, StackMove, find_move_candidates};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::moves::Arrival;
 use crate::engine::plan::{Action, LazyStack, Stack};
@@ -157,25 +157,17 @@ impl<'a> DirectoryMove<'a> {
     /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
     /// stack forgets an object which does not move.
     pub(super) fn check_result(&self, after: &Snapshot) -> Result<(), MoveRefusal> {
-        let (before, mut obstacles) = (self.snapshot, Obstacles::default());
-        for found in after
-            .stack_moves()
-            .iter()
-            .filter(|it| directories(after, it) == self.directories())
-        {
-            for object in &found.objects {
-                let obstacle = match &object.arrival {
-                    _ if object.is_destroyed => MoveObstacle::StillDestroyed(found.from),
-                    Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
-                    Arrival::Created(_) | Arrival::ImportedInPart => {
-                        MoveObstacle::NotImported(found.to)
-                    }
-                    Arrival::Imported => continue,
-                };
-                obstacles.add(&object.new_address, obstacle);
-            }
+        let is_own = |stacks: [StackId; 2]| {
+            stacks.map(|id| &*after.stacks.lazy(id).directory) == self.directories()
+        };
+        // Other moves only take objects away from these. Comparing all of them for each fix would be
+        // slow, because a stack can be split into hundreds.
+        let mut obstacles = find_unfinished(&find_move_candidates(after, is_own));
+        if !obstacles.is_empty() {
+            let moves = after.stack_moves().iter();
+            obstacles = find_unfinished(moves.filter(|it| is_own([it.from, it.to])));
         }
-        let moving = moving_rows(before);
+        let moving = moving_rows(self.snapshot);
         // The rows of a real plan have other positions than those of its prediction.
         for old in self
             .stacks_in(self.directories()[0])
@@ -204,6 +196,25 @@ impl<'a> DirectoryMove<'a> {
 
 fn directories<'a>(snapshot: &'a Snapshot, found: &StackMove) -> [&'a Path; 2] {
     [found.from, found.to].map(|stack| &*snapshot.stacks.lazy(stack).directory)
+}
+
+/// The objects that would not arrive intact.
+fn find_unfinished<'a>(moves: impl IntoIterator<Item = &'a StackMove>) -> Obstacles {
+    let mut obstacles = Obstacles::default();
+    for found in moves {
+        for object in &found.objects {
+            let obstacle = match &object.arrival {
+                _ if object.is_destroyed => MoveObstacle::StillDestroyed(found.from),
+                Arrival::Replaced(cause) => MoveObstacle::Replaced(cause.clone()),
+                Arrival::Created(_) | Arrival::ImportedInPart => {
+                    MoveObstacle::NotImported(found.to)
+                }
+                Arrival::Imported => continue,
+            };
+            obstacles.add(&object.new_address, obstacle);
+        }
+    }
+    obstacles
 }
 
 /// The old rows of all moves.

@@ -20,31 +20,40 @@ const MAX_STACKS: usize = 16;
 /// The fix is not offered if the stack removes more objects than this. Each object needs a plan.
 const MAX_REMOVALS: usize = 100;
 
-/// `None` unless one edit certainly keeps the object, and removes no other.
-pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
-    let stack = snapshot
-        .stacks
-        .get(at.stack)
-        .filter(|stack| stack.plan.is_none())?;
+/// The edited arguments of a row, each with its recorded text. Empty if no edit may restore them.
+pub(in crate::engine::checks) fn list_restorable_names(
+    snapshot: &Snapshot,
+    at: RowRef,
+) -> Vec<(&str, &str)> {
+    let stack = snapshot.stacks.get(at.stack);
+    let Some((stack, record)) = stack.and_then(|it| Some((it, it.record(at.row)?))) else {
+        return Vec::new();
+    };
     // The object may have another name by now, and the recorded one would then replace it.
-    if UnsoundState::find(snapshot, at.stack).is_some() {
-        return None;
+    if stack.plan.is_some() || UnsoundState::find(snapshot, at.stack).is_some() {
+        return Vec::new();
     }
-    let recorded = &stack.record(at.row)?.row;
-    let edited = edited_arguments(stack, at.row);
     // The recorded id in place of a reference would keep the row, but not the object with that id.
     let replacement = stack.rows[at.row].change.replacement();
-    let is_in_cascade = replacement.is_some_and(|it| it.origin.is_some());
-    if edited.is_empty() || is_in_cascade || removed_rows(stack).nth(MAX_REMOVALS).is_some() {
-        return None;
+    if replacement.is_some_and(|it| it.origin.is_some()) {
+        return Vec::new();
     }
+    let (edited, recorded) = (edited_arguments(stack, at.row), &record.row);
     let arguments =
         ResourceType::find(&recorded.address.resource_type).recorded_arguments(recorded);
-    let mut arguments = arguments
-        .into_iter()
-        .filter(|(name, _)| edited.contains(name));
-    arguments.find_map(|(argument, name)| {
-        let (name, address) = (name?, snapshot.planned_address(at));
+    let arguments = arguments.into_iter().filter(|it| edited.contains(&it.0));
+    Vec::from_iter(arguments.filter_map(|(argument, name)| Some((argument, name?))))
+}
+
+/// `None` unless one edit certainly keeps the object, and removes no other.
+pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+    let names = list_restorable_names(snapshot, at);
+    if names.is_empty() || removed_rows(snapshot.stack(at)).nth(MAX_REMOVALS).is_some() {
+        return None;
+    }
+    let (stack, address) = (snapshot.stack(at), snapshot.planned_address(at));
+    let replacement = stack.rows[at.row].change.replacement();
+    names.into_iter().find_map(|(argument, name)| {
         let literals = literal_edits(&stack.temporary(), address, argument, name).into_iter();
         let edits = literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal));
         let edits = edits.chain(replace_argument(snapshot, at, argument, name));

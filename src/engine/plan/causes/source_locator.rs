@@ -1,5 +1,7 @@
 //! Chooses the text that stands for the suspects of a change.
 
+use serde::{Deserialize, Serialize};
+
 use crate::engine::plan::evaluation::named_symbol;
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{is_editable, is_module_file};
@@ -16,7 +18,7 @@ pub(crate) struct ChangeSource {
 }
 
 /// How strongly the state points at a text.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Likelihood {
     /// It points elsewhere. But no state shows that a call has a new `source`.
     Unlikely,

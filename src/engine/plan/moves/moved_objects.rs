@@ -35,6 +35,20 @@ struct MoveSearch<'a, 'old, 'new> {
     found: BTreeMap<RowId, MovedObject>,
 }
 
+/// The sorted signs of all leaving rows. A stack that is split is compared with each of its parts.
+struct LeavingSigns(Vec<(MoveSign, RowId)>);
+
+impl LeavingSigns {
+    fn new(stack: &Stack) -> Self {
+        let mut signs = Vec::new();
+        for row in stack.leaving_rows() {
+            signs.extend(stack.leaving_signs(row).into_iter().map(|sign| (sign, row)));
+        }
+        signs.sort_unstable();
+        Self(signs)
+    }
+}
+
 /// The objects that `old` gives up, and that new resources of `new` may stand for.
 pub(crate) fn moved_objects(
     old: &Stack,
@@ -196,12 +210,8 @@ impl MoveSearch<'_, '_, '_> {
         for (sign, address) in self.new.arriving_signs() {
             arriving.entry(sign).or_default().insert(address);
         }
-        let mut leaving = Vec::new();
-        for row in old.leaving_rows() {
-            leaving.extend(old.leaving_signs(row).into_iter().map(|sign| (sign, row)));
-        }
-        leaving.sort_unstable();
-        for (sign, row) in leaving {
+        let LeavingSigns(leaving) = old.answers.get_or_init(|| LeavingSigns::new(old));
+        for &(sign, row) in leaving {
             let Some(addresses) = arriving.get(&sign) else {
                 continue;
             };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{IdentityAfter, ResolvedRow, ShownScope, Stack};
+use crate::engine::plan::model::{Action, IdentityAfter, ResolvedRow, ShownScope, Stack};
 use crate::engine::plan::moves::MoveSigns;
 use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
 use crate::inputs::project::StateAddress;
@@ -27,6 +27,8 @@ pub(crate) struct StackOutline {
     pub(crate) removes_objects: bool,
     /// Whether one of these objects has contents.
     pub(crate) loses_data: bool,
+    /// Whether no new object replaces one of those.
+    pub(crate) destroys_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub(crate) has_harmful_imports: bool,
     pub(crate) move_signs: MoveSigns,
@@ -62,6 +64,9 @@ impl StackOutline {
                 .iter()
                 .any(|row| row.change.action.removes_object()),
             loses_data: stack.rows_that_lose_data().next().is_some(),
+            destroys_data: stack
+                .rows_that_lose_data()
+                .any(|row| stack.rows.change(row).action == Action::Destroy),
             has_harmful_imports: stack.imports.harmful().next().is_some(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),

@@ -56,7 +56,7 @@ pub(crate) fn searchable_objects(stack: &Stack) -> &SearchableObjects {
         .get_or_init(|| find_searchable_objects(&stack.temporary()))
 }
 
-fn find_searchable_objects(stack: &Stack) -> SearchableObjects {
+pub(super) fn find_searchable_objects(stack: &Stack) -> SearchableObjects {
     let changes = match stack.saved_plan() {
         Some(_) => changes_in_plan(stack),
         None => predict_changes(stack),

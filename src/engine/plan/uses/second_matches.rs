@@ -18,7 +18,7 @@ use super::declared_names::LinkedBlock;
 use super::object_properties::ObjectProperties;
 use super::search_criteria::{Criterion, MOST_RECENT, read_search};
 use super::searchable_objects::{
-    SCOPE_PARTS, SearchScope, common_scope, configured_properties, searchable_objects,
+    SCOPE_PARTS, SearchScope, common_scope, configured_properties, find_searchable_objects,
 };
 
 /// A recorded data source that fails with a second result, and whose criteria are all known.
@@ -129,8 +129,9 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
 
 /// Only for a stack whose rows are all known. Otherwise each object would look new.
 pub(crate) fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
-    let objects = searchable_objects(stack);
     let stack = &stack.temporary();
+    // Few stacks need these objects again, so the stack does not keep them.
+    let objects = find_searchable_objects(stack);
     let find = |evaluations: &Evaluations| {
         let mut gained = list_new_objects(evaluations, stack);
         for object in &objects.all {

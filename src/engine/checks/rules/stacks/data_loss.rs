@@ -30,17 +30,22 @@
 //! }
 //! ```
 
+use std::collections::BTreeSet;
+
 use rayon::prelude::*;
 
+use crate::base::cache::{Digest, DigestBuilder};
 use crate::base::text::with_article;
-use crate::engine::analysis::{Snapshot, find_data_losses};
-use crate::engine::checks::finding::Audience;
+use crate::engine::analysis::{Snapshot, list_named_moves};
+use crate::engine::checks::finding::{Audience, FixData};
+use crate::engine::checks::fixes::forget_fix::takes_blocks;
 use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, keep_fix};
-use crate::engine::checks::fixes::restore_fix::restore_fix;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
+use crate::engine::checks::fixes::restore_fix::{list_restorable_names, restore_fix};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, UnsoundState};
 use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, object_noun};
+use crate::engine::plan::{Action, LazyStack, object_noun};
 use crate::identity::ResourceType;
+use crate::inputs::project::RowId;
 
 use super::harm_wording::describe_change;
 
@@ -52,9 +57,62 @@ pub(crate) const CHECK: Check = Check {
     fixes,
 };
 
+/// The findings of a stack, after the digest of their other inputs.
+struct KnownLosses(Digest, Vec<Finding>);
+
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let rows = find_data_losses(snapshot).into_par_iter();
-    rows.filter_map(|row| finding(snapshot, row)).collect()
+    let moving = list_named_moves(snapshot);
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let losing = stacks.filter(|stack| stack.outline.loses_data);
+    losing
+        .flat_map_iter(|stack| check_stack(snapshot, stack, &moving))
+        .collect()
+}
+
+/// A pending change can replace objects in all stacks. So an unchanged stack must need no plan.
+fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>) -> Vec<Finding> {
+    let to_row = |row| RowRef {
+        stack: stack.id,
+        row,
+    };
+    let own_rows = moving.range(to_row(RowId::new(0))..);
+    let moving = Vec::from_iter(own_rows.take_while(|row| row.stack == stack.id));
+    let find = || {
+        let snapshot = &snapshot.with_temporary(stack.id);
+        let rows = snapshot.stacks[stack.id].rows_that_lose_data().map(to_row);
+        let rows = rows.filter(|row| moving.binary_search(&row).is_err());
+        Vec::from_iter(rows.filter_map(|row| finding(snapshot, row)))
+    };
+    let Some(surroundings) = digest_surroundings(snapshot, stack) else {
+        return find();
+    };
+    let key = Digest::new((CHECK.code, surroundings, &moving));
+    let query = || snapshot.query(key, stack, find);
+    match stack.answers.get_or_init(|| KnownLosses(key, query())) {
+        KnownLosses(known_key, findings) if *known_key == key => findings.clone(),
+        KnownLosses(..) => query(),
+    }
+}
+
+/// The facts outside of a stack that decide the location of a finding, and whether a fix keeps its
+/// object. `None` if a location depends on unsaved edits.
+fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest> {
+    let mut builder = DigestBuilder::default();
+    for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
+        let directory = &node.module.directory;
+        if snapshot.has_deleted_blocks_in(directory) {
+            return None;
+        }
+        builder.add(snapshot.nodes_of_directory(directory).len() == 1);
+        // This reads the files of git, and no fix keeps a replaced object.
+        if stack.outline.destroys_data {
+            for file in &node.module.files {
+                builder.add(takes_blocks(snapshot, file));
+            }
+        }
+    }
+    builder.add(UnsoundState::find(snapshot, stack.id).is_some());
+    Some(builder.build())
 }
 
 fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
@@ -101,10 +159,17 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         .with_row(snapshot, row)
         .with_changing_row(row);
     finding.further_sources = vec![row.stack];
+    if keep_fix(snapshot, row).is_none() && list_restorable_names(snapshot, row).is_empty() {
+        finding.fix_data = FixData::WithoutFix;
+    }
+    finding.add_cause_sites(snapshot);
     Some(finding)
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    if finding.fix_data == FixData::WithoutFix {
+        return Vec::new();
+    }
     let row = finding.parties.first().and_then(|party| party.row());
     let keep = row.and_then(|row| keep_fix(snapshot, row).or_else(|| restore_fix(snapshot, row)));
     Vec::from_iter(keep)
