@@ -23,12 +23,15 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use client::Client;
-use growth::{ENVIRONMENTS, GrowingShape, Usage, list_shapes};
+use growth::{ENVIRONMENTS, GrowingShape, Usage, WITH_SHARED_FILE, list_shapes};
 use large_inputs::{Files, LARGE_INPUTS, LargeInput, SLOW_INPUTS};
 use meter::{Cost, measure};
 
 /// Ten times the input may take this many times the time and the memory.
 const MAX_RATIO: f64 = 15.0;
+
+/// The same if each stack reads one file with an entry for each stack. They then read 100 times the bytes.
+const MAX_RATIO_WITH_SHARED_FILE: f64 = 30.0;
 
 /// The most that an input near or beyond a limit may cost.
 const MAX_COST: Cost = Cost {
@@ -81,11 +84,16 @@ fn main() -> io::Result<ExitCode> {
         if is_met { "" } else { "  MISSED" }
     };
     println!(
-        "{} and {} times each; the ratios must be at most {MAX_RATIO}",
+        "{} and {} times each; the ratios must be at most {MAX_RATIO}, or {MAX_RATIO_WITH_SHARED_FILE} with one YAML file",
         options.size,
         10 * options.size
     );
     for shape in list_shapes().filter(|it| it.name.contains(&options.word)) {
+        let max_ratio = if WITH_SHARED_FILE.contains(&shape.name) {
+            MAX_RATIO_WITH_SHARED_FILE
+        } else {
+            MAX_RATIO
+        };
         for usage in shape.usages {
             let cost = |size| options.cheapest(|| run_shape(&options.program, shape, *usage, size));
             let (small, large) = (cost(options.size)?, cost(10 * options.size)?);
@@ -101,7 +109,7 @@ fn main() -> io::Result<ExitCode> {
                 large.seconds,
                 small.megabytes,
                 large.megabytes,
-                mark(time.max(memory) <= MAX_RATIO)
+                mark(time.max(memory) <= max_ratio)
             );
         }
     }
@@ -172,7 +180,11 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
         _ => &usage.arguments().expect("the others are commands")[1..],
     };
     let (output, cost) = check(program, root.path(), options)?;
-    let parsed = || serde_json::from_str::<Value>(&output);
+    // A note on standard error can follow the JSON.
+    let parsed = || {
+        let mut values = serde_json::Deserializer::from_str(&output).into_iter::<Value>();
+        values.next().expect("the output is not empty")
+    };
     let found = match usage {
         Usage::Json => count(&parsed()?["findings"], "code", code),
         Usage::Sarif => count(&parsed()?["runs"][0]["results"], "ruleId", code),

@@ -49,15 +49,23 @@ impl Workspace {
 
     /// The exit code of `check`, and the number of stacks that it plans.
     fn count_plans(&self) -> (Option<i32>, usize) {
-        let mut check = binary(&self.path(""), &["check", "--stats"]);
+        let output = self.check(&["--stats"]);
+        (output.status.code(), read_count(&output, "stacks planned"))
+    }
+
+    fn check(&self, options: &[&str]) -> Output {
+        let mut check = binary(&self.path(""), &[&["check"], options].concat());
         check.env_remove("GANTRYCD_LS_NO_CACHE");
         check.env("XDG_CACHE_HOME", self.0.path().join("cache"));
-        let Output { status, stderr, .. } = check.output().unwrap();
-        let stats = String::from_utf8(stderr).unwrap();
-        let planned = stats
-            .lines()
-            .find_map(|it| it.strip_prefix("stacks planned"));
-        (status.code(), planned.unwrap().trim().parse().unwrap())
+        check.output().unwrap()
+    }
+
+    /// The JSON report must equal one without a cache.
+    fn check_json(&self) -> Output {
+        let output = self.check(&["--format", "json", "--stats"]);
+        let fresh = super::run(&self.path(""), &["check", "--format", "json"]);
+        assert_eq!(String::from_utf8_lossy(&output.stdout), fresh.out);
+        output
     }
 
     fn cached(&self) -> PathBuf {
@@ -70,6 +78,12 @@ impl Workspace {
         };
         large.clone()
     }
+}
+
+fn read_count(output: &Output, name: &str) -> usize {
+    let stats = String::from_utf8_lossy(&output.stderr);
+    let count = stats.lines().find_map(|it| it.strip_prefix(name));
+    count.unwrap().trim().parse().unwrap()
 }
 
 /// The cache omits files that changed within two seconds, and a test cannot set `ctime`.
@@ -338,4 +352,67 @@ fn the_cache_is_private_and_omits_a_state_that_is_too_new() {
         before.ino(),
         "the file was overwritten in place"
     );
+}
+
+fn table_state() -> String {
+    r#"{"version": 4, "serial": 1, "lineage": "t", "resources": [{"mode": "managed",
+    "type": "aws_dynamodb_table", "name": "t",
+    "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{"attributes":
+    {"arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/t", "name": "t", "hash_key": "id"}}]}]}"#
+        .to_owned()
+}
+
+#[cfg(unix)]
+#[test]
+fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
+    let workspace = Workspace::new();
+    let code = "variable \"key\" {}\nresource \"aws_dynamodb_table\" \"t\" {\n  name = \"t\"\n  hash_key = var.key\n}\n";
+    workspace.write("b/main.tf", code);
+    workspace.write("b/terraform.tfvars", "key = \"other\"\n");
+    workspace.write("b/terraform.tfstate", &table_state());
+    wait_until_cacheable();
+    let fresh = || workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
+    let first = workspace.run(&[]);
+    assert!(
+        first.contains("[data-loss]") && first.contains("b/terraform.tfvars:1:"),
+        "{first}"
+    );
+    assert_eq!(workspace.run(&[]), first);
+    assert_eq!(read_count(&workspace.check_json(), "stacks planned"), 0);
+
+    workspace.write("a/notes.tf", "# a comment\n");
+    assert_eq!(workspace.count_plans().1, 1);
+
+    workspace.write("b/terraform.tfvars", "\nkey = \"other\"\n");
+    let moved = workspace.run(&[]);
+    assert!(moved.contains("b/terraform.tfvars:2:"), "{moved}");
+    assert_eq!(moved, fresh());
+}
+
+#[cfg(unix)]
+#[test]
+fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
+    let workspace = Workspace::new();
+    workspace.write("b/main.tf", "provider \"aws\" {}\n");
+    workspace.write("b/terraform.tfstate", &table_state());
+    wait_until_cacheable();
+    for (ignored, has_fix) in [("", true), ("b/*.tf\n", false), ("", true)] {
+        workspace.write(".gitignore", ignored);
+        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        assert!(report.contains("data-loss"), "{report}");
+        assert_eq!(report.contains("Keep the object"), has_fix, "{report}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_fix_is_tried_again_after_an_edit_of_any_stack() {
+    let workspace = Workspace::new();
+    workspace.write("b/main.tf", "provider \"aws\" {}\n");
+    workspace.write("b/terraform.tfstate", &table_state());
+    wait_until_cacheable();
+    let count_trials = || read_count(&workspace.check_json(), "trials");
+    assert_eq!([count_trials(), count_trials()], [1, 0]);
+    workspace.write("a/notes.tf", "# a comment\n");
+    assert_eq!([count_trials(), count_trials()], [1, 0]);
 }

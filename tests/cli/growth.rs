@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{json, run};
 use crate::support::example::Example;
-use crate::support::growth::{GrowingShape, Usage, list_shapes};
+use crate::support::growth::{GrowingShape, Usage, WITH_SHARED_FILE, list_shapes};
 use crate::support::tools::can_run_slow;
 
 const COUNTS: [&str; 5] = [
@@ -15,12 +15,8 @@ const COUNTS: [&str; 5] = [
     "trials",
 ];
 
-/// The page of limits admits these.
-const SQUARES: [&str; 3] = [
-    "stacks with one YAML file",
-    "units with one YAML file",
-    "a split into many stacks",
-];
+/// Each part has its own trial, up to their limit. The sizes of this test are below that.
+const SPLIT: &str = "a split into many stacks";
 
 fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     let example = Example::empty();
@@ -41,7 +37,8 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
         return;
     }
     let mut squares = Vec::new();
-    for shape in list_shapes().filter(|it| !SQUARES.contains(&it.name)) {
+    for shape in list_shapes().filter(|it| it.name != SPLIT && !WITH_SHARED_FILE.contains(&it.name))
+    {
         let mut usages = shape.usages.iter().copied();
         let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
             continue;
@@ -54,6 +51,24 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
         }
     }
     assert!(squares.is_empty(), "{squares:#?}");
+}
+
+#[test]
+fn a_report_says_how_many_fixes_it_omits() {
+    let shape = list_shapes().find(|it| it.name == SPLIT).unwrap();
+    for (parts, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
+        let example = Example::empty();
+        shape.write(example.root(), 10 * parts);
+        let output = run(example.root(), &["check", "--format", "json"]);
+        let report = json(&output);
+        let findings = report["findings"].as_array().unwrap().iter();
+        let with_fix = findings.filter(|it| it["fixes"][0].is_object());
+        assert_eq!(with_fix.count(), 2 * parts.min(32));
+        match note {
+            Some(note) => assert!(output.err.contains(note), "{}", output.err),
+            None => assert!(!output.err.contains("omits"), "{}", output.err),
+        }
+    }
 }
 
 /// Two stacks with the same buckets in one block, and more text in the first one.

@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 
-use crate::cli::LoadedWorkspace;
+use crate::base::text::count_noun;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
 use crate::cli::since::SinceSummary;
+use crate::cli::{LoadedWorkspace, print_message};
 use crate::engine::analysis::{ChangeReach, Snapshot, TouchedObject};
 use crate::engine::checks::{Finding, Fix, list_fixes};
 use crate::views::setup::{Advisor, CoverageReport, Recommendation};
@@ -83,7 +84,15 @@ impl<'a> CheckReport<'a> {
     /// The fixes of each finding that may be printed.
     pub(super) fn list_fixes(&self) -> Vec<Vec<Fix>> {
         let cache = self.workspace.finding_cache();
-        let mut all = list_fixes(self.snapshot, self.findings, cache.as_ref());
+        let listed = list_fixes(self.snapshot, self.findings, cache.as_ref());
+        if listed.untried_count > 0 {
+            print_message(format!(
+                "note: the report omits {}, because it would take too long to try all. \
+                 The editor offers each one, and so does `check` for fewer paths",
+                count_noun(listed.untried_count, "possible fix")
+            ));
+        }
+        let mut all = listed.by_finding;
         remove_sensitive_fixes(self.snapshot, self.findings, &mut all);
         all
     }

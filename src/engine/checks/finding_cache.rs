@@ -2,7 +2,7 @@
 //!
 //! The findings of one stack depend only on that stack. Fixes, duplicates and overlaps also depend
 //! on its neighbours. Two stacks are neighbours if they share a duplicate or an overlap. Other
-//! findings are not cached. Settings, `allow` comments and the clock apply afterwards.
+//! findings are not cached here. The verdicts of trials depend on all stacks. Settings, `allow` comments and the clock apply afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,7 +19,7 @@ use crate::inputs::project::{StackId, is_module_file};
 use crate::inputs::settings::Settings;
 
 use super::findings::enabled_checks;
-use super::{Check, CheckScope, Finding, FixData};
+use super::{Check, CheckScope, Finding, Fix, FixData};
 
 /// A key with more overlaps is not cached, because each of them would store all its victims.
 const MAX_OVERLAPS: usize = 64;
@@ -130,6 +130,23 @@ impl<'a> FindingCache<'a> {
         Some(builder.build())
     }
 
+    /// The key of the verdicts of some fixes. A trial can involve any stack.
+    pub(super) fn trials_key(&self, fixes: &[&Fix]) -> Option<Digest> {
+        // An older revision decides which objects move.
+        if fixes.is_empty() || self.snapshot.revision.is_some() {
+            return None;
+        }
+        let mut builder = DigestBuilder::default();
+        builder.add(("trials", self.workspace, self.snapshot.digest_all_stacks()?));
+        for fix in fixes {
+            builder.add(postcard::to_allocvec(fix).ok()?);
+            for edit in &fix.edits {
+                builder.add(self.snapshot.file(&edit.location.path)?.digest());
+            }
+        }
+        Some(builder.build())
+    }
+
     fn stacks_digest(&self, stacks: &BTreeSet<StackId>) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
         for stack in stacks {
@@ -206,4 +223,22 @@ pub(super) fn cached<T: Serialize + DeserializeOwned>(
         Some((cache, key)) => cache.get_or_insert(key, compute),
         None => compute(),
     }
+}
+
+/// Like [`cached`], for a result that may read further files. It is not stored if it does.
+pub(super) fn cached_if_key_stays<T: Serialize + DeserializeOwned>(
+    cache: Option<&FindingCache>,
+    key: impl Fn(&FindingCache) -> Option<Digest>,
+    compute: impl FnOnce() -> T,
+) -> T {
+    let Some((keys, first_key)) = cache.and_then(|it| Some((it, key(it)?))) else {
+        return compute();
+    };
+    keys.cache.get(first_key).unwrap_or_else(|| {
+        let result = compute();
+        if key(keys) == Some(first_key) {
+            keys.cache.insert(first_key, &result);
+        }
+        result
+    })
 }

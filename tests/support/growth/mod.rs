@@ -16,3 +16,6 @@ pub fn list_shapes() -> impl Iterator<Item = &'static GrowingShape> {
         .into_iter()
         .flatten()
 }
+
+/// The shapes whose stacks all read one file that grows with them. The page of limits admits them.
+pub const WITH_SHARED_FILE: [&str; 2] = ["stacks with one YAML file", "units with one YAML file"];

@@ -12,7 +12,9 @@ use rayon::prelude::*;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::finding::FixData;
-use crate::engine::checks::finding_cache::{FindingCache, cached, has_local_fixes};
+use crate::engine::checks::finding_cache::{
+    FindingCache, cached, cached_if_key_stays, has_local_fixes,
+};
 use crate::engine::checks::rules::tags::declaration_does_not_reach;
 use crate::engine::checks::{Finding, Severity};
 use crate::language::eval::Location;
@@ -20,8 +22,8 @@ use crate::language::eval::Location;
 use super::trial::{Trial, needs_no_plan, try_fix};
 use super::{Edit, Fix};
 
-/// The number of fixes for which a report plans stacks, in one file and in all. Without them, its
-/// time would grow with the square of the size of a stack, or of the number of stacks.
+/// The number of fixes for which a report plans stacks: for one file that has their findings or edits,
+/// and in all. Without them, its time would grow with the square of the size of a stack, or of the number of stacks.
 const MAX_TRIALS_PER_FILE: usize = 32;
 const MAX_TRIALS: usize = 256;
 
@@ -118,21 +120,27 @@ impl<'a> FixLister<'a> {
     }
 }
 
-/// The fixes of each finding, computed in parallel. The findings must be sorted by location.
+/// The fixes of a report.
+pub(crate) struct ListedFixes {
+    /// One list for each finding.
+    pub(crate) by_finding: Vec<Vec<Fix>>,
+    /// The number of fixes that exceed the limits of trials. No list has them.
+    pub(crate) untried_count: usize,
+}
+
+/// Computes the fixes in parallel. The findings must be sorted by location.
 pub(crate) fn list_fixes(
     snapshot: &Snapshot,
     findings: &[Finding],
     cache: Option<&FindingCache>,
-) -> Vec<Vec<Fix>> {
+) -> ListedFixes {
     let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
     let untried = by_file.map(|findings| {
         let path = &findings[0].location.path;
         let list = |part: &[&Finding]| {
             let mut lister = FixLister::new(snapshot);
-            Vec::from_iter(
-                part.iter()
-                    .map(|it| mark_contained(snapshot, path, lister.untried_fixes(it))),
-            )
+            let fixes = part.iter().map(|it| lister.untried_fixes(it));
+            mark_contained(snapshot, path, fixes)
         };
         let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
         let mut local = cached(
@@ -154,58 +162,78 @@ pub(crate) fn list_fixes(
         fixes
     });
     let untried: Vec<_> = untried.collect();
-    // Plans can involve any stack, so the cache cannot keep their verdict.
-    let passed = select_trials(findings, &untried)
-        .into_par_iter()
-        .filter(|fix| try_fix(snapshot, fix));
-    let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
+    let (selected, untried_count) = select_trials(findings, &untried);
+    let try_all = || {
+        let verdicts = selected.par_iter().map(|fix| try_fix(snapshot, fix));
+        verdicts.collect::<Vec<bool>>()
+    };
+    let verdicts = cached_if_key_stays(cache, |it| it.trials_key(&selected), try_all);
+    let passed = selected.iter().zip(verdicts).filter(|(_, passes)| *passes);
+    let passed = HashSet::<Vec<Edit>>::from_iter(passed.map(|(fix, _)| fix.edits.clone()));
     let fixes = untried.into_iter().flatten().map(|mut fixes| {
         fixes.retain(|(fix, is_contained)| *is_contained || passed.contains(&fix.edits));
         Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
     });
-    fixes.collect()
+    ListedFixes {
+        by_finding: fixes.collect(),
+        untried_count,
+    }
 }
 
 /// The fixes of one finding. Each says whether it passes the trial without a plan.
 type MarkedFixes = Vec<(Fix, bool)>;
 
-/// The first fixes that need plans, each once.
-fn select_trials<'a>(findings: &[Finding], by_file: &'a [Vec<MarkedFixes>]) -> Vec<&'a Fix> {
-    let (mut selected, mut seen, mut for_notes) = (Vec::new(), HashSet::new(), 0);
-    let mut findings = findings.iter();
-    for lists in by_file {
-        let end = MAX_TRIALS.min(selected.len() + MAX_TRIALS_PER_FILE);
-        for (fixes, finding) in lists.iter().zip(&mut findings) {
-            let is_note = finding.severity < Severity::Warning;
-            for (fix, is_contained) in fixes {
-                let has_room =
-                    selected.len() < end && (!is_note || for_notes < MAX_TRIALS_FOR_NOTES);
-                if !is_contained && has_room && seen.insert(&fix.edits) {
-                    selected.push(fix);
-                    for_notes += usize::from(is_note);
-                }
+/// The first fixes that need plans, each once, and the number of the others.
+fn select_trials<'a>(
+    findings: &[Finding],
+    by_file: &'a [Vec<MarkedFixes>],
+) -> (Vec<&'a Fix>, usize) {
+    let (mut selected, mut seen, mut omitted) = (Vec::new(), HashSet::new(), HashSet::new());
+    let (mut counts, mut for_notes) = (HashMap::<&Path, usize>::new(), 0);
+    for (fixes, finding) in by_file.iter().flatten().zip(findings) {
+        let is_note = finding.severity < Severity::Warning;
+        for (fix, is_contained) in fixes {
+            if *is_contained || seen.contains(&fix.edits) {
+                continue;
             }
+            let locations = fix.edits.iter().map(|edit| &edit.location);
+            let paths = locations.chain([&finding.location]).map(|it| &*it.path);
+            let paths = HashSet::<&Path>::from_iter(paths);
+            let is_full = |path| counts.get(path) == Some(&MAX_TRIALS_PER_FILE);
+            if selected.len() == MAX_TRIALS
+                || is_note && for_notes == MAX_TRIALS_FOR_NOTES
+                || paths.iter().any(is_full)
+            {
+                omitted.insert(&fix.edits);
+                continue;
+            }
+            for path in paths {
+                *counts.entry(path).or_default() += 1;
+            }
+            for_notes += usize::from(is_note);
+            seen.insert(&fix.edits);
+            selected.push(fix);
         }
     }
-    selected
+    (selected, omitted.difference(&seen).count())
 }
 
 /// Adds to each fix whether it passes the trial without a plan. The key in the cache covers that proof
 /// only for the file at `path`.
-fn mark_contained(snapshot: &Snapshot, path: &Arc<Path>, fixes: Vec<Fix>) -> MarkedFixes {
-    let mut marked = MarkedFixes::with_capacity(fixes.len());
-    for fix in fixes {
-        let is_contained = match marked.last() {
-            // The fixes for several owners differ only in their title.
-            Some((last, is_contained)) if last.edits == fix.edits => *is_contained,
-            _ => {
-                fix.edits.iter().all(|it| it.location.path == *path)
-                    && needs_no_plan(snapshot, &fix)
-            }
-        };
-        marked.push((fix, is_contained));
-    }
-    marked
+fn mark_contained(
+    snapshot: &Snapshot,
+    path: &Arc<Path>,
+    by_finding: impl Iterator<Item = Vec<Fix>>,
+) -> Vec<MarkedFixes> {
+    // The instances of a block repeat their edits, and each proof parses the whole block.
+    let mut proofs = HashMap::new();
+    let mut mark = |fix: Fix| {
+        let is_in_file = fix.edits.iter().all(|it| it.location.path == *path);
+        let prove = || needs_no_plan(snapshot, &fix);
+        let is_contained = is_in_file && *proofs.entry(fix.edits.clone()).or_insert_with(prove);
+        (fix, is_contained)
+    };
+    Vec::from_iter(by_finding.map(|fixes| fixes.into_iter().map(&mut mark).collect()))
 }
 
 /// Whether the finding is at one of many readers of an output, but not at the first.

@@ -154,6 +154,7 @@ output "main_vpc_id" {
 
     let edits = Vec::from_iter(
         list_fixes(&snapshot, &found, None)
+            .by_finding
             .iter()
             .map(|it| it[0].edits.len()),
     );
