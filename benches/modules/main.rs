@@ -2,23 +2,27 @@
 //! the files that `tofu init` would install, its peak memory, and the cost of `--since`.
 //!
 //! It needs git, and the OpenTofu of `.ci/install-programs`. It fails if a package is downloaded
-//! twice, or if an answer is wrong.
+//! twice, or if an answer is wrong. It takes `--binary` and `--keep`.
 
 #[allow(dead_code, reason = "another benchmark uses all of it")]
 #[path = "../growth/meter.rs"]
 mod meter;
+#[path = "../options/mod.rs"]
+mod options;
 mod workspace;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
 use serde_json::Value;
 
+use options::Options;
 use workspace::{CALLS_PER_STACK, Written};
 
-const PRODUCT: &str = env!("CARGO_BIN_EXE_gantrycd-ls");
+static OPTIONS: LazyLock<Options> = LazyLock::new(Options::read);
 
 const TIME_GOAL: f64 = 5.0;
 const MEGABYTES_GOAL: f64 = 400.0;
@@ -47,11 +51,16 @@ fn main() -> io::Result<ExitCode> {
     println!("{stacks} stacks, {calls} calls of {packages} packages, {files} files after `init`");
     assert_eq!(download(&root, &written.workspace, &tofu)?, packages);
     assert_eq!(download(&root, &written.workspace, &tofu)?, 0);
-    for (arguments, expected) in [(CHECK, &[][..]), (CHECK_SINCE, &["breaks-reader"])] {
+    for (arguments, expected) in [
+        (CHECK, &[][..]),
+        (CHECK_SINCE, &["breaks-reader", "data-loss"]),
+    ] {
         measure_memory(&written.workspace, arguments, expected)?;
     }
     measure_times(&root, &written, rounds)?;
-    fs::remove_dir_all(root)?;
+    if !OPTIONS.keep {
+        fs::remove_dir_all(root)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -86,7 +95,7 @@ fn download(root: &Path, workspace: &Path, tofu: &Path) -> io::Result<usize> {
 }
 
 fn product(workspace: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(PRODUCT);
+    let mut command = Command::new(&OPTIONS.binary);
     command.args(arguments).current_dir(workspace);
     command.env("GANTRYCD_LS_NO_CACHE", "1");
     command
@@ -95,7 +104,7 @@ fn product(workspace: &Path, arguments: &[&str]) -> Command {
 /// `expected` has the codes of the findings.
 fn measure_memory(workspace: &Path, arguments: &[&str], expected: &[&str]) -> io::Result<()> {
     let run = |it: &mut Command| it.args(arguments).current_dir(workspace).output();
-    let (output, cost) = meter::measure(Path::new(PRODUCT), run)?;
+    let (output, cost) = meter::measure(&OPTIONS.binary, run)?;
     let report: Value = serde_json::from_slice(&output?.stdout)?;
     let findings = report["findings"].as_array().into_iter().flatten();
     assert_eq!(Vec::from_iter(findings.map(|it| &it["code"])), expected);
