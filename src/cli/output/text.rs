@@ -228,7 +228,7 @@ fn problem_locations<'a>(
             locations
                 .entry(location)
                 .or_default()
-                .insert(&*snapshot.stack(*row).name);
+                .insert(&*snapshot.stacks.lazy(row.stack).name);
         }
     }
     if shown.location != problem.main.location && !shown.is_relocated() {

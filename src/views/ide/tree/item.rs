@@ -118,7 +118,7 @@ pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> 
 /// A resource in a list of duplicates.
 pub(super) fn line_of_claimant(snapshot: &Snapshot, row: RowRef) -> TreeLine {
     TreeLine {
-        description: snapshot.stack(row).name.to_string(),
+        description: snapshot.stacks.lazy(row.stack).name.to_string(),
         kind: TreeLineKind::DuplicateResource,
         ..line_of_row(snapshot, row)
     }

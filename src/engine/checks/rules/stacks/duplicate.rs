@@ -239,7 +239,7 @@ impl Claim {
 
     /// The address and the stack, because several stacks can share a file.
     fn describe(&self, snapshot: &Snapshot) -> String {
-        let stack = &snapshot.stack(self.row).name;
+        let stack = &snapshot.stacks.lazy(self.row.stack).name;
         format!("{} of {stack}", describe_address(snapshot, self.row))
     }
 
@@ -278,7 +278,7 @@ fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
 /// The note if one of the rows is in a module that `init` has not installed.
 fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
     let is_in_uninstalled = rows.iter().any(|row| {
-        let tree = snapshot.stack(*row).tree.as_ref();
+        let tree = snapshot.stacks.lazy(row.stack).tree.as_ref();
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
     let note = "the module is not installed, so ignore comments in it were not read. Run \
