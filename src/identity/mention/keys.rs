@@ -66,6 +66,8 @@ pub(super) struct WordLists {
 pub(crate) struct KeyMeaning {
     /// In lower case and in the singular, without fillers: `security_group` for `SecurityGroupIds`.
     pub(super) words: CompactString,
+    /// The positions of its [nouns](Self::nouns) in `words`.
+    noun_starts: [usize; 2],
     /// Whether the ids and names at any depth below it are no mentions.
     pub is_ignored: bool,
     pub is_secret: bool,
@@ -106,6 +108,7 @@ impl KeyMeaning {
         words.retain(|word| !is_filler(word));
         let ends_in =
             |list: &FxHashSet<&'static str>| words.last().is_some_and(|it| list.contains(&**it));
+        let joined = CompactString::from(words.join("_"));
         Self {
             is_ignored: DESCRIBING_WORDS.contains(&last)
                 || all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
@@ -114,7 +117,8 @@ impl KeyMeaning {
             may_hold_id: takes_name || !ends_in(&WORDS.setting_words),
             takes_name,
             is_free: key.bytes().any(|byte| byte.is_ascii_uppercase()),
-            words: words.join("_").into(),
+            noun_starts: find_noun_starts(&joined),
+            words: joined,
         }
     }
 
@@ -125,11 +129,15 @@ impl KeyMeaning {
 
     /// Its last word, and its last two words. The second is empty if it has only one.
     pub(super) fn nouns(&self) -> [&str; 2] {
-        let mut separators = self.words.rmatch_indices('_').map(|(at, _)| at + 1);
-        match (separators.next(), separators.next()) {
-            (None, _) => [&self.words, ""],
-            (Some(last), second) => [&self.words[last..], &self.words[second.unwrap_or(0)..]],
-        }
+        self.noun_starts.map(|start| &self.words[start..])
+    }
+}
+
+fn find_noun_starts(words: &str) -> [usize; 2] {
+    let mut separators = words.rmatch_indices('_').map(|(at, _)| at + 1);
+    match separators.next() {
+        Some(last) => [last, separators.next().unwrap_or(0)],
+        None => [0, words.len()],
     }
 }
 
