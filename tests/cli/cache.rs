@@ -416,3 +416,24 @@ fn a_fix_is_tried_again_after_an_edit_of_any_stack() {
     workspace.write("a/notes.tf", "# a comment\n");
     assert_eq!([count_trials(), count_trials()], [1, 0]);
 }
+
+#[cfg(unix)]
+#[test]
+fn a_second_report_of_duplicates_plans_no_stack() {
+    let workspace = Workspace::new();
+    let code = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = local.realm }\n}\nlocals {\n  realm = \"a/b\"\n}\n";
+    workspace.write("c/main.tf", code);
+    wait_until_cacheable();
+    let first = workspace.check_json();
+    assert!(String::from_utf8_lossy(&first.stdout).contains("malformed-realm"));
+    assert_eq!(read_count(&first, "stacks planned"), 3);
+    assert_eq!(read_count(&workspace.check_json(), "stacks planned"), 0);
+    assert_eq!(workspace.count_plans(), (Some(1), 0));
+
+    // The fix that reads the object here writes a `removed` block.
+    for (ignored, has_fix) in [("*.tf\n", false), ("", true)] {
+        workspace.write(".gitignore", ignored);
+        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        assert_eq!(report.contains("Read it here"), has_fix, "{report}");
+    }
+}

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use dashmap::DashMap;
 use ignore::gitignore::{Gitignore, GitignoreBuilder, gitconfig_excludes_path};
+use rustc_hash::FxHashSet;
 
 use super::{GitDirectory, read_text, relative};
 
@@ -25,12 +26,38 @@ pub(crate) fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
     is_excluded(root, &[], file, false)
 }
 
-/// The patterns of the user and of the clone, the weaker ones first.
+/// The texts with all patterns that can apply to the files of some directories, each with its own
+/// directory.
+pub(crate) fn read_ignore_patterns<'a>(
+    directories: impl Iterator<Item = &'a Path>,
+) -> Vec<(&'a Path, String)> {
+    let mut all = FxHashSet::default();
+    for directory in directories {
+        // An earlier directory has added the further ancestors.
+        _ = directory.ancestors().all(|it| all.insert(it));
+    }
+    let mut texts = Vec::new();
+    for directory in all {
+        let own = read_text(&directory.join(".gitignore")).ok();
+        texts.extend(own.map(|text| (directory, text)));
+        if directory.join(".git").exists() {
+            let excludes = read_exclude_texts(&GitDirectory::find(directory));
+            texts.extend(excludes.map(|text| (directory, text)));
+        }
+    }
+    texts.sort_by_key(|(directory, _)| *directory);
+    texts
+}
+
 fn read_excludes(repository: &Path, git: &GitDirectory) -> Vec<Gitignore> {
+    Vec::from_iter(read_exclude_texts(git).map(|text| compile(repository, text)))
+}
+
+/// The patterns of the user and of the clone, the weaker ones first.
+fn read_exclude_texts(git: &GitDirectory) -> impl Iterator<Item = String> + use<> {
     static USER_FILE: LazyLock<Option<PathBuf>> = LazyLock::new(gitconfig_excludes_path);
     let of_user = USER_FILE.as_deref().and_then(|path| read_text(path).ok());
-    let texts = of_user.into_iter().chain(git.excluded_patterns());
-    texts.map(|text| compile(repository, text)).collect()
+    of_user.into_iter().chain(git.excluded_patterns())
 }
 
 /// Walks from `top` down to a path. No pattern brings back a file of an excluded directory.

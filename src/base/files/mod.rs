@@ -24,7 +24,7 @@ use crate::base::text::{FileEncoding, to_utf8};
 
 pub(crate) use boundary::FileBoundary;
 pub(crate) use git_directory::{GitDirectory, list_submodules};
-pub(crate) use git_ignore::is_ignored_by_git;
+pub(crate) use git_ignore::{is_ignored_by_git, read_ignore_patterns};
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
 pub(crate) use links::{links_to, resolve_directories};
 pub(crate) use overlay::{FileVersion, Overlay};

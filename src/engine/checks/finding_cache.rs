@@ -1,8 +1,9 @@
 //! Takes findings and fixes from the cache, so that their stacks need no plan.
 //!
-//! The findings of one stack depend only on that stack. Fixes, duplicates and overlaps also depend
-//! on its neighbours. Two stacks are neighbours if they share a duplicate or an overlap. Other
-//! findings are not cached here. The verdicts of trials depend on all stacks. Settings, `allow` comments and the clock apply afterwards.
+//! The findings of one stack depend only on that stack. Duplicates, overlaps and most fixes also depend
+//! on its neighbours. Two stacks are neighbours if they share a duplicate or an overlap. Other fixes
+//! and the verdicts of trials depend on all stacks. Other findings are not cached here. Settings,
+//! `allow` comments and the clock apply afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,6 +14,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
+use crate::base::files::read_ignore_patterns;
 use crate::engine::analysis::{Snapshot, output_owners_digest};
 use crate::engine::claims::{Conflict, Harm, SharedKey};
 use crate::inputs::project::{StackId, is_module_file};
@@ -28,7 +30,7 @@ const MAX_OVERLAPS: usize = 64;
 pub(crate) struct FindingCache<'a> {
     cache: &'a Cache,
     snapshot: &'a Snapshot,
-    /// The enabled checks, and the symbolic links.
+    /// The enabled checks, the symbolic links, and the files that git ignores. No fix edits those.
     workspace: Digest,
     /// The realms of all stacks. Fixes suggest them.
     realms: Digest,
@@ -72,10 +74,15 @@ impl<'a> FindingCache<'a> {
             });
             (stack.id, digest)
         });
+        let directories = snapshot.editable_files().filter_map(|it| it.path.parent());
+        let (links, ignored) = (
+            BTreeMap::from_iter(&*snapshot.symlinks),
+            read_ignore_patterns(directories),
+        );
         Some(Self {
             cache,
             snapshot,
-            workspace: Digest::new((codes, BTreeMap::from_iter(&*snapshot.symlinks))),
+            workspace: Digest::new((codes, links, ignored)),
             realms: Digest::new(Vec::from_iter(snapshot.realms().keys())),
             neighbourhoods: neighbourhoods.collect(),
             shared,
@@ -110,15 +117,7 @@ impl<'a> FindingCache<'a> {
         let mut builder = DigestBuilder::default();
         builder.add(("fixes", self.workspace, self.realms, file.digest(), stacks));
         for &finding in findings {
-            // The neighbourhood stands for the parties of the conflict, which can be thousands.
-            let mut own = finding.clone();
-            builder.add(
-                own.conflict
-                    .take()
-                    .as_ref()
-                    .map(|it| (&it.subject, it.harm, it.timing)),
-            );
-            builder.add(postcard::to_allocvec(&own).ok()?);
+            builder.add(digest_without_parties(finding)?);
             if let Some(stack) = finding.stack() {
                 builder.add((*self.neighbourhoods.get(&stack)?)?);
             }
@@ -130,14 +129,19 @@ impl<'a> FindingCache<'a> {
         Some(builder.build())
     }
 
-    /// The key of the verdicts of some fixes. A trial can involve any stack.
-    pub(super) fn trials_key(&self, fixes: &[&Fix]) -> Option<Digest> {
-        // An older revision decides which objects move.
-        if fixes.is_empty() || self.snapshot.revision.is_some() {
-            return None;
+    /// The key of the fixes that are not local.
+    pub(super) fn other_fixes_key(&self, findings: &[&Finding]) -> Option<Digest> {
+        let mut builder = self.start_key_for_all_stacks("other fixes")?;
+        for finding in findings {
+            let file = self.snapshot.file(&finding.location.path);
+            builder.add((digest_without_parties(finding)?, file.map(|it| it.digest())));
         }
-        let mut builder = DigestBuilder::default();
-        builder.add(("trials", self.workspace, self.snapshot.digest_all_stacks()?));
+        Some(builder.build())
+    }
+
+    /// The key of the verdicts of some fixes.
+    pub(super) fn trials_key(&self, fixes: &[&Fix]) -> Option<Digest> {
+        let mut builder = self.start_key_for_all_stacks("trials")?;
         for fix in fixes {
             builder.add(postcard::to_allocvec(fix).ok()?);
             for edit in &fix.edits {
@@ -147,6 +151,17 @@ impl<'a> FindingCache<'a> {
         Some(builder.build())
     }
 
+    /// For a result that can involve any stack.
+    fn start_key_for_all_stacks(&self, kind: &str) -> Option<DigestBuilder> {
+        // An older revision decides which objects move.
+        if self.snapshot.revision.is_some() {
+            return None;
+        }
+        let mut builder = DigestBuilder::default();
+        builder.add((kind, self.workspace, self.snapshot.digest_all_stacks()?));
+        Some(builder)
+    }
+
     fn stacks_digest(&self, stacks: &BTreeSet<StackId>) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
         for stack in stacks {
@@ -154,6 +169,16 @@ impl<'a> FindingCache<'a> {
         }
         Some(builder.build())
     }
+}
+
+/// A conflict can have thousands of parties. The digests of their stacks must stand for them.
+fn digest_without_parties(finding: &Finding) -> Option<Digest> {
+    let mut own = finding.clone();
+    let conflict = own.conflict.take();
+    let conflict = conflict
+        .as_ref()
+        .map(|it| (&it.subject, it.harm, it.timing));
+    Some(Digest::new((conflict, postcard::to_allocvec(&own).ok()?)))
 }
 
 /// Whether the fixes of a finding depend only on its file, the stacks of that file, and their

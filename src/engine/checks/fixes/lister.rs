@@ -134,34 +134,22 @@ pub(crate) fn list_fixes(
     findings: &[Finding],
     cache: Option<&FindingCache>,
 ) -> ListedFixes {
-    let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
-    let untried = by_file.map(|findings| {
-        let path = &findings[0].location.path;
-        let list = |part: &[&Finding]| {
-            let mut lister = FixLister::new(snapshot);
-            let fixes = part.iter().map(|it| lister.untried_fixes(it));
-            mark_contained(snapshot, path, fixes)
-        };
-        let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
-        let mut local = cached(
-            cache,
-            |it| it.local_fixes_key(path, &local),
-            || list(&local),
-        )
-        .into_iter();
-        let mut others = list(&others).into_iter();
-        let fixes = findings.iter().filter_map(|it| {
-            if has_local_fixes(it) {
-                local.next()
-            } else {
-                others.next()
-            }
-        });
-        let fixes = Vec::from_iter(fixes);
-        snapshot.file(path).inspect(|file| file.drop_bodies());
-        fixes
+    let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
+    let local_fixes = list_by_file(&local, |findings| {
+        let key = |keys: &FindingCache| keys.local_fixes_key(&findings[0].location.path, findings);
+        cached(cache, key, || list_in_file(snapshot, findings))
     });
-    let untried: Vec<_> = untried.collect();
+    let list_others = || list_by_file(&others, |findings| list_in_file(snapshot, findings));
+    let other_fixes = cached_if_key_stays(cache, |it| it.other_fixes_key(&others), list_others);
+    let mut lists = [local_fixes, other_fixes].map(Vec::into_iter);
+    let untried = Vec::from_iter(findings.iter().filter_map(|finding| {
+        let [local, others] = &mut lists;
+        if has_local_fixes(finding) {
+            local.next()
+        } else {
+            others.next()
+        }
+    }));
     let (selected, untried_count) = select_trials(findings, &untried);
     let try_all = || {
         let verdicts = selected.par_iter().map(|fix| try_fix(snapshot, fix));
@@ -170,7 +158,7 @@ pub(crate) fn list_fixes(
     let verdicts = cached_if_key_stays(cache, |it| it.trials_key(&selected), try_all);
     let passed = selected.iter().zip(verdicts).filter(|(_, passes)| *passes);
     let passed = HashSet::<Vec<Edit>>::from_iter(passed.map(|(fix, _)| fix.edits.clone()));
-    let fixes = untried.into_iter().flatten().map(|mut fixes| {
+    let fixes = untried.into_iter().map(|mut fixes| {
         fixes.retain(|(fix, is_contained)| *is_contained || passed.contains(&fix.edits));
         Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
     });
@@ -183,14 +171,35 @@ pub(crate) fn list_fixes(
 /// The fixes of one finding. Each says whether it passes the trial without a plan.
 type MarkedFixes = Vec<(Fix, bool)>;
 
+fn list_by_file(
+    findings: &[&Finding],
+    list: impl Fn(&[&Finding]) -> Vec<MarkedFixes> + Send + Sync,
+) -> Vec<MarkedFixes> {
+    let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
+    by_file.flat_map_iter(list).collect()
+}
+
+/// The findings must have one file.
+fn list_in_file(snapshot: &Snapshot, findings: &[&Finding]) -> Vec<MarkedFixes> {
+    let path = &findings[0].location.path;
+    // The fixes would otherwise leave a third of all rows unpacked.
+    let stack = findings[0]
+        .stack()
+        .and_then(|id| snapshot.stacks.get_lazy(id)?.if_planned());
+    let temporary = stack.map(|stack| snapshot.with_temporary(stack.id));
+    let snapshot = temporary.as_ref().unwrap_or(snapshot);
+    let mut lister = FixLister::new(snapshot);
+    let fixes = findings.iter().map(|it| lister.untried_fixes(it));
+    let marked = mark_contained(snapshot, path, fixes);
+    snapshot.file(path).inspect(|file| file.drop_bodies());
+    marked
+}
+
 /// The first fixes that need plans, each once, and the number of the others.
-fn select_trials<'a>(
-    findings: &[Finding],
-    by_file: &'a [Vec<MarkedFixes>],
-) -> (Vec<&'a Fix>, usize) {
+fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&'a Fix>, usize) {
     let (mut selected, mut seen, mut omitted) = (Vec::new(), HashSet::new(), HashSet::new());
     let (mut counts, mut for_notes) = (HashMap::<&Path, usize>::new(), 0);
-    for (fixes, finding) in by_file.iter().flatten().zip(findings) {
+    for (fixes, finding) in untried.iter().zip(findings) {
         let is_note = finding.severity < Severity::Warning;
         for (fix, is_contained) in fixes {
             if *is_contained || seen.contains(&fix.edits) {
