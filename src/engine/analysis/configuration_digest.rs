@@ -17,7 +17,7 @@ use crate::language::syntax::{Body, Expression};
 /// space, the order of blocks, and unused locals and variables do not count.
 ///
 /// Equal digests prove nothing, because values can be unknown.
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 pub(super) struct ConfigurationDigest(FxHashMap<u64, u64>);
 
 impl ConfigurationDigest {

@@ -71,9 +71,16 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
     let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
     let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
     let mut conflicting = 0;
+    let mut end_of_twins = 0;
     for (position, first) in writers.iter().enumerate() {
-        let mut conflicts_with_all = true;
-        for second in &writers[position + 1..] {
+        if position == end_of_twins {
+            let later = writers[position + 1..].iter();
+            end_of_twins += 1 + later
+                .take_while(|it| are_twins(snapshot, first, it))
+                .count();
+        }
+        let mut conflicts_with_all = end_of_twins == position + 1;
+        for second in &writers[end_of_twins..] {
             let Some([by_first, by_second]) =
                 compare_writers(snapshot, address, &prefixes, first, second)
             else {
@@ -93,6 +100,16 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
         .iter()
         .flat_map(|(stack, it)| conflicts_of(*stack, it));
     conflicts.collect()
+}
+
+/// Twins have no conflict, so their pairs need no comparison. A template with an unfinished backend
+/// can have thousands of copies.
+fn are_twins(snapshot: &Snapshot, first: &StateWriter, second: &StateWriter) -> bool {
+    let removes = |it: &StateWriter| snapshot.stacks.lazy(it.stack.id).outline.removes_objects;
+    state_version(first.stack) == state_version(second.stack)
+        && !removes(first)
+        && !removes(second)
+        && first.digest() == second.digest()
 }
 
 /// Whether a stack is more than a template, a folder of shared files or a called module.

@@ -114,12 +114,17 @@ fn find_moved_objects(
     };
     search.pair_by_signs();
     let mut refuted = search.pair_by_address();
-    search.pair_by_values();
+    // These searches read all leaving rows, and a stack can be split into hundreds of parts.
+    if !search.free.is_empty() {
+        search.pair_by_values();
+    }
     refuted.extend(search.pair_pasted_blocks(pasted));
     refuted.retain(|row| !search.found.contains_key(row));
     search.drop_contents_of(refuted);
-    search.pair_in_renamed_calls();
-    search.pair_renamed_settings();
+    if !search.free.is_empty() {
+        search.pair_in_renamed_calls();
+        search.pair_renamed_settings();
+    }
     let found = std::mem::take(&mut search.found).into_values();
     found.map(|object| search.add_harm(object)).collect()
 }
@@ -228,7 +233,13 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Returns the rows whose address stands for another object in the new stack.
     fn pair_by_address(&mut self) -> Vec<RowId> {
+        let has_unread_calls = !self.new.new_unread_calls().is_empty();
+        let may_be_declared = |row: &RowId| {
+            let address = self.old.rows[*row].planned_address();
+            has_unread_calls || self.new_evaluations.find_resource(address).is_some()
+        };
         let rows = self.unpaired_rows().into_iter();
+        let rows = rows.filter(|row| !self.free.is_empty() || may_be_declared(row));
         let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
         let targets = Vec::from_iter(targets);
         let compare = |search: &Self, row, address: &Address| {
