@@ -6,6 +6,7 @@
 
 mod batch;
 mod imports;
+mod leftovers;
 mod providers;
 mod refusal;
 mod removals;
@@ -122,8 +123,10 @@ impl<'a> DirectoryMove<'a> {
         let ids = imports::find_ids(self, &mut obstacles);
         let ignored = imports::find_ignored_arguments(self, &mut obstacles);
         let removals = removals::find_removals(self, &mut obstacles)?;
+        let deletions = leftovers::delete_old_blocks(self, &mut obstacles);
         obstacles.into_result()?;
         let mut edits = removals::write(self, removals)?;
+        edits.extend(deletions);
         edits.extend(ignored.into_edits());
         edits.extend(imports::write(self, &ids)?);
         Ok(edits)

@@ -75,7 +75,7 @@ pub(super) enum MoveObstacle {
     #[error("{0}; {remedy}", remedy = describe_remedy(.0, *.1))]
     Unknown(Doubt, StackId),
     #[error(
-        "its name is unknown, so the apply may replace it. Write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
+        "its name is unknown, so the apply may replace it. Also move the locals and variables that the name needs, write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
     )]
     UnknownName(StackId),
     #[error(
@@ -86,6 +86,10 @@ pub(super) enum MoveObstacle {
         "a moved object may need it, but {0} destroys it. Paste it into {1}, or give it a `removed` block with the `destroy` that you want"
     )]
     LeftBehind(StackId, StackId),
+    #[error(
+        "a `moved` block of {0} leads away from its address, so the plan would fail. Delete that block if all its stacks are applied, or choose another label"
+    )]
+    MovedAway(StackId),
     #[error(transparent)]
     NotRemovable(ForgetObstacle),
     #[error(

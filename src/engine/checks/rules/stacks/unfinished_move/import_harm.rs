@@ -54,8 +54,8 @@ impl ImportHarm<'_> {
     pub(super) fn help(self) -> String {
         match self {
             Self::OtherValues(_) => {
-                "give the block the values that the imported object has. If it \
-                                     has them already, add the argument to `ignore_changes`"
+                "check the id of the import, and give the block the values that this object has. \
+                 If it has them already, add the argument to `ignore_changes`"
                     .to_owned()
             }
             Self::Unread(unread) => format!(

@@ -114,6 +114,40 @@ fn a_call_moves_as_a_whole_also_under_a_new_name() {
 }
 
 #[test]
+fn a_resource_that_returns_loses_its_old_removed_block() {
+    let (table, other) = (forget("aws_dynamodb_table.orders"), forget("aws_vpc.old"));
+    let old_import = import("aws_dynamodb_table.orders", "orders");
+    let text =
+        stack("a", &[&old_import], &[TABLE_ROW]) + &stack("b", &[&table, &other, TABLE], &[]);
+    let written = finish(&text);
+    let (_, in_b) = written.rsplit_once("provider").unwrap();
+    assert!(!in_b.contains(&table) && in_b.contains(&other), "{written}");
+    assert_eq!(written.matches(&old_import).count(), 1, "{written}");
+
+    let (call, row) = (
+        r#"module "db" { source = "../m" }"#,
+        format!("module.db.{TABLE_ROW}"),
+    );
+    let text = pasted(&[call, &forget("module.db")], &[&row]);
+    let written = finish(&format!("{text}#- m/main.tf\n{TABLE}\n"));
+    assert_eq!(
+        written.matches(&forget("module.db")).count(),
+        1,
+        "{written}"
+    );
+}
+
+#[test]
+fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
+    let moved = "moved {\n  from = aws_dynamodb_table.orders\n  to = aws_dynamodb_table.gone\n}";
+    let blocks = [TABLE, moved, &forget("aws_dynamodb_table.gone")];
+    assert_refused(
+        &pasted(&blocks, &[TABLE_ROW]),
+        "a `moved` block of b leads away",
+    );
+}
+
+#[test]
 fn one_instance_leaves_through_a_moved_block() {
     let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name = each.key\n}";
     let row = TABLE_ROW.replacen(".orders", ".all[\"orders\"]", 1);

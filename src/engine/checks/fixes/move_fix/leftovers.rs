@@ -1,0 +1,67 @@
+//! The blocks that an earlier move has left in the new stack. Terraform refuses to plan if a resource
+//! returns to an address that they name.
+
+use std::collections::BTreeMap;
+
+use crate::engine::checks::Edit;
+use crate::engine::checks::fixes::forget_fix::delete_block;
+use crate::engine::checks::fixes::forget_obstacle::ForgetObstacle;
+use crate::identity::{Address, ModulePath};
+use crate::inputs::config::{MoveEndpoint, MovedBlock};
+use crate::inputs::project::NodeId;
+
+use super::DirectoryMove;
+use super::refusal::{MoveObstacle, Obstacles};
+
+/// Deletes the `removed` blocks. A `moved` block is an obstacle, because a state may still need it.
+pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) -> Vec<Edit> {
+    let (snapshot, new) = (all.snapshot, all.moves[0].to);
+    let Some(tree) = &snapshot.stacks.lazy(new).tree else {
+        return Vec::new();
+    };
+    let in_root = |keyword| {
+        let blocks = tree.refactoring_blocks(keyword);
+        blocks.filter_map(|(node, block)| (node == NodeId::ROOT).then_some(block))
+    };
+    let moves = Vec::from_iter(in_root("moved").filter_map(MovedBlock::from_block));
+    let mut removals = BTreeMap::<_, Vec<_>>::new();
+    for block in in_root("removed") {
+        if let Some(from) = MoveEndpoint::from_target(block) {
+            removals.entry(from.to_string()).or_default().push(block);
+        }
+    }
+    let (root, mut edits) = (ModulePath::default(), Vec::new());
+    for object in all.moves.iter().flat_map(|found| &found.objects) {
+        let address = &object.new_address;
+        if moves.iter().any(|it| it.apply(&root, address).is_some()) {
+            obstacles.add(address, MoveObstacle::MovedAway(new));
+        }
+        let names = list_names(address).into_iter();
+        for block in names.filter_map(|name| removals.remove(&name)).flatten() {
+            match delete_block(snapshot, block) {
+                Some(edit) => edits.push(edit),
+                None => {
+                    let path = snapshot.relative(&block.file.path);
+                    let obstacle =
+                        ForgetObstacle::ForeignFile(path, "delete its old `removed` block");
+                    obstacles.add(address, MoveObstacle::NotRemovable(obstacle));
+                }
+            }
+        }
+    }
+    edits
+}
+
+/// The addresses by which a `removed` block can name a resource: each call on its way, and its block.
+fn list_names(address: &Address) -> Vec<String> {
+    let (mut names, mut prefix) = (Vec::new(), String::new());
+    for (call, _) in address.module.steps() {
+        names.push(format!("{prefix}module.{call}"));
+        prefix = format!("{prefix}module.{call}.");
+    }
+    names.push(format!(
+        "{prefix}{}.{}",
+        address.resource_type, address.name
+    ));
+    names
+}
