@@ -28,8 +28,6 @@ pub(super) struct RemovalEdits {
     pub(super) new_blocks: Vec<String>,
     known_addresses: HashSet<String>,
     known_edits: HashSet<Edit>,
-    /// The result of [`index_imports`].
-    imports: Option<HashMap<String, Vec<BlockRef>>>,
     has_new_unread_call: Option<bool>,
 }
 
@@ -119,7 +117,8 @@ impl RemovalEdits {
         edit: Option<Edit>,
     ) -> Result<(), ForgetObstacle> {
         // Terraform refuses an import into a resource that is not declared.
-        let imports = self.imports.get_or_insert_with(|| index_imports(stack));
+        let answers = &snapshot.stacks.lazy(stack.id).answers;
+        let ImportBlocks(imports) = answers.get_or_init(|| index_imports(stack));
         let imports = imports.get(&address).into_iter().flatten();
         let deletions = imports.map(|import| {
             delete_block(snapshot, import).ok_or_else(|| {
@@ -193,7 +192,9 @@ fn whole_resource(address: &Address) -> String {
 }
 
 /// The `import` blocks of a stack, by each address with which a `removed` block can cover their target.
-fn index_imports(stack: &Stack) -> HashMap<String, Vec<BlockRef>> {
+struct ImportBlocks(HashMap<String, Vec<BlockRef>>);
+
+fn index_imports(stack: &Stack) -> ImportBlocks {
     let mut imports: HashMap<String, Vec<BlockRef>> = HashMap::new();
     for (_, block) in stack
         .tree
@@ -209,7 +210,7 @@ fn index_imports(stack: &Stack) -> HashMap<String, Vec<BlockRef>> {
             imports.entry(address).or_default().push(block.clone());
         }
     }
-    imports
+    ImportBlocks(imports)
 }
 
 /// A module call that is deleted, or whose `count` is 0 in all stacks.

@@ -157,19 +157,28 @@ impl<'a> DirectoryMove<'a> {
         }
     }
 
-    /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
-    /// stack forgets an object which does not move.
-    pub(super) fn check_result(&self, after: &Snapshot) -> Result<(), MoveRefusal> {
-        let is_own = |stacks: [StackId; 2]| {
-            stacks.map(|id| &*after.stacks.lazy(id).directory) == self.directories()
-        };
+    /// Whether [`Self::check_result`] accepts the snapshot after this fix alone.
+    pub(super) fn is_finished_in(&self, after: &Snapshot) -> bool {
         // Other moves only take objects away from these. Comparing all of them for each fix would be
         // slow, because a stack can be split into hundreds.
-        let mut obstacles = find_unfinished(&find_move_candidates(after, is_own));
-        if !obstacles.is_empty() {
-            let moves = after.stack_moves().iter();
-            obstacles = find_unfinished(moves.filter(|it| is_own([it.from, it.to])));
-        }
+        let candidates = find_move_candidates(after, |stacks| self.has_stacks(stacks));
+        self.check_result(after, &candidates).is_ok()
+            || self.check_result(after, after.stack_moves()).is_ok()
+    }
+
+    fn has_stacks(&self, stacks: [StackId; 2]) -> bool {
+        stacks.map(|id| &*self.snapshot.stacks.lazy(id).directory) == self.directories()
+    }
+
+    /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
+    /// stack forgets an object which does not move. `moves` belong to `after`.
+    pub(super) fn check_result(
+        &self,
+        after: &Snapshot,
+        moves: &[StackMove],
+    ) -> Result<(), MoveRefusal> {
+        let own = moves.iter().filter(|it| self.has_stacks([it.from, it.to]));
+        let mut obstacles = find_unfinished(own);
         let moving = moving_rows(self.snapshot);
         // The rows of a real plan have other positions than those of its prediction.
         for old in self
@@ -202,7 +211,7 @@ fn directories<'a>(snapshot: &'a Snapshot, found: &StackMove) -> [&'a Path; 2] {
 }
 
 /// The objects that would not arrive intact.
-fn find_unfinished<'a>(moves: impl IntoIterator<Item = &'a StackMove>) -> Obstacles {
+fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles {
     let mut obstacles = Obstacles::default();
     for found in moves {
         for object in &found.objects {

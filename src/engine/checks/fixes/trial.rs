@@ -58,8 +58,9 @@ pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
 pub(super) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
-        FixKind::Move(stacks) => DirectoryMove::between(snapshot, stacks)
-            .is_some_and(|it| it.check_result(&after).is_ok()),
+        FixKind::Move(stacks) => {
+            DirectoryMove::between(snapshot, stacks).is_some_and(|it| it.is_finished_in(&after))
+        }
     })
 }
 

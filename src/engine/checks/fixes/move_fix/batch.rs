@@ -27,7 +27,7 @@ pub(crate) fn finish_together(
     }
     let after = try_edits(snapshot, &merge_edits(snapshot, &fixes))?;
     for directory_move in moves {
-        directory_move.check_result(&after)?;
+        directory_move.check_result(&after, after.stack_moves())?;
     }
     Ok(Some((fixes, after)))
 }

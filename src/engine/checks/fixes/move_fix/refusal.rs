@@ -155,12 +155,8 @@ impl Obstacles {
         self.0.entry(obstacle).or_default().insert(address.clone());
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     pub(super) fn into_result(self) -> Result<(), MoveRefusal> {
-        if self.is_empty() {
+        if self.0.is_empty() {
             return Ok(());
         }
         Err(MoveRefusal::Resources(self))
