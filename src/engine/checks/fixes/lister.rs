@@ -22,8 +22,9 @@ use crate::language::eval::Location;
 use super::trial::{Trial, needs_no_plan, try_fix};
 use super::{Edit, Fix};
 
-/// The number of fixes for which a report plans stacks: for one file that has their findings or edits,
-/// and in all. Without them, its time would grow with the square of the size of a stack, or of the number of stacks.
+/// The number of fixes for which a report plans stacks: for one file with their findings or edits, and
+/// in all. Without these limits, its time would grow with the square of the size of a stack, or of the
+/// number of stacks.
 const MAX_TRIALS_PER_FILE: usize = 32;
 const MAX_TRIALS: usize = 256;
 
