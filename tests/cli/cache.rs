@@ -437,3 +437,25 @@ fn a_second_report_of_duplicates_plans_no_stack() {
         assert_eq!(report.contains("Read it here"), has_fix, "{report}");
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn a_new_resource_is_compared_with_a_lost_one_only_after_an_edit() {
+    let workspace = Workspace::new();
+    workspace.write("b/main.tf", "provider \"aws\" {}\n");
+    workspace.write("b/terraform.tfstate", &table_state());
+    workspace.write(
+        "c/terraform.tfstate",
+        r#"{"version": 4, "serial": 1, "lineage": "c"}"#,
+    );
+    wait_until_cacheable();
+    for (label, name, is_move) in [("new", "other", false), ("t", "t", true)] {
+        let table = format!(
+            "resource \"aws_dynamodb_table\" {label:?} {{\n  name = {name:?}\n  hash_key = \"id\"\n}}\n"
+        );
+        workspace.write("c/main.tf", &table);
+        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        assert_eq!(report.contains("unfinished-move"), is_move, "{report}");
+        assert_eq!(workspace.count_plans().1, if is_move { 2 } else { 0 });
+    }
+}

@@ -201,7 +201,11 @@ fn find_moved_objects(
     pasted: &[PastedBlock],
     are_blocks_new: bool,
 ) -> Vec<MovedObject> {
-    let mut objects = moved_objects(old.force(), new.force(), pasted, &snapshot.registry);
+    let mut objects = pair_objects(snapshot, old, new, pasted);
+    // The further steps would plan both stacks.
+    if objects.is_empty() {
+        return objects;
+    }
     let renamed = new_addresses(old.force());
     objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
     objects.retain(|it| {
@@ -241,6 +245,26 @@ fn find_moved_objects(
         objects.clear();
     }
     objects
+}
+
+/// One new bucket is compared with each stack that loses a bucket. So the cache remembers the pairs
+/// without a common object.
+fn pair_objects(
+    snapshot: &Snapshot,
+    old: &LazyStack,
+    new: &LazyStack,
+    pasted: &[PastedBlock],
+) -> Vec<MovedObject> {
+    let find = || moved_objects(old.force(), new.force(), pasted, &snapshot.registry);
+    let Some(digest) = new.cacheable_digest().filter(|_| pasted.is_empty()) else {
+        return find();
+    };
+    let mut found = None;
+    let are_unrelated = || found.insert(find()).is_empty();
+    if snapshot.query(("unrelated stack", digest), old, are_unrelated) {
+        return Vec::new();
+    }
+    found.unwrap_or_else(find)
 }
 
 /// An import would then only add to a duplicate.
