@@ -104,9 +104,8 @@ fn the_output_is_the_same_with_and_without_the_cache() {
     }
     wait_until_cacheable();
     let (mut last, all_stacks) = workspace.compare("json", "first check");
-    // Text names the two stacks of a duplicate in a module.
-    for (format, planned) in [("json", 0), ("text", 2), ("sarif", 0)] {
-        assert_eq!(workspace.compare(format, format).1, planned, "{format}");
+    for format in ["json", "text", "sarif"] {
+        assert_eq!(workspace.compare(format, format).1, 0, "{format}");
     }
 
     let mut without_effect = BTreeSet::new();
