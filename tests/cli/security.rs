@@ -173,3 +173,55 @@ fn a_link_cannot_redirect_a_stored_state() {
         assert_eq!((names.len(), &*outside.read("file")), (1, "kept"), "{link}");
     }
 }
+
+#[test]
+fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
+    let json = r#"{"realm": "a/b!", "word": "Winter2024"}"#;
+    for (file, text, realm, expected) in [
+        ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
+        (
+            "terraform.tfvars",
+            "word = \"Winter2024\\q\"\n",
+            "null",
+            "in `word`",
+        ),
+        (
+            "terraform.tfvars",
+            "word = \"a\nWinter2024=\"\n",
+            "null",
+            "[syntax]",
+        ),
+        (
+            "passed.conf",
+            "realm = \"a/b!\" # Winter2024\n",
+            "var.realm",
+            "in `realm`",
+        ),
+        (
+            "ci.yaml",
+            json,
+            "yamldecode(file(\"ci.yaml\")).realm",
+            "[malformed-realm]",
+        ),
+    ] {
+        let workspace = Example::empty();
+        workspace.write(
+            "gantrycd.hcl",
+            "stack \"a\" { var_files = [\"passed.conf\"] }\n",
+        );
+        workspace.write("a/passed.conf", "");
+        workspace.write(&format!("a/{file}"), text);
+        let code = format!(
+            "terraform {{\n  backend \"s3\" {{}}\n}}\nvariable \"realm\" {{}}\nvariable \"word\" {{}}\n\
+             resource \"aws_vpc\" \"v\" {{\n  \
+             tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
+        );
+        workspace.write("a/main.tf", code);
+        let report = run(workspace.root(), &["check", "--details"]).out;
+        assert!(report.contains(&format!("a/{file}:1:")), "{report}");
+        assert!(
+            report.contains(expected) && !report.contains("Winter"),
+            "{report}"
+        );
+    }
+}

@@ -1,8 +1,15 @@
 //! The part of a file that the text output shows for one location.
 
+use std::path::Path;
+
+use compact_str::CompactString;
 use memchr::{memchr, memrchr};
 
+use crate::base::files::file_name;
 use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::config::is_variables_file;
+use crate::language::eval::Location;
 
 /// The bytes of a line that are shown on each side of a span. A generated file can be one line,
 /// and the renderer reads all text that it gets.
@@ -31,6 +38,37 @@ impl Excerpt {
             is_cut: start.is_none() && earliest > 0,
         }
     }
+}
+
+/// Whether a file has code. A pipeline can write secrets into the others: variable files, backend files,
+/// and the files that functions read.
+pub(super) fn may_quote(snapshot: &Snapshot, path: &Path) -> bool {
+    let has_values = |path: &Path| {
+        is_variables_file(file_name(path)) || snapshot.stacks_passed(path).next().is_some()
+    };
+    snapshot.file(path).is_some()
+        && !has_values(path)
+        && !snapshot.links_to(path).any(|link| has_values(link))
+}
+
+/// The variable or the backend argument that a file sets at a location.
+pub(super) fn find_variable_name(
+    snapshot: &Snapshot,
+    location: &Location,
+) -> Option<CompactString> {
+    let (file, offset) = (snapshot.file(&location.path)?, location.span.start);
+    let body = file.top_level();
+    let attribute = body.attributes.iter().find(|attribute| {
+        (attribute.name.span.start..=attribute.value.span.end).contains(&offset)
+    })?;
+    let name = &attribute.name.text;
+    // After a syntax error, a piece of a secret can look like a name.
+    let mut modules = snapshot
+        .stacks
+        .iter_lazy()
+        .filter_map(|stack| stack.module());
+    (file.syntax_errors().is_empty() || modules.any(|module| module.variables.contains(name)))
+        .then(|| name.clone())
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::engine::analysis::{Snapshot, TouchedObject};
 use crate::engine::checks::{Finding, Severity};
 use crate::language::eval::Location;
 
-use super::excerpt::Excerpt;
+use super::excerpt::{Excerpt, find_variable_name, may_quote};
 use super::finding_group::FindingGroup;
 use super::problem::Problem;
 use super::report::CheckReport;
@@ -238,7 +238,7 @@ fn problem_locations<'a>(
     locations
 }
 
-/// The line of a location with its span underlined. For a state, only its path and the label.
+/// The line of a location with its span underlined. A state or a variable file is only named.
 fn snippet<'a>(
     snapshot: &'a Snapshot,
     location: &Location,
@@ -255,6 +255,17 @@ fn snippet<'a>(
                 .into_iter()
                 .chain(label)
                 .collect()
+        }
+        Some(source) if !may_quote(snapshot, &location.path) => {
+            let start = source.position(location.span.start, Encoding::Utf32);
+            let origin = Origin::path(path)
+                .line(start.line as usize + 1)
+                .char_column(start.character as usize + 1);
+            let variable =
+                find_variable_name(snapshot, location).map(|name| format!("in `{name}`"));
+            let note = Vec::from_iter(variable.as_deref().into_iter().chain(label)).join(": ");
+            let note = (!note.is_empty()).then(|| footer(Level::NOTE, &note));
+            [origin.into()].into_iter().chain(note).collect()
         }
         Some(source) => {
             // the renderer is slow with long files: give it only the shown lines
