@@ -25,6 +25,7 @@ mod case_files;
 mod elsewhere;
 mod link_laws;
 mod noise;
+mod secret_laws;
 mod unrelated_resources;
 mod wording;
 

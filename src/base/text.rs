@@ -23,7 +23,7 @@ pub(crate) use lists::{
     MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, name_stacks,
     with_article,
 };
-pub(crate) use split::{find_substring, split_at_byte};
+pub(crate) use split::{find_substring, split_at_byte, split_words};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! Finds the ids and names that a resource mentions, and those that it owns. Two stacks are linked if
 //! one of them mentions an id or a name of the other's object.
 //!
-//! Only hashes are kept. A plain name can be guessed from its hash, so no text below the name of a
-//! secret counts as one.
+//! Only hashes are kept. A plain name can be guessed from its hash, so a row keeps it only with
+//! a reason: see `ReferringType::may_store`.
 
 mod attributes;
 mod document;

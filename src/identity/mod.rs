@@ -43,6 +43,7 @@ mod resource_type;
 mod row;
 mod rule;
 pub(crate) mod search;
+mod sensitive_attributes;
 mod shared_rules;
 pub(crate) mod stand_in;
 mod tables;
@@ -82,6 +83,7 @@ pub(crate) use row::{MissingValues, NamedTexts, RowAttributes, StateRow};
 pub use row::{RowTags, SENSITIVE};
 pub use rule::IdentityResult;
 pub(crate) use rule::{ConsultedSection, IdentityRule, RuleInput, SectionValue, Trace};
+pub(crate) use sensitive_attributes::SensitiveAttributes;
 pub(crate) use tables::preload_tables;
 pub(crate) use tag_scheme::{DefaultTagsSyntax, TagScheme};
 

@@ -140,7 +140,38 @@ fn state_with_password(password: &str) -> String {
     let dynamic = |value: Value| json!({"value": value, "type": "dynamic"});
     let environment = json!([{"environment": [{"name": "DB_PASSWORD", "value": password}]}]);
     let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123abcd";
+    let variables = json!({
+        "DBPASS": password, "DB_PASS_PROD": password, "JWT_KEY": password, "LICENSE": password,
+        "HOOK_URL": format!("https://hooks.example.com/{password}"),
+    });
+    let header = json!([{"name": "X-Origin-Id", "value": password}]);
+    let values = json!({"clientId": password}).to_string();
     let instances = [
+        (
+            "aws_lambda_function",
+            json!({"environment": [{"variables": variables}]}),
+            json!([]),
+        ),
+        (
+            "aws_dx_bgp_peer",
+            json!({"bgp_auth_key": password}),
+            json!([]),
+        ),
+        (
+            "aws_cloudfront_distribution",
+            json!({"origin": [{"custom_header": header}]}),
+            json!([]),
+        ),
+        (
+            "azurerm_container_app_environment_dapr_component",
+            json!({"metadata": [{"name": "password", "value": password}]}),
+            json!([]),
+        ),
+        (
+            "helm_release",
+            json!({"values": [format!("clientId: {password}")], "metadata": {"values": values}}),
+            mark("values"),
+        ),
         (
             "aws_db_instance",
             json!({"identifier": "shop", "password": password}),
@@ -244,7 +275,7 @@ fn an_inventory_does_not_depend_on_a_password() {
         inventory["resources"].as_array().unwrap().clone()
     };
     let first = store("hunter-2");
-    assert_eq!(first.len(), 14);
+    assert_eq!(first.len(), 19);
     for password in ["Summer2026", "letmein", "48213907", "pass_word.1"] {
         for (expected, found) in first.iter().zip(store(password)) {
             assert_eq!(*expected, found, "{password}");

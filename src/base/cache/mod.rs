@@ -206,6 +206,10 @@ impl Cache {
             small.copy_all_entries(&mut writer)?;
         }
         writer.finish(&self.paths[1])?;
+        if self.large.is_none() {
+            // The file of another build can have values that this one no longer stores.
+            _ = fs::remove_file(&self.paths[0]);
+        }
         self.remove_old_files()
     }
 

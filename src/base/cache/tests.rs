@@ -187,3 +187,11 @@ fn stored_bytes_outlast_the_files_of_the_cache() {
         assert_eq!(matches!(stored, StoredBytes::InFile { .. }), is_in_file);
     }
 }
+
+#[test]
+fn additions_remove_the_file_of_another_build() {
+    let disk = Disk::new(0..3);
+    fs::write(&disk.open().paths[0], "entries of another build").unwrap();
+    disk.add(0..3);
+    assert_eq!(disk.contents().map(|file| file.is_some()), [false, true]);
+}

@@ -5,6 +5,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::split_words;
+
 /// Parts of names whose values are secrets.
 pub(crate) const SECRET_WORDS: &str = "secret|token|passw|passphrase|pwd|credential|\
                      (?:api|access|private|account|encryption)[_-]?key|conn_str";
@@ -26,8 +28,39 @@ pub(crate) const NAMED_VALUES: [(&str, &str); 5] = [
     ("ParameterKey", "ParameterValue"),
 ];
 
-/// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
+/// Whether a value below a name must be hidden.
 pub(crate) fn holds_secret(name: &str) -> bool {
+    has_secret_word(name) || may_be_credential(name)
+}
+
+/// Whether the last part of a name is a short form such as `DBPASS`, or has a key such as `JWT_KEY`.
+/// Secret keys have countless names, so the list has the other kinds.
+fn may_be_credential(name: &str) -> bool {
+    const PUBLIC_KEYS: &str = "az bucket by cache condition crypto env file group hash index kms \
+        label lookup managed map object parameter partition project pub public range region \
+        route s3 shard sort state subnet tag tfstate topology vpc zone";
+    let words = split_words(name.rsplit('.').next().unwrap_or(name));
+    let words = Vec::from_iter(words.iter().map(|word| word.as_str()));
+    let is_public = |word: &&str| PUBLIC_KEYS.split(' ').any(|public| public == *word);
+    let is_password = |word: &&str| {
+        word.ends_with("pass") && !matches!(*word, "bypass" | "compass")
+            || matches!(*word, "pw" | "psk")
+    };
+    match words[..] {
+        [] | ["key"] | [.., "arn" | "id" | "name" | "path" | "role" | "type"] => false,
+        [.., "authorization" | "jwt" | "salt"] => true,
+        [.., kind, "key"] => !is_public(&kind) && !words.contains(&"kms"),
+        _ => words.iter().any(is_password),
+    }
+}
+
+/// Whether a text is an option of a command, such as `--password`, after which a secret follows.
+pub(crate) fn is_secret_option(text: &str) -> bool {
+    text.starts_with('-') && !text.contains(['=', ' ']) && holds_secret(text)
+}
+
+/// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
+pub(crate) fn has_secret_word(name: &str) -> bool {
     let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
     let last_word = last_word.to_ascii_lowercase();
     let descriptions = [
@@ -61,9 +94,11 @@ pub(crate) fn is_switch(value: &str) -> bool {
 /// Whether a text has a private key, a URL with a password, or a setting with a secret's name.
 pub(crate) fn contains_secret(text: &str) -> bool {
     /// If a pattern has a group, that name decides.
-    static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+    static PATTERNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
         [
-            r"PRIVATE KEY(?: BLOCK)?-----|://[^/:@ \n]*:[^/@ \n]+@",
+            r"PRIVATE KEY(?: BLOCK)?-----|://[^/:@ \n]*:[^/@ \n]+@|Bearer [!-~]",
+            // The option of a command.
+            r"--([A-Za-z0-9_-]+) ",
             // `a=b`, `a: b` and `"a":"b"`, but not the `a:b` of an ARN.
             r#"([A-Za-z0-9_.-]+)(?:["']? *=|["'] *:|:[ \t\r\n])"#,
             // The environment of a container, in JSON or YAML.
@@ -112,7 +147,30 @@ fn is_set_to_switch(text: &str, setting: Range<usize>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::contains_secret;
+    use super::{contains_secret, holds_secret};
+
+    #[test]
+    fn a_key_is_a_secret_unless_its_kind_is_public() {
+        for name in [
+            "DBPASS",
+            "DB_PASS_PROD",
+            "var.jwt_key",
+            "masterKey",
+            "Authorization",
+        ] {
+            assert!(holds_secret(name), "{name}");
+        }
+        for name in [
+            "each.key",
+            "hash_key",
+            "kms_master_key",
+            "ssh_key_name",
+            "bypass",
+            "iam:PassRole",
+        ] {
+            assert!(!holds_secret(name), "{name}");
+        }
+    }
 
     #[test]
     fn a_switch_is_no_secret() {

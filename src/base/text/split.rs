@@ -1,5 +1,6 @@
 //! Splits short texts, such as the fields of an id.
 
+use compact_str::CompactString;
 use wide::u8x16;
 
 /// Like [`str::split_once`] for an ASCII separator, and several times faster if it is near the start.
@@ -33,6 +34,26 @@ pub(crate) fn find_substring(text: &str, word: &str) -> Option<usize> {
         start += 1 + find_byte(&text[start + 1..], first)?;
     }
     Some(start)
+}
+
+/// Splits `snake_case`, `kebab-case` and `CamelCase` into words in lower case.
+pub(crate) fn split_words(key: &str) -> Vec<CompactString> {
+    let (mut words, mut previous) = (Vec::<CompactString>::new(), '_');
+    for letter in key.chars() {
+        let starts_word = !previous.is_ascii_alphanumeric()
+            || previous.is_ascii_lowercase() && letter.is_ascii_uppercase();
+        previous = letter;
+        if !letter.is_ascii_alphanumeric() {
+            continue;
+        }
+        if starts_word {
+            words.push(CompactString::default());
+        }
+        if let Some(word) = words.last_mut() {
+            word.push(letter.to_ascii_lowercase());
+        }
+    }
+    words
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use crate::cli::{
     warn_unreadable_states,
 };
 use crate::engine::analysis::Snapshot;
+use crate::engine::plan::Stack;
 use crate::inputs::project::{StackId, normalize};
 use crate::inputs::published::IndexKey;
 use crate::inputs::settings::compile_glob;
@@ -95,16 +96,7 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     for (stack, prepared) in prepared.collect::<Vec<_>>() {
         match prepared {
             Ok(prepared) => {
-                if stack
-                    .local_state()
-                    .is_some_and(|it| it.file.lacks(InventoryFact::PlainNames))
-                {
-                    print_message(format!(
-                        "warning: an older gantrycd-ls stored the state of {}, so not all its uses are \
-                         published. Run `gantrycd-ls refresh --changed`",
-                        escape_control_characters(&stack.name)
-                    ));
-                }
+                warn_older_inventory(stack);
                 stacks.push(prepared);
                 doubts.push(ReaderDoubts::find(snapshot, stack));
             }
@@ -140,6 +132,26 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     print(&report.render())?;
     result.map_err(|error| format!("{error}. Stacks that are not listed were not published"))?;
     Ok(ExitCode::from(u8::from(report.has_failures)))
+}
+
+fn warn_older_inventory(stack: &Stack) {
+    let lacks = |fact| {
+        stack
+            .local_state()
+            .is_some_and(|state| state.file.lacks(fact))
+    };
+    let effect = if lacks(InventoryFact::PlainNames) {
+        "not all its uses are published"
+    } else if lacks(InventoryFact::VettedHashes) {
+        "the index can get the hash of a password"
+    } else {
+        return;
+    };
+    print_message(format!(
+        "warning: an older gantrycd-ls stored the state of {}, so {effect}. Run \
+         `gantrycd-ls refresh --changed`, and publish again",
+        escape_control_characters(&stack.name)
+    ));
 }
 
 /// Adds the published readers that the checkout cannot evaluate. `doubts` has the order of

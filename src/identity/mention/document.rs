@@ -6,11 +6,14 @@ use std::ops::Range;
 
 use compact_str::{CompactString, ToCompactString as _, format_compact};
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use smallvec::SmallVec;
 
 use super::names::{KindByKey, Name};
+use super::plain_name::is_address;
 use super::{IdHash, KeyMeaning, MentionKind, NameShape, PlainName, hash_mentioned_id};
 use crate::base::text::secrets::NAMED_VALUES;
 use crate::identity::ResourceType;
+use crate::identity::search::TextHash;
 
 /// Deeper values are skipped, because `serde_json` refuses to read deep ones.
 const MAX_DEPTH: usize = 48;
@@ -32,9 +35,25 @@ pub(crate) struct FoundId {
     last_key_start: u16,
     /// Whether it is below the name of a secret.
     pub(crate) is_secret: bool,
+    /// Whether it is a plain name with the form of an IP address or a host name.
+    pub(super) is_address: bool,
+    /// All keys between its top-level attribute and itself.
+    outer_keys: SmallVec<[TextHash; 4]>,
 }
 
 impl FoundId {
+    fn new(id: IdHash, kind: KindByKey) -> Self {
+        Self {
+            id,
+            kind,
+            key: CompactString::default(),
+            last_key_start: 0,
+            is_secret: false,
+            is_address: false,
+            outer_keys: SmallVec::new(),
+        }
+    }
+
     pub(crate) fn is_id(&self) -> bool {
         self.name_shape().is_none()
     }
@@ -55,6 +74,10 @@ impl FoundId {
         self.key
             .get(self.last_key_start.into()..)
             .unwrap_or_default()
+    }
+
+    pub(super) fn is_below(&self, key: &str) -> bool {
+        self.outer_keys.contains(&TextHash::new(key))
     }
 
     fn add_key(&mut self, key: &str) {
@@ -128,7 +151,10 @@ impl<'a> IdFinder<'a> {
             return;
         }
         if let Some(name) = PlainName::find(text) {
-            self.add(name.id, KindByKey::Plain(name.shape));
+            self.found.push(FoundId {
+                is_address: is_address(text),
+                ..FoundId::new(name.id, KindByKey::Plain(name.shape))
+            });
         }
     }
 
@@ -149,13 +175,7 @@ impl<'a> IdFinder<'a> {
     }
 
     fn add(&mut self, id: IdHash, kind: KindByKey) {
-        self.found.push(FoundId {
-            id,
-            kind,
-            key: CompactString::default(),
-            last_key_start: 0,
-            is_secret: false,
-        });
+        self.found.push(FoundId::new(id, kind));
     }
 
     fn add_document(&mut self, text: &str) {
@@ -194,6 +214,7 @@ impl<'a> IdFinder<'a> {
         }
         for found in &mut self.found[start..] {
             found.is_secret |= meaning.is_secret;
+            found.outer_keys.push(meaning.hash);
             found.add_key(key);
         }
     }

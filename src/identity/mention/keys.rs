@@ -8,7 +8,9 @@ use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
 
-use crate::base::text::secrets::holds_secret;
+use crate::base::text::secrets::{has_secret_word, holds_secret};
+use crate::base::text::split_words;
+use crate::identity::search::TextHash;
 
 /// A key that ends with one of these words only describes its resource.
 const DESCRIBING_WORDS: [&str; 8] = [
@@ -52,6 +54,10 @@ pub(super) struct WordLists {
     setting_words: FxHashSet<&'static str>,
     /// Settings whose value is free text, such as a document with ids.
     open_setting_words: FxHashSet<&'static str>,
+    /// A key that ends with one of these takes the name of an object, even if the user has chosen it.
+    pub object_nouns: FxHashSet<&'static str>,
+    /// The last parts of host names.
+    pub top_level_domains: FxHashSet<&'static str>,
     /// Alone, these fit too many types: a `user` is mostly no user of the cloud.
     pub vague_nouns: FxHashSet<&'static str>,
     /// A key that ends with one of these has an address in a network.
@@ -70,12 +76,18 @@ pub(crate) struct KeyMeaning {
     noun_starts: [usize; 2],
     /// Whether the ids and names at any depth below it are no mentions.
     pub is_ignored: bool,
+    /// Whether the texts at any depth below it are secrets.
     pub is_secret: bool,
+    /// Whether its own text can be a secret. As a type or a block, `signing_key` has ordinary names.
+    pub may_be_secret: bool,
+    pub(super) hash: TextHash,
     pub is_setting: bool,
     /// False for a setting with a fixed set of values.
     pub may_hold_id: bool,
     /// Whether it says that its value is a name or an id.
     pub takes_name: bool,
+    /// Whether it takes a value or a URL, which can have a token.
+    pub(super) takes_any_text: bool,
     /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
     pub(super) is_free: bool,
 }
@@ -112,7 +124,10 @@ impl KeyMeaning {
         Self {
             is_ignored: DESCRIBING_WORDS.contains(&last)
                 || all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
-            is_secret: holds_secret(key),
+            is_secret: has_secret_word(key),
+            may_be_secret: holds_secret(key),
+            hash: TextHash::new(key),
+            takes_any_text: matches!(&*to_singular(last), "url" | "value"),
             is_setting: ends_in(&WORDS.setting_words) || ends_in(&WORDS.open_setting_words),
             may_hold_id: takes_name || !ends_in(&WORDS.setting_words),
             takes_name,
@@ -139,26 +154,6 @@ fn find_noun_starts(words: &str) -> [usize; 2] {
         Some(last) => [last, separators.next().unwrap_or(0)],
         None => [0, words.len()],
     }
-}
-
-/// Splits `snake_case`, `kebab-case` and `CamelCase` into words in lower case.
-fn split_words(key: &str) -> Vec<CompactString> {
-    let (mut words, mut previous) = (Vec::<CompactString>::new(), '_');
-    for letter in key.chars() {
-        let starts_word = !previous.is_ascii_alphanumeric()
-            || previous.is_ascii_lowercase() && letter.is_ascii_uppercase();
-        previous = letter;
-        if !letter.is_ascii_alphanumeric() {
-            continue;
-        }
-        if starts_word {
-            words.push(CompactString::default());
-        }
-        if let Some(word) = words.last_mut() {
-            word.push(letter.to_ascii_lowercase());
-        }
-    }
-    words
 }
 
 /// The generator of `references.json` has the same rule.

@@ -161,7 +161,10 @@ impl RecordedTexts<'_> {
             let (Some(name), path) = (found.as_name(), to_path(attribute, found)) else {
                 continue;
             };
-            if self.rules.is_own_name(&path) && names.iter().all(|known| known.id != name.id) {
+            if self.rules.is_own_name(&path)
+                && !self.rules.is_sensitive(attribute, found)
+                && names.iter().all(|known| known.id != name.id)
+            {
                 let mut own = OwnName::given(name, intern(&path));
                 if name.shape == NameShape::Random && self.is_generated(&path) {
                     own.form = NameForm::Generated;
@@ -227,8 +230,12 @@ impl RecordedTexts<'_> {
             return None;
         }
         let is_given = copies.peek().is_some();
-        if copies.any(|(attribute, found)| found.is_secret || KeyMeaning::find(attribute).is_secret)
-        {
+        let is_secret = |(attribute, found): &(&str, &FoundId)| {
+            found.is_secret
+                || KeyMeaning::find(attribute).may_be_secret
+                || self.rules.is_sensitive(attribute, found)
+        };
+        if copies.any(is_secret) {
             return None;
         }
         let mut own = OwnName::given(id, ArcStr::new());

@@ -67,6 +67,17 @@ impl PlainName {
     }
 }
 
+/// Whether the name in a text is an IP address or a host name, without a path.
+pub(super) fn is_address(text: &str) -> bool {
+    let is_host = |name: &str| {
+        let domain = name.rsplit_once('.');
+        domain.is_some_and(|(_, last)| WORDS.top_level_domains.contains(last))
+            && !name.contains('/')
+    };
+    text.contains('.')
+        && normalize(text).is_some_and(|name| is_host(name) || name.parse::<Ipv4Addr>().is_ok())
+}
+
 fn normalize(text: &str) -> Option<&str> {
     let is_allowed =
         |byte: u8| matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'+'..=b':' | b'_' | b'|' | b'"');

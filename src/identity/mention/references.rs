@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use crate::identity::line_table::LineTable;
 use crate::identity::naming::is_name_argument;
-use crate::identity::{Mode, ProviderRules, ResourceType};
+use crate::identity::{Mode, ProviderRules, ResourceType, SensitiveAttributes};
 
 use super::attributes::{can_mention_nested, has_objects, is_computed, is_hint};
 use super::document::FoundId;
@@ -57,6 +57,7 @@ pub(crate) struct ReferringType<'a> {
     mode: Mode,
     own: Option<&'static TypeReferences>,
     general: Option<&'static TypeReferences>,
+    sensitive: Option<&'static SensitiveAttributes>,
     /// Whether all its texts are below the name of a secret, as in `kubernetes_secret`.
     is_secret: bool,
 }
@@ -79,6 +80,7 @@ impl<'a> ReferringType<'a> {
                 Mode::Data => TABLE.find(&join("data", name)),
             },
             general: TABLE.find(&join(provider, "*")),
+            sensitive: SensitiveAttributes::find(resource_type),
             is_secret: KeyMeaning::find(resource_type).is_secret,
         }
     }
@@ -111,7 +113,55 @@ impl<'a> ReferringType<'a> {
         Some(to_path(attribute, found)).filter(|path| is_hint(self.resource_type, path))
     }
 
+    /// Whether the provider calls a text in a top-level attribute sensitive.
+    pub(super) fn is_sensitive(&self, attribute: &str, found: &FoundId) -> bool {
+        let mut paths = self.sensitive.iter().flat_map(|sensitive| &sensitive.paths);
+        paths.any(|path| path[0] == attribute && path[1..].iter().all(|key| found.is_below(key)))
+    }
+
+    /// Whether a row keeps the hash of a [mention](Self::read_mention). Any text can be a password, so
+    /// its form, the table or its key must show that it names an object.
+    pub(crate) fn may_store(&self, attribute: &str, found: &FoundId) -> bool {
+        if found.is_id()
+            || found.is_address
+            || self.find_listed(&to_path(attribute, found)).is_some()
+        {
+            return true;
+        }
+        // Only at the top level is it certain that the provider has chosen the key.
+        let is_top_level = found.key.is_empty();
+        let last = KeyMeaning::find(if is_top_level { attribute } else { &found.key });
+        if last.takes_any_text {
+            return false;
+        }
+        let key = if last.words.is_empty() {
+            KeyMeaning::find(attribute)
+        } else {
+            last.clone()
+        };
+        let nouns = key.nouns();
+        if self.find_general(&key).is_some()
+            || nouns.iter().any(|noun| WORDS.object_nouns.contains(noun))
+        {
+            return true;
+        }
+        if is_top_level {
+            return last.takes_name || nouns[0] != "key" && WORDS.vague_nouns.contains(nouns[0]);
+        }
+        last.takes_name && !(key.is_free && Pointer::to_nouns(&key).is_empty())
+    }
+
+    /// The pointer of a key that has one meaning in all types of its provider.
+    fn find_general(&self, key: &KeyMeaning) -> Option<Pointer> {
+        let ListedTypes(pointer) = self.general?.arguments.get(&*key.words)?;
+        (!key.is_free).then_some(*pointer)
+    }
+
     fn point(&self, attribute: &str, found: &FoundId, shape: NameShape) -> Option<Pointer> {
+        // The table only shows that some public code has a name there.
+        if self.is_sensitive(attribute, found) || found.is_secret && found.last_key() == ANY_VALUE {
+            return None;
+        }
         let path = to_path(attribute, found);
         // The provider takes a name here, so it is no secret, whatever the key is.
         if let Some(pointer) = self.find_listed(&path) {
@@ -135,14 +185,12 @@ impl<'a> ReferringType<'a> {
             return None;
         }
         let key = if last.words.is_empty() { &outer } else { &last };
-        let general = self.general.and_then(|it| it.arguments.get(&*key.words));
-        if let Some(ListedTypes(pointer)) = general
-            && !key.is_free
-        {
-            return Some(*pointer);
+        if let Some(pointer) = self.find_general(key) {
+            return Some(pointer);
         }
         let may_be_name = match shape {
             NameShape::Common => false,
+            _ if last.may_be_secret => false,
             NameShape::Random if last.takes_name => true,
             _ if key.is_setting => false,
             // Most single words in arguments are the values of enumerations.

@@ -70,7 +70,7 @@ impl MergedBlock {
     }
 
     /// The block, then its overrides.
-    fn parts(&self) -> impl DoubleEndedIterator<Item = &BlockRef> {
+    pub(crate) fn parts(&self) -> impl DoubleEndedIterator<Item = &BlockRef> {
         [&self.block].into_iter().chain(&self.overrides)
     }
 

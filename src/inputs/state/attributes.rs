@@ -18,7 +18,8 @@ use crate::identity::overlap::OverlapType;
 use crate::identity::replacement::{ComparedArgument, FoundValue, RecordedArguments};
 use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
 use crate::identity::{
-    Address, EndpointObject, IdSource, Mode, NamedTexts, ResourceType, RowAttributes, TagScheme,
+    Address, EndpointObject, IdSource, Mode, NamedTexts, ResourceType, RowAttributes,
+    SensitiveAttributes, TagScheme,
 };
 
 use super::interner::Interner;
@@ -28,7 +29,7 @@ use super::known_names::{KnownNames, NAME, NameKind};
 use super::mentions::CandidateMentions;
 use super::properties::PropertySources;
 use super::secret_copies::SecretCopies;
-use super::sensitive::{MarkedAttributes, hide_names};
+use super::sensitive::{MarkedAttributes, hide, hide_names};
 use super::value_tap::TappedMap;
 
 /// Most resources have fewer texts, numbers and switches.
@@ -117,6 +118,9 @@ impl StateAttributes {
             arguments: values.and_then(|values| RecordedArguments::select(compared, values)),
             ..self.candidates.select(address, identity, interner)
         };
+        if let Some(sensitive) = SensitiveAttributes::find(&address.resource_type) {
+            hide(address, &mut attributes, |path| sensitive.covers(path));
+        }
         if let Some(object) = EndpointObject::find(&address.resource_type) {
             let addresses = object.addresses();
             let addresses = addresses.flat_map(|path| self.candidates.key_texts(path));

@@ -32,10 +32,12 @@ pub enum InventoryFact {
     Names,
     /// The plain names that rows own and mention, and the states that data sources have read.
     PlainNames,
+    /// Each hashed text is known to name an object. Without it, a hash can be that of a password.
+    VettedHashes,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 12] = [
+    pub(super) const ALL: [Self; 13] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
@@ -48,6 +50,7 @@ impl InventoryFact {
         Self::Arguments,
         Self::Names,
         Self::PlainNames,
+        Self::VettedHashes,
     ];
 
     /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
@@ -79,6 +82,7 @@ impl InventoryFact {
             Self::Arguments => "arguments",
             Self::Names => "names",
             Self::PlainNames => "plain-names",
+            Self::VettedHashes => "vetted-hashes",
         }
     }
 }

@@ -114,7 +114,7 @@ impl CandidateMentions {
         }
         let found = SmallVec::<[_; 32]>::from_iter(self.list().chain(further.list()));
         let rules = ReferringType::new(address.mode, resource_type);
-        let mut mentions = list_mentions(address, &rules, &found, interner);
+        let Mentions { all, mut stored } = list_mentions(address, &rules, &found, interner);
         if address.mode == Mode::Managed {
             let find_text = |name| Some(texts.iter().find(|it| it.0 == name)?.1);
             let recorded = RecordedTexts {
@@ -122,17 +122,33 @@ impl CandidateMentions {
                 found: &found,
                 ids: ["id", "arn"].map(find_text),
             };
-            attributes.names = recorded.list_names(&mentions, |path| interner.intern_text(path));
-            add_further_ids(address, attributes, recorded.list_further_ids(&mentions));
-            drop_own_ids(address, attributes, &mut mentions);
+            attributes.names = recorded.list_names(&all, |path| interner.intern_text(path));
+            add_further_ids(address, attributes, recorded.list_further_ids(&all));
+            drop_own_ids(address, attributes, &mut stored);
         }
-        mentions.sort_unstable();
-        mentions.dedup();
-        attributes.mentions = mentions[..].into();
+        stored.sort_unstable();
+        stored.dedup();
+        attributes.mentions = stored[..].into();
     }
 }
 
-type Mentions = SmallVec<[Mention; 8]>;
+type MentionList = SmallVec<[Mention; 8]>;
+
+#[derive(Default)]
+struct Mentions {
+    /// They show which parts of the resource's id belong to other objects.
+    all: MentionList,
+    stored: MentionList,
+}
+
+impl Mentions {
+    fn push(&mut self, mention: Mention, is_stored: bool) {
+        if is_stored {
+            self.stored.push(mention.clone());
+        }
+        self.all.push(mention);
+    }
+}
 
 fn list_mentions(
     address: &Address,
@@ -140,7 +156,7 @@ fn list_mentions(
     found: &[(&str, &FoundId)],
     interner: &mut Interner,
 ) -> Mentions {
-    let (resource_type, mut mentions) = (&*address.resource_type, Mentions::new());
+    let (resource_type, mut mentions) = (&*address.resource_type, Mentions::default());
     let is_list = SearchType::find(resource_type).is_some_and(|search| search.is_list);
     for of_attribute in found.chunk_by(|a, b| a.0 == b.0) {
         let attribute = of_attribute[0].0;
@@ -153,12 +169,13 @@ fn list_mentions(
         }
         for (_, found) in of_attribute {
             if let Some(path) = rules.find_nested_hint(attribute, found) {
-                mentions.push(Mention {
+                let hint = Mention {
                     id: found.id,
                     attribute: interner.intern_text(&path),
                     kind: MentionKind::Use,
                     pointer: None,
-                });
+                };
+                mentions.push(hint, true);
             }
             // A data source repeats its whole object. Only a top-level name may be an argument of it.
             let is_copy = match address.mode {
@@ -168,12 +185,13 @@ fn list_mentions(
                 Mode::Data => found.is_id() || !found.key.is_empty() || !can_mention("", attribute),
             };
             if !is_copy && let Some((kind, pointer)) = rules.read_mention(attribute, found) {
-                mentions.push(Mention {
+                let mention = Mention {
                     id: found.id,
                     attribute: interner.intern_text(attribute),
                     kind,
                     pointer,
-                });
+                };
+                mentions.push(mention, rules.may_store(attribute, found));
             }
         }
     }
@@ -193,7 +211,7 @@ fn add_further_ids(address: &Address, attributes: &mut RowAttributes, mut ids: V
 }
 
 /// Many attributes repeat an id or a name of their own resource.
-fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut Mentions) {
+fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut MentionList) {
     if mentions.is_empty() {
         return;
     }

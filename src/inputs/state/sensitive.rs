@@ -21,7 +21,11 @@ use crate::identity::{
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and the tag or the nested attributes below it.
-fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn(&[&str]) -> bool) {
+pub(super) fn hide(
+    address: &Address,
+    attributes: &mut RowAttributes,
+    is_sensitive: impl Fn(&[&str]) -> bool,
+) {
     let hide_value = |value: &mut Option<ArcStr>, path: &[&str]| {
         if value.is_some() && is_sensitive(path) {
             *value = Some(SENSITIVE.into());

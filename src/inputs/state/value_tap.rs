@@ -58,7 +58,7 @@ impl Tap<'_> {
         match self.attribute {
             // The table of a type knows which of its arguments are secrets.
             None => Secrecy::None,
-            _ if self.secrecy == Secrecy::Secret || KeyMeaning::find(key).is_secret => {
+            _ if self.secrecy == Secrecy::Secret || KeyMeaning::find(key).may_be_secret => {
                 Secrecy::Secret
             }
             _ if NAMED_VALUES.iter().any(|(name, _)| key == *name) => Secrecy::Label,
@@ -219,7 +219,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Tapped<'_, V> {
     }
 
     fn visit_str<E: Error>(mut self, text: &str) -> Result<V::Value, E> {
-        if self.1.secrecy == Secrecy::Label && KeyMeaning::find(text).is_secret {
+        if self.1.secrecy == Secrecy::Label && KeyMeaning::find(text).may_be_secret {
             self.1.secrecy = Secrecy::Secret;
         }
         self.1.add(ValueDigest::from_text(text));

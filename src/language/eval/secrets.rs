@@ -6,7 +6,9 @@
 
 use compact_str::CompactString;
 
-use crate::base::text::secrets::{NAMED_VALUES, contains_secret, holds_secret, is_switch};
+use crate::base::text::secrets::{
+    NAMED_VALUES, contains_secret, holds_secret, is_secret_option, is_switch,
+};
 
 use super::convert::EvalResult;
 use super::evaluate::Evaluator;
@@ -65,8 +67,17 @@ impl Value {
     pub(crate) fn hidden_by_name(self, name: &str) -> Self {
         let is_secret = holds_secret(name);
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
+        // In `["--password", "…"]`, the option is the name of the next element.
+        let options = self
+            .elements()
+            .iter()
+            .map(|element| element.as_text().filter(|text| is_secret_option(text)));
+        let mut options = std::iter::once(None).chain(options);
         let data = self.map_children(&mut |child| {
-            let key = keys.next().filter(|_| !is_secret);
+            let key = keys
+                .next()
+                .or(options.next().flatten())
+                .filter(|_| !is_secret);
             child.clone().hidden_by_name(key.unwrap_or(name))
         });
         match self.with_data(data) {

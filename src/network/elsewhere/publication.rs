@@ -8,7 +8,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
 use crate::engine::plan::Stack;
 use crate::engine::plan::uses::{FutureUse, future_use};
-use crate::identity::{MentionKind, ResourceType, StateRow};
+use crate::identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow};
 use crate::inputs::project::{StackDefinition, WORKSPACE_FILE};
 use crate::inputs::published::{
     IndexKey, IndexUsage, NameHash, PublishedLifecycle, PublishedObject, RowDetails,
@@ -178,6 +178,11 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
         }
         RecordedAs::Mention(used) => used,
     };
+    // An older inventory has the hashes of sensitive texts.
+    let sensitive = SensitiveAttributes::find(&stack.address(recorded.row).resource_type);
+    if !used.mention.is_id() && sensitive.is_some_and(|it| it.covers(&[&used.mention.attribute])) {
+        return None;
+    }
     let is_ignored = match future_use(stack, used) {
         Some((FutureUse::Echo, _)) => return None,
         future => matches!(future, Some((FutureUse::Ignored, _))),

@@ -1,7 +1,7 @@
 //! Resolves references to resources and module outputs.
 
 use crate::identity::overlap::OverlapType;
-use crate::identity::{InstanceKey, Mode, ResourceType};
+use crate::identity::{InstanceKey, Mode, ResourceType, SensitiveAttributes};
 use crate::inputs::config::{META_ARGUMENTS, MergedBlock};
 use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
 
@@ -147,6 +147,13 @@ impl Evaluation<'_> {
         let mut value = self.evaluate(instance, repetition, argument);
         if self.is_inspection {
             value = value.hidden_by_name(attribute);
+            let label = resource.base().block().label();
+            if label
+                .and_then(SensitiveAttributes::find)
+                .is_some_and(|it| it.covers(&[attribute]))
+            {
+                value = value.hidden_at(&[]);
+            }
             self.has_read_argument.set(true);
         }
         // Providers keep strings, unless the attribute has another type. They may complete other

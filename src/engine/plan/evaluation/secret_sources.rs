@@ -1,4 +1,4 @@
-//! Finds the locals and variables whose values go into a sensitive variable or output.
+//! Finds the locals and variables whose values go into a sensitive variable, output or argument.
 //!
 //! Terraform marks a value only from there on. A hover must hide it at its source too.
 
@@ -9,10 +9,11 @@ use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::text::secrets::holds_secret;
+use crate::identity::SensitiveAttributes;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Location, Value};
-use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+use crate::language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 
 use super::ModuleSymbol;
 use super::patterns::named_symbol;
@@ -31,6 +32,8 @@ type SecretPath = Vec<Option<CompactString>>;
 #[derive(Default)]
 pub(super) struct SecretSources {
     symbols: FxHashMap<ModuleSymbol, Vec<SecretPath>>,
+    /// The symbols that have a whole secret, and not only a piece.
+    whole: FxHashSet<ModuleSymbol>,
     /// A user can also ask about an expression, such as one entry of a local.
     expressions: FxHashMap<Location, Vec<SecretPath>>,
 }
@@ -50,15 +53,31 @@ impl SecretSources {
                 continue;
             };
             for (name, variable) in called.module.variables.iter() {
-                let passed_on = inner.symbols.get(&ModuleSymbol::Variable(name.into()));
+                let symbol = ModuleSymbol::Variable(name.into());
+                let passed_on = inner.symbols.get(&symbol);
+                let is_piece = !is_secret(variable) && !inner.whole.contains(&symbol);
                 let paths = passed_on.into_iter().flatten().cloned();
                 for path in paths.chain(is_secret(variable).then(Vec::new)) {
-                    receivers.extend(call.attribute(name).map(|it| (it, Some(call), path)));
+                    receivers.extend(
+                        call.attribute(name)
+                            .map(|it| (it, Some(call), path, is_piece)),
+                    );
                 }
             }
         }
         for output in module.outputs.blocks().filter(|it| is_secret(it)) {
-            receivers.extend(output.attribute("value").map(|it| (it, None, Vec::new())));
+            receivers.extend(
+                output
+                    .attribute("value")
+                    .map(|it| (it, None, Vec::new(), false)),
+            );
+        }
+        for block in module.resources().iter().chain(module.providers()) {
+            // The value of each parameter is sensitive, also if it is the name of the stage. So its
+            // sources count as pieces.
+            for (argument, path) in list_sensitive_arguments(block) {
+                receivers.push((argument, Some(block), path, true));
+            }
         }
         let mut search = SourceSearch {
             module,
@@ -66,8 +85,8 @@ impl SecretSources {
             found: Self::default(),
             pending: Vec::new(),
         };
-        for (argument, call, path) in &receivers {
-            search.follow((argument.file, *call), &argument.value, path, false);
+        for (argument, call, path, is_piece) in &receivers {
+            search.follow((argument.file, *call), &argument.value, path, *is_piece);
         }
         search.follow_symbols();
         search.found
@@ -86,6 +105,61 @@ fn is_secret(receiver: &MergedBlock) -> bool {
     receiver.secret_mark().is_sensitive()
 }
 
+/// The arguments that the provider calls sensitive, each with the path to the secret in its value.
+fn list_sensitive_arguments(block: &MergedBlock) -> Vec<(Argument<'_>, SecretPath)> {
+    let mut found = Vec::new();
+    let sensitive = block
+        .base()
+        .block()
+        .label()
+        .and_then(SensitiveAttributes::find);
+    for path in sensitive.iter().flat_map(|sensitive| &sensitive.paths) {
+        for part in block.parts() {
+            collect_arguments(&part.file, &part.body(), path, &mut found);
+        }
+    }
+    found
+}
+
+fn collect_arguments<'a>(
+    file: &'a Arc<ConfigFile>,
+    body: &Body,
+    path: &[&str],
+    found: &mut Vec<(Argument<'a>, SecretPath)>,
+) {
+    let Some((name, rest)) = path.split_first() else {
+        return;
+    };
+    for attribute in body.attributes.iter().filter(|it| it.name.text == *name) {
+        let keys = SecretPath::from_iter(rest.iter().map(|key| Some((*key).into())));
+        let argument = Argument {
+            file,
+            value: attribute.value.clone(),
+        };
+        // Nested attributes are in one object, or in a list of objects.
+        if !keys.is_empty() {
+            found.push((argument.clone(), [&[None], &keys[..]].concat()));
+        }
+        found.push((argument, keys));
+    }
+    for nested in body
+        .blocks
+        .iter()
+        .filter(|it| it.effective_keyword() == *name)
+    {
+        if nested.is_dynamic() {
+            let count = found.len();
+            collect_arguments(file, &nested.body, &[&["content"], rest].concat(), found);
+            // The secret can come from any part of the collection.
+            if found.len() > count {
+                collect_arguments(file, &nested.body, &["for_each"], found);
+            }
+        } else {
+            collect_arguments(file, &nested.body, rest, found);
+        }
+    }
+}
+
 fn locate(argument: &Argument) -> Location {
     Location::new(&argument.file.path, argument.value.span)
 }
@@ -95,7 +169,7 @@ fn hide(value: Value, paths: Option<&Vec<SecretPath>>) -> Value {
     paths.fold(value, |value, path| value.hidden_at(path))
 }
 
-/// The file of an expression, and the module call that gives it `each`.
+/// The file of an expression, and the block that gives it `each`.
 type Context<'a> = (&'a ConfigFile, Option<&'a MergedBlock>);
 
 /// Its methods get an `is_piece`: whether the secret has more than this value, as a template does.
@@ -123,6 +197,9 @@ impl SourceSearch<'_> {
                 && let Some(local) = self.module.local(name)
             {
                 self.follow((local.file, None), &local.value, &path, is_piece);
+            }
+            if !is_piece {
+                self.found.whole.insert(symbol.clone());
             }
             self.found.symbols.entry(symbol).or_default().push(path);
         }

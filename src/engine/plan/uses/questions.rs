@@ -36,7 +36,7 @@ pub(in crate::engine::plan) fn find_unchanged_question(
             .filter(|it| it.attribute == *name && !it.is_id());
         let known = Vec::from_iter(known.map(|mention| mention.id));
         let mut found = find_ids_in(&evaluation.argument(&data, &name));
-        found.retain(|it| it.key.is_empty() && !it.is_id());
+        found.retain(|it| it.key.is_empty() && !it.is_id() && rules.may_store(&name, it));
         // Without a recorded name, the state hides the attribute, or an older release has stored it.
         if can_mention("", &name) && !known.is_empty() {
             let written = to_mentions(&found, &rules, &name);

@@ -5,6 +5,7 @@
 
 mod computed;
 mod readers;
+mod sensitive;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -222,6 +223,9 @@ fn parse_version(version: &str) -> Vec<u32> {
 #[test]
 fn the_tables_name_only_attributes_of_the_real_schemas() {
     let schemas = RealSchema::read_all();
+    if !schemas.is_empty() {
+        sensitive::extend_table(&schemas);
+    }
     let read = |name: &str| fs::read_to_string(in_repository(&format!("{RECORDS}/{name}.txt")));
     let unconfirmed = BlockAttributes::parse(&read("unconfirmed").unwrap()).facts();
     let mut missing = BTreeSet::new();

@@ -519,3 +519,43 @@ inputs = { plain = { word = local.text, size = "medium" } }
         ],
     );
 }
+
+#[test]
+fn an_argument_that_its_provider_calls_sensitive_is_hidden_with_its_sources() {
+    let text = r#"
+#- a/main.tf
+variable "word" {}
+variable "stage" {}
+locals {
+  copy    = aws_ssm_parameter.literal.value
+  command = ["--password", "hunter2"]
+  headers = { Authorization = "hunter2", jwt_key = "hunter2" }
+  logins  = { db = "hunter2" }
+}
+resource "aws_s3_bucket" "b" { bucket = "shop-${var.stage}" }
+resource "aws_ssm_parameter" "literal" { value = "hunter2" }
+resource "helm_release" "r" { set_sensitive = [{ name = "a", value = "hunter2" }] }
+resource "azurerm_linux_web_app" "w" {
+  dynamic "connection_string" {
+    for_each = local.logins
+    content { value = connection_string.value }
+  }
+}
+module "word" {
+  source = "../m"
+  text   = var.word
+}
+module "stage" {
+  source = "../m"
+  text   = var.stage
+}
+#- a/terraform.tfvars
+word  = "hunter2"
+stage = "dev"
+#- m/main.tf
+variable "text" {}
+resource "aws_ssm_parameter" "p" { value = var.text }
+"#;
+    assert_hides_secret(text);
+    check(text, &[("bucket =", "shop-dev"), ("copy", "sensitive")]);
+}
