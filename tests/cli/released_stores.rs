@@ -13,7 +13,11 @@ use crate::support::released::{
 };
 use crate::support::terraform::write_files;
 
-const RELEASES: [&str; 5] = ["e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f"];
+const RELEASES: [&str; 6] = [
+    "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5",
+];
+
+const RELEASES_WITH_MOVES: [&str; 2] = ["5e8e99f", "8ba7de5"];
 
 /// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
 fn findings(workspace: &Example) -> Vec<String> {
@@ -150,7 +154,7 @@ fn a_baseline_accepts_each_kind_of_harm() {
 
 #[test]
 fn older_inventories_ask_for_a_refresh() {
-    for (release, missing) in [("e04a8bb", 12), ("344ec98", 10)] {
+    for (release, missing) in [("e04a8bb", 13), ("344ec98", 11)] {
         let workspace = stored_by(release);
         run(workspace.root(), &["import-state", "a", "a.state"]);
         // The inventories are newer than the configuration.
@@ -284,28 +288,34 @@ fn a_downloaded_module_is_read() {
     }
 }
 
-/// The workspace `moves`, with the inventories of 5e8e99f.
-fn pasted_blocks() -> Example {
+/// The workspace `moves`, with the inventories of a release.
+fn pasted_blocks(release: &str) -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), include_str!("../released/moves.txt"));
-    Example::copy_of(&released("5e8e99f/moves/stored")).copy_to(&workspace.path(".gantrycd"));
+    Example::copy_of(&released(&format!("{release}/moves/stored")))
+        .copy_to(&workspace.path(".gantrycd"));
     workspace
 }
 
 #[test]
 fn a_stored_move_is_found_and_its_baseline_accepts_it() {
-    let workspace = pasted_blocks();
-    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-    assert_same_findings(&report, "5e8e99f/moves/check.json");
-    let baseline = released("5e8e99f/moves/baseline.json");
-    let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
-    let done = run(workspace.root(), &arguments);
-    assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+    for release in RELEASES_WITH_MOVES {
+        let workspace = pasted_blocks(release);
+        let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+        assert_same_findings(&report, &format!("{release}/moves/check.json"));
+        let baseline = released(&format!("{release}/moves/baseline.json"));
+        let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
+        let done = run(workspace.root(), &arguments);
+        assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+    }
 }
 
 #[test]
 fn stored_import_values_give_the_same_blocks() {
-    let done = run(pasted_blocks().root(), &["finish-move"]);
-    let expected = fs::read_to_string(released("5e8e99f/moves/finish-move.diff")).unwrap();
-    assert_eq!((done.code, done.out), (Some(0), expected), "{}", done.err);
+    for release in RELEASES_WITH_MOVES {
+        let done = run(pasted_blocks(release).root(), &["finish-move"]);
+        let expected =
+            fs::read_to_string(released(&format!("{release}/moves/finish-move.diff"))).unwrap();
+        assert_eq!((done.code, done.out), (Some(0), expected), "{}", done.err);
+    }
 }

@@ -10,11 +10,16 @@ use crate::support::postgres::psql;
 use crate::support::released::{
     RELEASES_WITH_INDEX, assert_same_findings, released, write_repository,
 };
+use crate::support::terraform::write_files;
 
 /// The index as a release left it.
 fn released_index(release: &str) -> Option<Index> {
+    load_dump(&format!("{release}/organization/index.sql"))
+}
+
+fn load_dump(path: &str) -> Option<Index> {
     let index = Index::new()?;
-    let dump = fs::read_to_string(released(&format!("{release}/organization/index.sql"))).unwrap();
+    let dump = fs::read_to_string(released(path)).unwrap();
     index.sql(&format!("drop schema gantrycd_index cascade;\n{dump}"));
     // The result must not depend on the date.
     index.sql("update stack set published_at = now(), read_at = now()");
@@ -158,4 +163,35 @@ fn each_command_works_before_the_migration_and_asks_for_it() {
     let before = duplicates();
     migrate(&index);
     assert_eq!((before.code, before.stdout), (0, duplicates().stdout));
+}
+
+#[test]
+fn the_released_hash_of_a_password_is_removed_although_its_state_is_unchanged() {
+    const INVENTORY: &str = ".gantrycd/state/db.json";
+    let Some(index) = load_dump("8ba7de5/secrets/index.sql") else {
+        return;
+    };
+    let repository = Repository::new("secrets", Example::empty());
+    write_files(repository.root(), include_str!("../released/secrets.txt"));
+    repository.commit(FIRST_COMMIT);
+    Example::copy_of(&released("8ba7de5/secrets/stored")).copy_to(&repository.path(".gantrycd"));
+    let inventory: serde_json::Value = repository.read(INVENTORY).parse().unwrap();
+    let hashes = [(0, "kms_master_key_id"), (1, "value")].map(|(row, attribute)| {
+        let names = inventory["resources"][row]["mentioned_names"]
+            .as_array()
+            .unwrap();
+        let name = names.iter().find(|name| name["attribute"] == attribute);
+        name.unwrap()["hash"].as_str().unwrap()
+    });
+    let find_hashes = |text: String| hashes.map(|hash| text.contains(hash));
+    let publish = || repository.run(&index.url("publisher"), &["publish"]).stderr;
+    assert_eq!(find_hashes(index.sql("table resource_use")), [true, true]);
+
+    assert!(publish().contains("Run `gantrycd-ls refresh --changed`"));
+    assert_eq!(find_hashes(index.sql("table resource_use")), [true, false]);
+
+    repository.run("", &["import-state", "db", "db.state"]);
+    assert_eq!(find_hashes(repository.read(INVENTORY)), [true, false]);
+    assert_eq!(publish(), "");
+    assert_eq!(find_hashes(index.sql("table resource_use")), [true, false]);
 }
