@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::inputs::config::{ConfigFile, Module, is_configuration};
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::{ConfigFile, Module, is_configuration};
 use peak_alloc::PeakAlloc;
 
 #[global_allocator]

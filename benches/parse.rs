@@ -7,8 +7,8 @@ use std::hint::black_box;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::language::syntax::{BlockId, HclFile};
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::{BlockId, HclFile};
 
 fn main() {
     // `cargo test` runs it without `--bench`, only to see that it works

@@ -23,7 +23,7 @@ const BLOCKS_PER_TYPE: usize = 4;
 
 fn main() -> ExitCode {
     if std::env::var_os(AS_COMMAND_LINE).is_some() {
-        let code = gantrycd_ls::cli::run(|_| ExitCode::FAILURE);
+        let code = gantrycd_cli::run(|_| ExitCode::FAILURE);
         eprint!(
             "{}",
             fs::read_to_string("/proc/self/status").unwrap_or_default()

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::language::syntax::HclFile;
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::HclFile;
 use hcl::edit::parser::parse_body;
 
 static CORPUS: LazyLock<Vec<Source>> = LazyLock::new(|| {

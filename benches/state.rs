@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::inputs::state;
+use gantrycd_inputs::state;
 use serde::de::IgnoredAny;
 
 const ROUNDS: usize = 9;

@@ -12,10 +12,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::inputs::project::Workspace;
-use gantrycd_ls::views::ide::symbols;
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_views::ide::symbols;
 use peak_alloc::PeakAlloc;
 
 #[global_allocator]
@@ -103,7 +103,7 @@ fn main() -> std::io::Result<()> {
 
 fn open(root: &Path) -> Snapshot {
     let registry = Arc::new(IdentityRegistry::built_in());
-    gantrycd_ls::engine::analysis::analyze(&mut Workspace::open(root, registry))
+    gantrycd_analysis::analyze(&mut Workspace::open(root, registry))
 }
 
 fn per_row(now: usize, before: usize, rows: usize) -> f64 {

@@ -1,14 +1,12 @@
-//! The build script. It lists the provider files, and gives each version of the source an id. That id
-//! is part of every key in the cache, so a pipeline can install the program again and keep its cache.
+//! Gives each version of the source an id. That id is part of every key in the cache, so a pipeline
+//! can install the program again and keep its cache.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
+use std::{fs, io};
 
 /// The files that decide the results of the program.
 const SOURCES: [&str; 2] = ["src", "Cargo.lock"];
-
-const PROVIDER_DIRECTORY: &str = "src/identity/providers";
 
 fn main() -> io::Result<()> {
     let mut hasher = DefaultHasher::new();
@@ -17,22 +15,7 @@ fn main() -> io::Result<()> {
         hash_files(Path::new(source), &mut hasher)?;
     }
     println!("cargo::rustc-env=SOURCE_ID={:016x}", hasher.finish());
-    write_provider_list()
-}
-
-/// Writes an array with the text of each file.
-fn write_provider_list() -> io::Result<()> {
-    let mut paths = list_sorted(Path::new(PROVIDER_DIRECTORY))?;
-    paths.retain(|path| path.extension().is_some_and(|it| it == "json"));
-    let texts = paths
-        .iter()
-        .map(fs::read_to_string)
-        .collect::<io::Result<Vec<_>>>()?;
-    let directory = env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?;
-    fs::write(
-        Path::new(&directory).join("provider_files.rs"),
-        format!("{texts:?}"),
-    )
+    Ok(())
 }
 
 fn hash_files(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {

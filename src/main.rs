@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use gantrycd_ls::cli::{self, ServerMode};
-use gantrycd_ls::lsp::{self, LogOptions};
+use gantrycd_cli::{self as cli, ServerMode};
+use gantrycd_lsp::{self as lsp, LogOptions};
 
 /// A thousand stacks need millions of small allocations. With mimalloc, the analysis is a third faster
 /// than with the system's allocator.
@@ -11,6 +11,7 @@ use gantrycd_ls::lsp::{self, LogOptions};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    gantrycd_base::cache::set_source_id(env!("SOURCE_ID"));
     cli::run(|serve| match serve {
         ServerMode::Client {
             log,

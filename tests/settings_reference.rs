@@ -6,11 +6,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::engine::checks::{self, CHECK_CODES, Check};
-use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::inputs::project::Workspace;
-use gantrycd_ls::inputs::settings::Settings;
-use gantrycd_ls::inputs::settings::keys::{
+use gantrycd_checks::{self as checks, CHECK_CODES, Check, read_editor_settings};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::keys::{
     SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
 };
 use serde_json::{Value, json};
@@ -70,7 +69,7 @@ fn the_page_about_github_ends_with_all_keys() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
     let (text, _) = old.split_once("-->\n").unwrap();
-    let rows = table_rows(gantrycd_ls::inputs::github::file::keys::keys(), "");
+    let rows = table_rows(gantrycd_inputs::github::file::keys::keys(), "");
     let page = format!("{text}-->\n\n| key | takes | meaning |\n|---|---|---|\n{rows}");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &page).unwrap();
@@ -102,12 +101,9 @@ fn its_examples_have_no_fault() {
     example.write("gantrycd.hcl", FILE_EXAMPLE);
     example.write("live/account/main.tf", "");
     let mut workspace = Workspace::open(example.root(), Arc::new(IdentityRegistry::built_in()));
-    let (editor, faults) = Settings::of_editor(&editor_example());
+    let (editor, faults) = read_editor_settings(&editor_example());
     assert_eq!(faults, [""; 0]);
-    let findings = checks::run(
-        &gantrycd_ls::engine::analysis::analyze(&mut workspace),
-        &editor,
-    );
+    let findings = checks::run(&gantrycd_analysis::analyze(&mut workspace), &editor);
     assert!(findings.is_empty(), "{findings:#?}");
 }
 

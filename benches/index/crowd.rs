@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::network::organization_index::IndexQuery;
+use gantrycd_network::organization_index::IndexQuery;
 
 use crate::database::{CLAIMS_PER_STACK, Database};
 use crate::lookup::{Sample, median};

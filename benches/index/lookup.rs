@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use gantrycd_ls::inputs::published::IndexKey;
-use gantrycd_ls::network::organization_index::IndexQuery;
+use gantrycd_inputs::published::IndexKey;
+use gantrycd_network::organization_index::IndexQuery;
 
 use crate::database::{Database, NAME, object_id, row_count};
 use crate::support::index_client::{IndexClient, queue_key};

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use elsa::sync::FrozenBTreeMap;
 
 /// Keeps each item from its first use on. Most lists are asked for a few items, or for all at once.
-pub(crate) struct LazyList<T> {
+pub struct LazyList<T> {
     all: OnceLock<Box<[T]>>,
     single: FrozenBTreeMap<usize, Box<T>>,
 }
@@ -31,7 +31,7 @@ impl<T> From<Vec<T>> for LazyList<T> {
 impl<T> LazyList<T> {
     /// The position must be in the list.
     #[inline]
-    pub(crate) fn get(&self, position: usize, unpack: impl FnOnce() -> T) -> &T {
+    pub fn get(&self, position: usize, unpack: impl FnOnce() -> T) -> &T {
         if let Some(all) = self.all.get() {
             return &all[position];
         }
@@ -40,16 +40,16 @@ impl<T> LazyList<T> {
     }
 
     #[inline]
-    pub(crate) fn all(&self, unpack: impl FnOnce() -> Vec<T>) -> &[T] {
+    pub fn all(&self, unpack: impl FnOnce() -> Vec<T>) -> &[T] {
         self.all.get_or_init(|| unpack().into())
     }
 
-    pub(crate) fn has_all(&self) -> bool {
+    pub fn has_all(&self) -> bool {
         self.all.get().is_some()
     }
 
     /// The number of different items that are in memory.
-    pub(crate) fn unpacked_count(&self) -> usize {
+    pub fn unpacked_count(&self) -> usize {
         self.all
             .get()
             .map_or_else(|| self.single.len(), |all| all.len())

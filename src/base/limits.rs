@@ -86,12 +86,12 @@ impl Limit {
     }
 
     /// The largest allowed quantity.
-    pub(crate) const fn maximum(self) -> usize {
+    pub const fn maximum(self) -> usize {
         self.row().0
     }
 
     /// Whether a quantity is within the limit.
-    pub(crate) const fn allows(self, quantity: usize) -> bool {
+    pub const fn allows(self, quantity: usize) -> bool {
         quantity <= self.maximum()
     }
 }
@@ -135,7 +135,7 @@ mod tests {
         ];
         assert_eq!(all.len(), ExternalFiles as usize + 1);
         let page = std::fs::read_to_string(concat!(
-            env!("CARGO_MANIFEST_DIR"),
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../.."),
             "/docs/reference/limits.md"
         ))
         .unwrap();

@@ -4,6 +4,6 @@
 ///
 /// Parallel steps in `work` then need not wake a further thread. And if many threads call this, they
 /// share the memory of a few, and do not push each other out of the processor's cache.
-pub(crate) fn run_in_pool<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+pub fn run_in_pool<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     rayon::scope(|_| work())
 }

@@ -4,8 +4,8 @@ mod change;
 mod file_encoding;
 mod key_hash;
 mod lists;
-pub(crate) mod nearest;
-pub(crate) mod secrets;
+pub mod nearest;
+pub mod secrets;
 mod split;
 
 use std::borrow::Cow;
@@ -16,14 +16,14 @@ use line_index::{LineCol, LineIndex, TextSize, WideEncoding, WideLineCol};
 use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use change::TextChange;
-pub(crate) use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
-pub(crate) use key_hash::KeyHash;
-pub(crate) use lists::{
+pub use change::TextChange;
+pub use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
+pub use key_hash::KeyHash;
+pub use lists::{
     MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, name_stacks,
     with_article,
 };
-pub(crate) use split::{find_substring, split_at_byte, split_words};
+pub use split::{find_substring, split_at_byte, split_words};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ impl Span {
     }
 
     /// The empty span before byte `offset`.
-    pub(crate) fn empty_at(offset: usize) -> Self {
+    pub fn empty_at(offset: usize) -> Self {
         Self::new(offset, offset)
     }
 
@@ -74,7 +74,7 @@ impl Span {
 
     /// Whether a cursor at byte `offset` touches the span. A cursor is between two characters, so
     /// it also touches a span that ends there.
-    pub(crate) fn touches(self, offset: u32) -> bool {
+    pub fn touches(self, offset: u32) -> bool {
         self.start <= offset && offset <= self.end
     }
 
@@ -190,7 +190,7 @@ impl Source {
     }
 
     /// Like [`Self::from_bytes`], but it also reads UTF-16.
-    pub(crate) fn from_any_encoding(bytes: &[u8]) -> Result<Self, DecodeError> {
+    pub fn from_any_encoding(bytes: &[u8]) -> Result<Self, DecodeError> {
         let encoding = FileEncoding::detect(bytes);
         let bytes = encoding.decode(bytes);
         if u32::try_from(bytes.len()).is_err() {
@@ -223,7 +223,7 @@ impl Source {
     }
 
     /// Whether both sources were read from the same bytes.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub fn is_same(&self, other: &Self) -> bool {
         let (a, b) = (&self.inner, &other.inner);
         Arc::ptr_eq(a, b)
             || a.text == b.text
@@ -233,7 +233,7 @@ impl Source {
 
     /// Whether a file with the text `saved` has this text. Editors can change the byte order mark and
     /// the line ends when they save.
-    pub(crate) fn is_saved_as(&self, saved: &str) -> bool {
+    pub fn is_saved_as(&self, saved: &str) -> bool {
         let saved = saved.trim_start_matches('\u{feff}');
         saved.lines().eq(self.text().lines())
     }
@@ -255,11 +255,11 @@ impl Source {
     }
 
     /// Whether the file starts with the byte order mark of UTF-8.
-    pub(crate) fn has_bom(&self) -> bool {
+    pub fn has_bom(&self) -> bool {
         self.inner.file_encoding == FileEncoding::MarkedUtf8
     }
 
-    pub(crate) fn file_encoding(&self) -> FileEncoding {
+    pub fn file_encoding(&self) -> FileEncoding {
         self.inner.file_encoding
     }
 
@@ -308,29 +308,29 @@ impl Source {
     }
 
     /// Whether the text has a line with this number, counted from 0.
-    pub(crate) fn has_line(&self, line: u32) -> bool {
+    pub fn has_line(&self, line: u32) -> bool {
         self.line_index().line(line).is_some()
     }
 
     /// The number of lines. An empty text has one.
-    pub(crate) fn line_count(&self) -> u32 {
+    pub fn line_count(&self) -> u32 {
         self.inner.text.bytes().filter(|b| *b == b'\n').count() as u32 + 1
     }
 
     /// The start of the line that contains byte `offset`.
-    pub(crate) fn line_start(&self, offset: u32) -> u32 {
+    pub fn line_start(&self, offset: u32) -> u32 {
         let before = &self.inner.text.as_bytes()[..(offset as usize).min(self.inner.text.len())];
         memchr::memrchr(b'\n', before).map_or(0, |at| at as u32 + 1)
     }
 
     /// The part of a span that is on its first line.
-    pub(crate) fn first_line(&self, span: Span) -> Span {
+    pub fn first_line(&self, span: Span) -> Span {
         let line = self.slice(span).lines().next().unwrap_or_default();
         (span.start..span.start + line.len() as u32).into()
     }
 
     /// The line ending that the text uses: that of its first line.
-    pub(crate) fn line_ending(&self) -> &'static str {
+    pub fn line_ending(&self) -> &'static str {
         let text = self.inner.text.as_bytes();
         match memchr::memchr(b'\n', text) {
             Some(at) if at > 0 && text[at - 1] == b'\r' => "\r\n",
@@ -363,12 +363,12 @@ pub fn escape_control_characters(text: &str) -> String {
 }
 
 /// Whether [`escape_control_characters`] escapes a character.
-pub(crate) fn is_control_character(c: char) -> bool {
+pub fn is_control_character(c: char) -> bool {
     c.is_control() || matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 
 /// Replaces the `#` comments of YAML or a shell script with spaces, so that a search skips them.
-pub(crate) fn without_hash_comments(text: &str) -> Cow<'_, str> {
+pub fn without_hash_comments(text: &str) -> Cow<'_, str> {
     static QUOTED_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
         let pattern = r#"(?m)"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?:^|[ \t])#[^\r\n]*"#;
         Regex::new(pattern).expect("the pattern is valid")
@@ -380,7 +380,7 @@ pub(crate) fn without_hash_comments(text: &str) -> Cow<'_, str> {
 }
 
 /// Adds a full stop, unless the text is a question or has one.
-pub(crate) fn end_sentence(mut text: String) -> String {
+pub fn end_sentence(mut text: String) -> String {
     if !text.ends_with(['.', '?']) {
         text.push('.');
     }
@@ -388,7 +388,7 @@ pub(crate) fn end_sentence(mut text: String) -> String {
 }
 
 /// The first `length` characters of a text, and `…` if it has more.
-pub(crate) fn shorten(text: &str, length: usize) -> String {
+pub fn shorten(text: &str, length: usize) -> String {
     match text.char_indices().nth(length) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
@@ -396,7 +396,7 @@ pub(crate) fn shorten(text: &str, length: usize) -> String {
 }
 
 /// A phrase as the start of a sentence.
-pub(crate) fn capitalize(phrase: &str) -> String {
+pub fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();
     let first = letters.next().map(|it| it.to_ascii_uppercase());
     first.into_iter().chain(letters).collect()

@@ -4,7 +4,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 #[derive(Clone, Copy)]
-pub(crate) enum Work {
+pub enum Work {
     /// A body that was dropped and parsed again counts twice.
     ParsedBlocks,
     /// The steps of all evaluations.
@@ -19,7 +19,7 @@ pub(crate) enum Work {
 static COUNTS: [AtomicU64; Work::ALL.len()] = [const { AtomicU64::new(0) }; Work::ALL.len()];
 
 impl Work {
-    pub(crate) const ALL: [Self; 5] = [
+    pub const ALL: [Self; 5] = [
         Self::ParsedBlocks,
         Self::EvaluationSteps,
         Self::Plans,
@@ -27,15 +27,15 @@ impl Work {
         Self::Trials,
     ];
 
-    pub(crate) fn add(self, count: usize) {
+    pub fn add(self, count: usize) {
         COUNTS[self as usize].fetch_add(count as u64, Ordering::Relaxed);
     }
 
-    pub(crate) fn count(self) -> u64 {
+    pub fn count(self) -> u64 {
         COUNTS[self as usize].load(Ordering::Relaxed)
     }
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::ParsedBlocks => "blocks parsed",
             Self::EvaluationSteps => "evaluation steps",

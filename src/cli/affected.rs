@@ -6,17 +6,16 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_base::files::resolve_directories;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_inputs::project::{StackId, StackInput, list_all_files};
+use gantrycd_inputs::state::merge_objects;
+use gantrycd_views::report::ApplyOrder;
+use gantrycd_views::report::json::FORMAT_VERSION;
+use gantrycd_views::setup::{OutsideFile, Proposal};
 use rayon::prelude::*;
 use serde_json::{Value, json};
-
-use crate::base::files::resolve_directories;
-use crate::base::text::escape_control_characters;
-use crate::engine::analysis::{Snapshot, configured_uses};
-use crate::inputs::project::{StackId, StackInput, list_all_files};
-use crate::inputs::state::merge_objects;
-use crate::views::report::ApplyOrder;
-use crate::views::report::json::FORMAT_VERSION;
-use crate::views::setup::{OutsideFile, Proposal};
 
 use super::OutputFormat;
 use super::plans::PlanOptions;

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{self, create_replacement};
-use crate::base::text::{FileEncoding, Source};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixKind, FixLister, align_edits};
-use crate::inputs::project::is_editable;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::{self, create_replacement};
+use gantrycd_base::text::{FileEncoding, Source};
+use gantrycd_checks::{Edit, Finding, Fix, FixKind, FixLister, align_edits};
+use gantrycd_inputs::project::is_editable;
 
 use super::LoadedWorkspace;
 use super::check::is_in_paths;
@@ -237,11 +237,12 @@ fn apply_edits(bytes: &[u8], edits: Vec<&Edit>) -> Option<Vec<u8>> {
 mod tests {
     use std::fs;
 
+    use gantrycd_base::text::Span;
+    use gantrycd_checks as checks;
+    use gantrycd_fixture::Fixture;
+    use gantrycd_language::eval::Location;
+
     use super::*;
-    use crate::base::text::Span;
-    use crate::engine::checks;
-    use crate::fixture::Fixture;
-    use crate::language::eval::Location;
 
     fn edit(path: &str, start: usize, end: usize, new_text: &str) -> Edit {
         Edit {

@@ -8,12 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files;
+use gantrycd_checks::{Finding, MAX_RELATED};
+use gantrycd_claims::{ConflictSubject, Harm};
 use serde::{Deserialize, Serialize};
-
-use crate::base::files;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, MAX_RELATED};
-use crate::engine::claims::{ConflictSubject, Harm};
 
 use fingerprint::FingerprintForm;
 pub(super) use fingerprint::{fingerprints, with_harm};

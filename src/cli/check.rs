@@ -9,10 +9,9 @@ use std::time::Instant;
 
 use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
-
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{self, Finding, Severity};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::{self as checks, Finding, Severity};
 
 use super::baseline::Baseline;
 use super::index::lookup::{IndexLookup, is_checked};

@@ -4,22 +4,21 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::SystemTime;
 
-use serde_json::{Value, json};
-
-use crate::base::text::nearest::nearest;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{self, Check};
-use crate::engine::plan::Stack;
-use crate::inputs::project::StackId;
-use crate::inputs::settings::Settings;
-use crate::inputs::state::merge_objects;
-use crate::network::fetch::stack_states_json;
-use crate::views::report::json::{FORMAT_VERSION, format_json};
-use crate::views::report::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::nearest::nearest;
+use gantrycd_checks::{self as checks, Check};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::state::merge_objects;
+use gantrycd_network::fetch::stack_states_json;
+use gantrycd_plan::Stack;
+use gantrycd_views::report::json::{FORMAT_VERSION, format_json};
+use gantrycd_views::report::{
     Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, ValueReport,
     explanation_json, find_resources, relations_elsewhere, render_stacks, render_text,
 };
-use crate::views::setup::{Advisor, CoverageReport};
+use gantrycd_views::setup::{Advisor, CoverageReport};
+use serde_json::{Value, json};
 
 use super::affected::invocation_json;
 use super::index::lookup::IndexLookup;
@@ -241,7 +240,7 @@ impl ExplainArgs {
     fn render_stacks(&self, snapshot: &Snapshot, stacks: &[&Stack]) -> String {
         let findings = checks::run(snapshot, &Default::default());
         let report = |stack| StackReport::new(snapshot, stack, &findings);
-        let settings = Settings::merged(snapshot, &Settings::default()).states;
+        let settings = snapshot.merged_settings(&Settings::default()).states;
         let advisor = Advisor::new(snapshot);
         if !self.is_json() {
             let reports: Vec<_> = stacks.iter().copied().map(report).collect();

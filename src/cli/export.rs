@@ -3,17 +3,16 @@
 use std::fmt::Write;
 use std::process::ExitCode;
 
-use serde_json::{Value, json};
-
-use crate::base::text::escape_control_characters;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Duplicate, RowRef, StackDependency};
-use crate::engine::plan::Stack;
-use crate::inputs::state::{merge_objects, resource_json, resource_order};
-use crate::views::report::json::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_claims::{Duplicate, RowRef, StackDependency};
+use gantrycd_inputs::state::{merge_objects, resource_json, resource_order};
+use gantrycd_plan::Stack;
+use gantrycd_views::report::json::{
     FORMAT_VERSION, dependency_object_json, format_json, location_json, row_name_json, state_json,
 };
-use crate::views::report::{Markup, ResourceReport, describe_dependency, row_name};
+use gantrycd_views::report::{Markup, ResourceReport, describe_dependency, row_name};
+use serde_json::{Value, json};
 
 use super::plans::Redaction;
 use super::{OutputFormat, OutputSyntax, WorkspaceArgs};

@@ -6,17 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use gantrycd_analysis::{Snapshot, StackMove, find_data_losses, find_merged_stacks};
+use gantrycd_base::text::{Span, join_briefly, with_unix_line_ends};
+use gantrycd_checks::{DirectoryMove, Edit, UnsoundState, describe_old_state, finish_together};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_language::eval::Location;
+use gantrycd_views::setup::{Advisor, CoverageReport};
 use similar::{ChangeTag, TextDiff};
-
-use crate::base::text::{Span, join_briefly, with_unix_line_ends};
-use crate::engine::analysis::{Snapshot, StackMove, find_data_losses, find_merged_stacks};
-use crate::engine::checks::{
-    DirectoryMove, Edit, UnsoundState, describe_old_state, finish_together,
-};
-use crate::inputs::project::StackId;
-use crate::inputs::settings::Settings;
-use crate::language::eval::Location;
-use crate::views::setup::{Advisor, CoverageReport};
 
 use super::since::RevisionLookup;
 use super::{apply, print_error, print_message};
@@ -201,7 +198,7 @@ fn warn_of_unsound_states(snapshot: &Snapshot, path: &Path) -> bool {
 }
 
 fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
-    let settings = Settings::merged(snapshot, &Settings::default()).states;
+    let settings = snapshot.merged_settings(&Settings::default()).states;
     for stack in moves.stacks() {
         if let Some(cause) = describe_old_state(snapshot, stack, &settings) {
             print_message(format!(

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::{fs, thread};
 
-use crate::base::files::{self, FileVersion, normalize};
-use crate::base::limits::Limit;
-use crate::base::text::with_unix_line_ends;
-use crate::inputs::project::is_module_file;
-use crate::network::git::{Git, GitFailure};
+use gantrycd_base::files::{self, FileVersion, normalize};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::with_unix_line_ends;
+use gantrycd_inputs::project::is_module_file;
+use gantrycd_network::git::{Git, GitFailure};
 
 const LINK_MODE: &str = "120000";
 const SUBMODULE_MODE: &str = "160000";

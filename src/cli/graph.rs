@@ -4,9 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
-
-use crate::base::text::count_noun;
-use crate::views::graph::{
+use gantrycd_base::text::count_noun;
+use gantrycd_views::graph::{
     DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError,
 };
 
@@ -98,7 +97,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());
-            crate::base::files::write(file, text.as_bytes()).map_err(with_path)?;
+            gantrycd_base::files::write(file, text.as_bytes()).map_err(with_path)?;
         }
         None => super::print(&text)?,
     }

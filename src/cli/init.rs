@@ -6,12 +6,12 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::base::text::{Source, count_noun, escape_control_characters, join_first};
-use crate::engine::analysis::{Snapshot, analyze};
-use crate::engine::checks::has_settings_errors;
-use crate::inputs::project::WORKSPACE_FILE;
-use crate::language::syntax::realign;
-use crate::views::setup::{Advisor, CoverageReport, Proposal, SettingsEdit};
+use gantrycd_analysis::{Snapshot, analyze};
+use gantrycd_base::text::{Source, count_noun, escape_control_characters, join_first};
+use gantrycd_checks::has_settings_errors;
+use gantrycd_inputs::project::WORKSPACE_FILE;
+use gantrycd_language::syntax::realign;
+use gantrycd_views::setup::{Advisor, CoverageReport, Proposal, SettingsEdit};
 
 /// A question lists at most this many directories. `status` has all stacks.
 const MAX_NAMES: usize = 4;
@@ -134,7 +134,7 @@ fn write(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<(),
         None => Some(edit.text.clone().into_bytes()),
     };
     if !is_dry_run {
-        crate::base::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
+        gantrycd_base::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
     }
     Ok(())
 }

@@ -4,12 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use crate::base::cache::Cache;
-use crate::engine::analysis::{Analyzer, Snapshot};
-use crate::engine::checks::{self, Finding, FindingCache, Findings};
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{GivenPlan, Workspace};
-use crate::inputs::settings::Settings;
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::cache::Cache;
+use gantrycd_checks::{self as checks, Finding, FindingCache, Findings};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{GivenPlan, Workspace};
+use gantrycd_inputs::settings::Settings;
 
 use super::index::lookup::IndexSummary;
 use super::index::requirements::OutdatedState;

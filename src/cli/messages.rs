@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::io::Write as _;
 
-use crate::base::text::escape_control_characters;
-use crate::views::report::{OutputSyntax, escape_output};
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_views::report::{OutputSyntax, escape_output};
 
 /// Starts each further line of an error.
 const CONTINUATION: &str = "\n  ";

@@ -12,15 +12,16 @@ use std::sync::Arc;
 pub(super) use notes::find_notes;
 pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 
-use super::LoadedWorkspace;
-use crate::base::text::nearest::nearest;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{GivenPlan, Workspace, normalize};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::nearest::nearest;
+use gantrycd_inputs::project::{GivenPlan, Workspace, normalize};
 
-use crate::engine::plan::is_needed_argument;
-use crate::inputs::settings::ScopeValues;
-use crate::inputs::state::saved_plan::{PlanFileError, read_plan};
-use crate::views::report::suggest_stacks_in;
+use super::LoadedWorkspace;
+
+use gantrycd_inputs::settings::ScopeValues;
+use gantrycd_inputs::state::saved_plan::{PlanFileError, read_plan};
+use gantrycd_plan::is_needed_argument;
+use gantrycd_views::report::suggest_stacks_in;
 
 use super::stack_argument::{possible_names, split_suffix};
 

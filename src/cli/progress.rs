@@ -5,9 +5,8 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
+use gantrycd_inputs::project::Progress;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-
-use crate::inputs::project::Progress;
 
 /// The bar appears after this time.
 const SHOW_AFTER: Duration = Duration::from_secs(1);

@@ -7,19 +7,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::ArgGroup;
-use indicatif::ProgressBar;
-
-use crate::base::pool::run_in_pool;
-use crate::base::text::{count_noun, escape_control_characters};
-use crate::engine::analysis::Snapshot;
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::Workspace;
-use crate::inputs::settings::Settings;
-use crate::network::fetch::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::pool::run_in_pool;
+use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_network::fetch::{
     self, CancelToken, FetchOutcome, FetchProgress, FetchRun, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
-use crate::views::setup::{Advisor, NextStep, Proposal};
+use gantrycd_views::setup::{Advisor, NextStep, Proposal};
+use indicatif::ProgressBar;
 
 use super::progress;
 use super::since::RevisionLookup;
@@ -171,7 +170,7 @@ fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
 }
 
 fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshEnd, String> {
-    let settings = Settings::merged(&snapshot, &Settings::default()).states;
+    let settings = snapshot.merged_settings(&Settings::default()).states;
     let mut names = arguments.stacks.clone();
     if arguments.force && !names.is_empty() {
         names = delete_orphaned_copies(&snapshot, names)?;

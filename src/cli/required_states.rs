@@ -2,10 +2,10 @@
 
 use std::time::SystemTime;
 
-use crate::base::text::{escape_control_characters, join_names};
-use crate::engine::analysis::{Snapshot, find_state_gap};
-use crate::inputs::project::{INVENTORY_DIRECTORY, LikelyRole};
-use crate::inputs::settings::Settings;
+use gantrycd_analysis::{Snapshot, find_state_gap};
+use gantrycd_base::text::{escape_control_characters, join_names};
+use gantrycd_inputs::project::{INVENTORY_DIRECTORY, LikelyRole};
+use gantrycd_inputs::settings::Settings;
 
 use super::LoadedWorkspace;
 
@@ -43,7 +43,7 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
         // Their blocks change which stacks exist, so they come before all states.
         return Err(MissingStates::UnnamedStacks(unnamed));
     }
-    let settings = Settings::merged(snapshot, &Settings::default()).states;
+    let settings = snapshot.merged_settings(&Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
         let gap = find_state_gap(snapshot, stack, &settings, now)?;

@@ -6,14 +6,13 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
+use gantrycd_analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::{self as checks, Finding, Findings};
+use gantrycd_claims::Timing;
+use gantrycd_inputs::project::WORKSPACE_FILE;
+use gantrycd_inputs::settings::Settings;
 use serde::Serialize;
-
-use crate::base::text::count_noun;
-use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
-use crate::engine::checks::{self, Finding, Findings};
-use crate::engine::claims::Timing;
-use crate::inputs::project::WORKSPACE_FILE;
-use crate::inputs::settings::Settings;
 
 use super::LoadedWorkspace;
 use super::baseline::{Baseline, OlderFindings};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::inputs::project::{normalize, relative};
+use gantrycd_inputs::project::{normalize, relative};
 
 /// The names that an argument can mean, in this order: the name of a stack, a path from the root of
 /// the workspace, and a path from the directory `current`.

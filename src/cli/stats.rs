@@ -3,9 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::base::work::Work;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{Phase, Workspace};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::work::Work;
+use gantrycd_inputs::project::{Phase, Workspace};
 
 /// Counts and timings of a check.
 pub(super) struct Stats {

@@ -3,25 +3,24 @@
 use std::process::ExitCode;
 use std::time::SystemTime;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{escape_control_characters, join_briefly};
+use gantrycd_inputs::project::{LikelyRole, WORKSPACE_FILE};
+use gantrycd_inputs::settings::{Settings, StateSettings};
+use gantrycd_inputs::state::{InventoryFact, merge_objects};
+use gantrycd_network::fetch::stack_states_json;
+use gantrycd_plan::{GapReason, Stack};
+use gantrycd_views::report::describe_state;
+use gantrycd_views::report::json::FORMAT_VERSION;
+use gantrycd_views::setup::{Advisor, CoverageReport, environment_advice, find_first_scope};
 use serde_json::{Value, json};
-
-use crate::base::text::{escape_control_characters, join_briefly};
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{GapReason, Stack};
-use crate::inputs::project::{LikelyRole, WORKSPACE_FILE};
-use crate::inputs::settings::{Settings, StateSettings};
-use crate::inputs::state::{InventoryFact, merge_objects};
-use crate::network::fetch::stack_states_json;
-use crate::views::report::describe_state;
-use crate::views::report::json::FORMAT_VERSION;
-use crate::views::setup::{Advisor, CoverageReport, environment_advice, find_first_scope};
 
 use super::{OutputFormat, WorkspaceArgs};
 
 pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     let snapshot = super::load_workspace(&arguments.path)?.snapshot;
     super::warn_unreadable_states(&snapshot);
-    let settings = Settings::merged(&snapshot, &Settings::default()).states;
+    let settings = snapshot.merged_settings(&Settings::default()).states;
     let advisor = Advisor::new(&snapshot);
     let coverage = CoverageReport::new(&advisor);
     if arguments.format == OutputFormat::Json {

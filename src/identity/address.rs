@@ -7,10 +7,9 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{Expression, ExpressionKind, parse_expression};
 use serde::{Deserialize, Serialize};
-
-use crate::base::text::{Source, Span};
-use crate::language::syntax::{Expression, ExpressionKind, parse_expression};
 
 /// Whether a stack manages an object or only reads it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -42,7 +41,7 @@ pub enum InstanceKey {
 
 impl InstanceKey {
     /// The key that a literal expression stands for.
-    pub(crate) fn from_literal(expression: &Expression) -> Option<Self> {
+    pub fn from_literal(expression: &Expression) -> Option<Self> {
         Some(match &expression.kind {
             ExpressionKind::Number(number) => InstanceKey::Index(number.parse().ok()?),
             _ => InstanceKey::Name(expression.literal()?.0.into()),
@@ -54,7 +53,7 @@ impl InstanceKey {
 pub type ModuleStep = (CompactString, Option<InstanceKey>);
 
 /// The mode, type, name and instance of a resource.
-pub(crate) type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
+pub type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
 
 /// A module instance, as the path of module calls from the root module. It has only the size of a
 /// pointer, because every row has one, and few of them differ.
@@ -113,7 +112,7 @@ pub struct Address {
 
 impl Address {
     /// Like `to_string`, with one allocation.
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let mut text = String::with_capacity(96);
         _ = self.write(&mut text);
         text
@@ -121,7 +120,7 @@ impl Address {
 
     /// Whether [`Self::parse`] certainly returns this address from its printed form.
     /// That holds for ASCII names.
-    pub(crate) fn is_plain(&self) -> bool {
+    pub fn is_plain(&self) -> bool {
         let is_name = |name: &str| plain::split_name(name).is_some_and(|(_, rest)| rest.is_empty());
         is_name(&self.resource_type)
             && is_name(&self.name)
@@ -156,7 +155,7 @@ impl Address {
 
 /// The parts of an address that may also stand for a module.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct AddressParts {
+pub struct AddressParts {
     /// The module calls.
     pub module: Vec<ModuleStep>,
     /// The resource. `None` for a module.
@@ -180,7 +179,7 @@ impl AddressParts {
 
     /// Reads an address from configuration. `read_key` returns the key of an instance, `Some(None)`
     /// to ignore it, or `None` to refuse the address.
-    pub(crate) fn from_expression(
+    pub fn from_expression(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,
     ) -> Option<Self> {

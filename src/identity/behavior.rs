@@ -5,23 +5,22 @@
 
 use std::sync::Arc;
 
+use gantrycd_language::eval::Value;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
-
-use crate::language::eval::Value;
 
 use super::{EndpointRules, EndpointSource, ResourceType, RowAttributes, StateRow};
 
 /// Finds an argument of a block, or its nested blocks, by name. An argument that is not set is null.
-pub(crate) type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
+pub type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
 
 /// Finds a part of the placement of a provider configuration. `None` if it is unknown.
-pub(crate) type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<str>>;
+pub type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<str>>;
 
 /// One part of a placement, which says where the objects of a provider configuration are.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
 #[serde(from = "&'static str")]
-pub(crate) enum PlacementPart {
+pub enum PlacementPart {
     Partition,
     Region,
     /// The scope: an account, a project, a subscription or an endpoint.
@@ -34,7 +33,7 @@ pub(crate) enum PlacementPart {
 }
 
 /// The arguments by which a resource chooses its region.
-pub(crate) const LOCATION_ARGUMENTS: [&str; 3] = ["region", "zone", "location"];
+pub const LOCATION_ARGUMENTS: [&str; 3] = ["region", "zone", "location"];
 
 impl From<&'static str> for PlacementPart {
     fn from(name: &'static str) -> Self {
@@ -51,15 +50,15 @@ impl From<&'static str> for PlacementPart {
 
 impl PlacementPart {
     /// The parts that a recorded id can show, from the widest to the narrowest.
-    pub(crate) const ALL: [Self; 3] = [Self::Partition, Self::Account, Self::Region];
+    pub const ALL: [Self; 3] = [Self::Partition, Self::Account, Self::Region];
 }
 
 /// The known parts of a placement.
 #[derive(Default)]
-pub(crate) struct Placement(SmallVec<[(PlacementPart, Arc<str>); 3]>);
+pub struct Placement(SmallVec<[(PlacementPart, Arc<str>); 3]>);
 
 impl Placement {
-    pub(crate) fn get(&self, wanted: PlacementPart) -> Option<&Arc<str>> {
+    pub fn get(&self, wanted: PlacementPart) -> Option<&Arc<str>> {
         let (_, value) = self.0.iter().find(|(part, _)| *part == wanted)?;
         Some(value)
     }
@@ -77,7 +76,7 @@ impl FromIterator<(PlacementPart, Option<Arc<str>>)> for Placement {
 /// The result of an apply that creates an object that already exists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum OnConflict {
+pub enum OnConflict {
     /// The cloud refuses.
     Fails,
     /// The apply succeeds, and both stacks manage the object.
@@ -89,7 +88,7 @@ pub(crate) enum OnConflict {
 /// A data source that describes the placement of its provider configuration.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub(crate) struct PlacementSource {
+pub struct PlacementSource {
     pub part: PlacementPart,
     /// The attributes that have the value.
     pub attributes: Vec<&'static str>,
@@ -100,7 +99,7 @@ pub(crate) struct PlacementSource {
 
 /// The behavior of a provider in an apply, as far as the [row of a type](ResourceType) does not have
 /// it. By default, a hook knows nothing more.
-pub(crate) trait ProviderBehavior: Sync {
+pub trait ProviderBehavior: Sync {
     /// The attributes with the id of a new object, if that id is certain.
     fn predict_id(
         &self,

@@ -2,16 +2,15 @@
 
 use std::sync::LazyLock;
 
+use gantrycd_base::text::Span;
 use regex::{Captures, Regex};
-
-use crate::base::text::Span;
 
 use super::IDENTITY_TAG;
 use super::declaration::normalize_key;
 
 /// An instruction for gantrycd in a comment.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum IgnoreDirective {
+pub enum IgnoreDirective {
     /// `ignore=true` or `ignore=false`.
     Ignore {
         /// Whether it opts out.
@@ -31,10 +30,10 @@ pub(crate) enum IgnoreDirective {
 }
 
 /// The directive that opts out.
-pub(crate) const IGNORE_TRUE: &str = "gantrycd:resource-identity: ignore=true";
+pub const IGNORE_TRUE: &str = "gantrycd:resource-identity: ignore=true";
 
 /// The directive that has no effect.
-pub(crate) const IGNORE_FALSE: &str = "gantrycd:resource-identity: ignore=false";
+pub const IGNORE_FALSE: &str = "gantrycd:resource-identity: ignore=false";
 
 /// A key, a parameter and its value. This also matches many other texts.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -63,7 +62,7 @@ static SHORT_FORM: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Finds all directives in a comment. They may be surrounded by other text.
-pub(crate) fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
+pub fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = parse_long_forms(comment);
     if directives.is_empty() {
         directives.extend(parse_short_form(comment));

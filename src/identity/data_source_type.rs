@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// A lookup must find exactly one object. So `aws_api_gateway_rest_api` has none: its names can
 /// repeat. A policy is found by its ARN, because AWS may have its own policy with that name.
 #[derive(Deserialize)]
-pub(crate) struct DataSourceType {
+pub struct DataSourceType {
     /// The arguments that find the object, each with the argument of the resource that has its value.
     #[serde(default)]
     pub lookup: BTreeMap<String, String>,
@@ -23,7 +23,7 @@ pub(crate) struct DataSourceType {
 
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum IdPart {
+pub enum IdPart {
     Whole,
     /// The text after the last `/` or `:`.
     Last,

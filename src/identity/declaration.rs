@@ -9,20 +9,20 @@ pub const IDENTITY_TAG: &str = "gantrycd:resource-identity";
 pub const REALM_TAG: &str = "gantrycd:resource-identity-realm";
 
 /// Whether this value of the identity tag opts a resource out.
-pub(crate) fn opts_out(value: &str) -> bool {
+pub fn opts_out(value: &str) -> bool {
     value.is_empty() || value == "null"
 }
 
 /// A tag key that looks like one of gantrycd's keys, but has no effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct LookalikeKey {
+pub struct LookalikeKey {
     /// The key that was probably meant: the same except for case, separators and two typing errors.
     pub intended: Option<&'static str>,
 }
 
 impl LookalikeKey {
     /// Checks a key. `None` for the keys of the scheme and for unrelated ones.
-    pub(crate) fn detect(key: &str, scheme: &TagScheme) -> Option<Self> {
+    pub fn detect(key: &str, scheme: &TagScheme) -> Option<Self> {
         let known_keys = scheme.keys();
         if known_keys.contains(&key) {
             return None;
@@ -52,7 +52,7 @@ pub(super) fn normalize_key(key: &str) -> String {
 
 /// The map of tags that a value comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Section {
+pub enum Section {
     /// The resource's own `tags`.
     Own,
     /// The `default_tags` of its provider.
@@ -61,9 +61,9 @@ pub(crate) enum Section {
 
 /// The values of gantrycd's tags that count for one resource.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Declaration<'a> {
+pub struct Declaration<'a> {
     /// The value of the identity tag.
-    pub identity: Option<(&'a str, Section)>,
+    pub(crate) identity: Option<(&'a str, Section)>,
     /// The value of the realm tag.
     pub realm: Option<(&'a str, Section)>,
 }
@@ -71,7 +71,7 @@ pub(crate) struct Declaration<'a> {
 impl<'a> Declaration<'a> {
     /// Merges tags. A resource's own tags win over `all`, which is its `tags_all` or the
     /// `default_tags` of its provider.
-    pub(crate) fn overlay(own: Option<&'a RowTags>, all: Option<&'a RowTags>) -> Self {
+    pub fn overlay(own: Option<&'a RowTags>, all: Option<&'a RowTags>) -> Self {
         let pick = |tag: fn(&RowTags) -> Option<&str>| {
             let own = own.and_then(tag).map(|value| (value, Section::Own));
             own.or_else(|| Some((all.and_then(tag)?, Section::Default)))
@@ -83,7 +83,7 @@ impl<'a> Declaration<'a> {
     }
 
     /// Whether the identity tag opts out.
-    pub(crate) fn opts_out(&self) -> bool {
+    pub fn opts_out(&self) -> bool {
         self.identity.is_some_and(|(value, _)| opts_out(value))
     }
 
@@ -104,7 +104,7 @@ impl<'a> Declaration<'a> {
     ///
     /// # Errors
     /// If the tag has an invalid value.
-    pub fn realm(&self, scheme: &TagScheme) -> Result<Option<Realm>, NoIdentity> {
+    pub(crate) fn realm(&self, scheme: &TagScheme) -> Result<Option<Realm>, NoIdentity> {
         let realm = self
             .realm
             .map(|(value, _)| scheme.parse_realm(value))

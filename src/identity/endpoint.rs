@@ -6,9 +6,8 @@
 use std::net::IpAddr;
 
 use arcstr::ArcStr;
+use gantrycd_language::eval::Value;
 use serde::{Deserialize, Serialize};
-
-use crate::language::eval::Value;
 
 /// Each network has its own servers below these domains.
 const PRIVATE_DOMAINS: [&str; 10] = [
@@ -26,7 +25,7 @@ const PRIVATE_DOMAINS: [&str; 10] = [
 
 /// The server behind an endpoint.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum EndpointKind {
+pub enum EndpointKind {
     /// The cloud of the provider.
     Cloud,
     /// A server on this machine or in a private network.
@@ -37,7 +36,7 @@ pub(crate) enum EndpointKind {
 
 /// The server that has the object of a resource. Two servers can have objects with one id.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize)]
-pub(crate) enum Server {
+pub enum Server {
     /// Its address is unknown or private.
     #[default]
     Unknown,
@@ -51,7 +50,7 @@ pub(crate) enum Server {
 
 impl Server {
     /// Whether the two are certainly different. One operator can have an address for each service.
-    pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
+    pub fn is_apart_from(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Unknown, _) | (_, Self::Unknown) => false,
             (Self::Other { service: own, .. }, Self::Other { service, .. }) if own != service => {
@@ -63,7 +62,7 @@ impl Server {
 }
 
 /// The way in which a provider block sets endpoints.
-pub(crate) struct EndpointRules {
+pub struct EndpointRules {
     /// The nested block in which each argument is an endpoint.
     pub block: Option<&'static str>,
     pub is_endpoint_argument: fn(&str) -> bool,
@@ -77,7 +76,7 @@ pub(crate) struct EndpointRules {
 }
 
 impl EndpointRules {
-    pub(crate) fn classify(&self, address: &Value) -> EndpointKind {
+    pub fn classify(&self, address: &Value) -> EndpointKind {
         if address.is_null() {
             return EndpointKind::Cloud;
         }
@@ -91,7 +90,7 @@ impl EndpointRules {
     }
 
     /// The server of a service. `blocks` is the value of the nested blocks, as a list of objects.
-    pub(crate) fn find_server(&self, blocks: &Value, service: &str) -> Server {
+    pub fn find_server(&self, blocks: &Value, service: &str) -> Server {
         let is_cloud = |address: &Value| self.classify(address) == EndpointKind::Cloud;
         let address = match blocks.elements() {
             [block] => block.entry_value(service).filter(|it| !it.is_null()),

@@ -19,7 +19,7 @@ pub(super) const ID_ENTRY: &str = "id:";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct EndpointSource {
+pub struct EndpointSource {
     /// Its key in the setting `scopes`. Providers of one kind can meet.
     pub kind: &'static str,
     /// The word for it in messages.
@@ -44,23 +44,23 @@ pub(crate) struct EndpointSource {
 
 impl EndpointSource {
     /// The endpoint for a value of the setting `scopes`.
-    pub(crate) fn declared_scope(&self, value: &str) -> String {
+    pub fn declared_scope(&self, value: &str) -> String {
         self.find_global_scope(value)
             .unwrap_or_else(|| stand_in(value))
     }
 
     /// The value of the setting for an endpoint. `None` if it has a label.
-    pub(crate) fn to_setting(&self, scope: &str) -> Option<String> {
+    pub fn to_setting(&self, scope: &str) -> Option<String> {
         let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
         values.find(|it| !has_stand_in(it) && self.declared_scope(it) == scope)
     }
 
     /// The owner that a provider block names. `None` if its server has no owners.
-    pub(crate) fn find_owner<'a>(&self, block: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
+    pub fn find_owner<'a>(&self, block: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
         Some(self.owner.as_ref()?.evaluate(block, normalize))
     }
 
-    pub(crate) fn has_owners(&self) -> bool {
+    pub fn has_owners(&self) -> bool {
         self.owner.is_some()
     }
 
@@ -76,7 +76,7 @@ impl EndpointSource {
 
     /// The endpoint for an address. `None` unless all networks reach one server through it.
     /// `block` finds the arguments of the provider block.
-    pub(crate) fn public_scope(&self, address: &str, block: KeySource) -> Option<String> {
+    pub fn public_scope(&self, address: &str, block: KeySource) -> Option<String> {
         // A query can select a customer.
         let mut scope = public_address(address).filter(|_| !address.contains('?'))?;
         let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._:/~%".contains(it);
@@ -101,7 +101,7 @@ impl EndpointSource {
     }
 
     /// Whether an object of a cloud type can be an endpoint of this kind.
-    pub(crate) fn has_object(&self, resource_type: &str) -> bool {
+    pub fn has_object(&self, resource_type: &str) -> bool {
         let mut sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
         sources.any(|it| it.kind == self.kind && it.objects.contains_key(resource_type))
     }
@@ -109,15 +109,15 @@ impl EndpointSource {
 
 /// The attributes of a cloud type whose objects can be endpoints.
 #[derive(Clone, Copy)]
-pub(crate) struct EndpointObject(pub(super) &'static [&'static str]);
+pub struct EndpointObject(pub(super) &'static [&'static str]);
 
 impl EndpointObject {
-    pub(crate) fn find(resource_type: &str) -> Option<Self> {
+    pub fn find(resource_type: &str) -> Option<Self> {
         TABLES.endpoint_objects.get(resource_type).copied()
     }
 
     /// The paths of the attributes with its address.
-    pub(crate) fn addresses(self) -> impl Iterator<Item = &'static str> {
+    pub fn addresses(self) -> impl Iterator<Item = &'static str> {
         self.0
             .iter()
             .copied()
@@ -125,13 +125,13 @@ impl EndpointObject {
     }
 
     /// Equal for all URLs with one host. `None` for a text without a host.
-    pub(crate) fn hash_address(text: &str) -> Option<String> {
+    pub fn hash_address(text: &str) -> Option<String> {
         let host = host(text);
         host.contains('.').then(|| hash_name(&host))
     }
 
     /// The attribute with the id, if its data source has another one than its resource.
-    pub(crate) fn data_id(self) -> Option<&'static str> {
+    pub fn data_id(self) -> Option<&'static str> {
         self.0.iter().find_map(|it| it.strip_prefix(ID_ENTRY))
     }
 }

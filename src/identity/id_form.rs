@@ -5,12 +5,11 @@
 
 use std::borrow::Cow;
 
+use gantrycd_base::text::split_at_byte;
+use gantrycd_language::eval::{TextPattern, Value};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::SmallVec;
-
-use crate::base::text::split_at_byte;
-use crate::language::eval::{TextPattern, Value};
 
 use super::PlacementPart;
 use super::template::{
@@ -31,7 +30,7 @@ const PREFIX_ARGUMENTS: [&str; 4] = [
 /// The number of hexadecimal digits that Terraform's SDK appends to such a prefix.
 const SUFFIX_LENGTH: usize = 26;
 
-pub(crate) type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
+pub type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
 
 /// The fixed text before a template, and that template.
 type FormPart = (&'static str, ValueTemplate);
@@ -54,7 +53,7 @@ pub(super) enum FormMiss {
 }
 
 /// The value that an argument had in the last apply, as the id of the object spells it.
-pub(crate) struct RecordedName<'a> {
+pub struct RecordedName<'a> {
     pub argument: &'static str,
     pub text: &'a str,
     template: &'static ValueTemplate,
@@ -359,7 +358,7 @@ impl<'a> RecordedName<'a> {
     }
 
     /// Whether the object keeps this name if the argument has a value. `None` if that is unknown.
-    pub(crate) fn fits_value(&self, value: &Value) -> Option<bool> {
+    pub fn fits_value(&self, value: &Value) -> Option<bool> {
         if value.as_text() == Some(self.text) {
             return Some(true);
         }
@@ -376,7 +375,7 @@ impl<'a> RecordedName<'a> {
     }
 
     /// The same for the known parts of a value.
-    pub(crate) fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
+    pub fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
         match pattern.as_whole_text() {
             Some(text) if text == self.text => Some(true),
             Some(text) => self.fits_value(&Value::text(text)),
@@ -384,14 +383,14 @@ impl<'a> RecordedName<'a> {
         }
     }
 
-    pub(crate) fn prefix_argument(&self) -> Option<&'static str> {
+    pub fn prefix_argument(&self) -> Option<&'static str> {
         PREFIX_ARGUMENTS
             .into_iter()
             .find(|name| name.strip_suffix("_prefix") == Some(self.argument))
     }
 
     /// Whether the provider has generated the name from this prefix. `None` if that is unknown.
-    pub(crate) fn fits_prefix(&self, mut prefix: TextPattern) -> Option<bool> {
+    pub fn fits_prefix(&self, mut prefix: TextPattern) -> Option<bool> {
         let Some(suffix) = prefix
             .as_whole_text()
             .and_then(|text| self.text.strip_prefix(text))
@@ -409,7 +408,7 @@ impl<'a> RecordedName<'a> {
     }
 
     /// Whether a value of the argument certainly gives another name.
-    pub(crate) fn differs_from(&self, value: &Value) -> bool {
+    pub fn differs_from(&self, value: &Value) -> bool {
         let mut terms = self.template.terms();
         let keeps_name =
             value.is_null() && terms.any(|it| matches!(it, TemplateTerm::InitialDefault(_)));

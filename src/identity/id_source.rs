@@ -9,7 +9,7 @@ use super::{Mode, ResourceType, StateRow};
 
 /// The part of a row that contains its id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum IdSource {
+pub enum IdSource {
     /// The first attribute has the id. The rules read the others to decide whether to refuse it.
     Attributes(&'static [&'static str]),
     /// The `identity` beside the attributes.
@@ -20,7 +20,7 @@ pub(crate) enum IdSource {
 /// `terraform providers schema -json` for hashicorp/aws 6.58.0.
 #[derive(Default, PartialEq, Eq, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub(crate) struct IdentityKeys {
+pub struct IdentityKeys {
     pub(super) required: Vec<&'static str>,
     pub(super) optional: Vec<&'static str>,
     /// The attribute with the id of a row that has no Terraform identity. It never wins, because
@@ -34,14 +34,14 @@ pub(crate) struct IdentityKeys {
 
 impl IdentityKeys {
     /// Whether the type has this key.
-    pub fn contains(&self, key: &str) -> bool {
+    pub(crate) fn contains(&self, key: &str) -> bool {
         self.required.contains(&key) || self.optional.contains(&key)
     }
 }
 
 impl IdSource {
     /// The part of a Terraform identity that a row keeps. `None` if the rules do not read it.
-    pub(crate) fn select_identity<'a>(
+    pub fn select_identity<'a>(
         self,
         values: impl Iterator<Item = (&'a str, &'a str)>,
     ) -> Option<Vec<(&'a str, &'a str)>> {
@@ -57,12 +57,12 @@ impl IdSource {
     }
 
     /// The source for the resources or the data sources of a type.
-    pub(crate) fn for_type(resource_type: &str, mode: Mode) -> Self {
+    pub fn for_type(resource_type: &str, mode: Mode) -> Self {
         ResourceType::find(resource_type).id_source(mode)
     }
 
     /// The source that counts for one row.
-    pub(crate) fn for_row(row: &StateRow) -> Self {
+    pub fn for_row(row: &StateRow) -> Self {
         Self::for_type(&row.address.resource_type, row.address.mode).choose(row)
     }
 

@@ -18,7 +18,7 @@ use super::tables::TABLES;
 use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
 use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
-pub(crate) use effects::{ImportEffect, ImportEffects, UnreadArgument};
+pub use effects::{ImportEffect, ImportEffects, UnreadArgument};
 
 /// Finds the values of an argument, or of a path such as `condition.title`, in a block.
 type BlockValues<'a> = &'a dyn Fn(&str) -> KeyValues<'static>;
@@ -26,7 +26,7 @@ type BlockValues<'a> = &'a dyn Fn(&str) -> KeyValues<'static>;
 /// The field `import` in the row of a type.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct ImportRule {
+pub struct ImportRule {
     /// All values of a template stand one after the other. Without it, the type is refused.
     pub(super) id: Option<IdForm>,
     /// Whether the provider has no import for the type.
@@ -74,7 +74,7 @@ impl StateRow {
 
     /// The id by which an `import` block names this row, whatever its resource block sets. It serves
     /// only for comparisons.
-    pub(crate) fn compared_import_id(&self) -> Option<String> {
+    pub fn compared_import_id(&self) -> Option<String> {
         self.import_id_for_block(&|_| KeyValues::new()).ok()
     }
 
@@ -124,7 +124,7 @@ impl StateRow {
 
     /// The account or project of its object. Unlike the scope in an id, it says nothing about the
     /// provider configuration.
-    pub(crate) fn object_scope(&self) -> Option<&str> {
+    pub fn object_scope(&self) -> Option<&str> {
         let behavior = ProviderRules::for_type(&self.address.resource_type).behavior;
         if let Some(scope) = behavior.recorded_scope(self) {
             return Some(scope);
@@ -147,7 +147,7 @@ impl StateRow {
 
 impl ImportRule {
     /// The attributes that the state reader must look at, for any type.
-    pub(crate) fn all_attributes() -> impl Iterator<Item = &'static str> {
+    pub fn all_attributes() -> impl Iterator<Item = &'static str> {
         let rules = TABLES.rows().filter_map(|(_, row)| row.import.as_deref());
         rules.flat_map(Self::attributes)
     }
@@ -175,7 +175,7 @@ impl ImportRule {
 impl ResourceType {
     /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
     /// `kept`. `texts` looks at the whole resource in its state.
-    pub(crate) fn select_import_values<'a, T: Iterator<Item = &'a str>>(
+    pub fn select_import_values<'a, T: Iterator<Item = &'a str>>(
         &'static self,
         kept: &RowAttributes,
         texts: impl Fn(&'static str) -> T,

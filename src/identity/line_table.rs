@@ -21,7 +21,7 @@ pub(super) struct CloudTables<Line> {
 }
 
 impl<Line> CloudTables<Line> {
-    pub const fn new(text: fn(&ProviderRules) -> &'static str) -> Self {
+    pub(crate) const fn new(text: fn(&ProviderRules) -> &'static str) -> Self {
         Self {
             text,
             tables: [const { OnceLock::new() }; CLOUDS.len()],
@@ -29,7 +29,7 @@ impl<Line> CloudTables<Line> {
     }
 
     /// `None` for a type of no cloud.
-    pub fn for_type(&self, resource_type: &str) -> Option<&LineTable<Line>> {
+    pub(crate) fn for_type(&self, resource_type: &str) -> Option<&LineTable<Line>> {
         let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
         let split = || LineTable::split((self.text)(&CLOUDS[position]));
         Some(self.tables[position].get_or_init(split))
@@ -37,7 +37,7 @@ impl<Line> CloudTables<Line> {
 }
 
 impl<Line> LineTable<Line> {
-    pub fn split(text: &'static str) -> Self {
+    pub(crate) fn split(text: &'static str) -> Self {
         let mut table = Self {
             version: "",
             types: FxHashMap::default(),
@@ -56,7 +56,7 @@ impl<Line> LineTable<Line> {
         table
     }
 
-    pub fn find(&self, resource_type: &str) -> Option<&Line>
+    pub(crate) fn find(&self, resource_type: &str) -> Option<&Line>
     where
         Line: Deserialize<'static>,
     {
@@ -64,7 +64,11 @@ impl<Line> LineTable<Line> {
     }
 
     /// Like [`Self::find`]. `complete` can change the line once, after it is parsed.
-    pub fn find_with(&self, resource_type: &str, complete: impl FnOnce(&mut Line)) -> Option<&Line>
+    pub(crate) fn find_with(
+        &self,
+        resource_type: &str,
+        complete: impl FnOnce(&mut Line),
+    ) -> Option<&Line>
     where
         Line: Deserialize<'static>,
     {
@@ -77,7 +81,7 @@ impl<Line> LineTable<Line> {
     }
 
     /// A copy of a line, which the table does not keep.
-    pub fn parse(&self, resource_type: &str) -> Option<Line>
+    pub(crate) fn parse(&self, resource_type: &str) -> Option<Line>
     where
         Line: Deserialize<'static>,
     {
@@ -85,7 +89,7 @@ impl<Line> LineTable<Line> {
     }
 
     #[cfg(test)]
-    pub fn types(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn types(&self) -> impl Iterator<Item = &'static str> {
         self.types.keys().copied()
     }
 }

@@ -23,29 +23,28 @@ use std::borrow::Cow;
 use std::fmt;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::find_substring;
 use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 
 use super::CLOUDS;
 use super::tables::TABLES;
-use crate::base::text::find_substring;
 
-pub use attributes::{can_mention, is_echo};
-pub(crate) use attributes::{has_objects, is_hint, is_kept_if_unset};
-pub(crate) use document::{FoundId, IdFinder, is_unrepresentable};
-pub(crate) use keys::KeyMeaning;
-pub(crate) use names::{find_names_in_ids, is_ignored_start, replace_accounts};
+pub use attributes::{can_mention, has_objects, is_echo, is_hint, is_kept_if_unset};
+pub use document::{FoundId, IdFinder, is_unrepresentable};
+pub use keys::KeyMeaning;
+pub use names::{find_names_in_ids, is_ignored_start, replace_accounts};
 pub(super) use own_ids::FurtherId;
-pub(crate) use own_ids::{
+pub use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
 };
-pub(crate) use own_names::{Guess, NameForm, OwnName, RecordedTexts};
-pub(crate) use parent::read_parent;
+pub use own_names::{Guess, NameForm, OwnName, RecordedTexts};
+pub use parent::read_parent;
 pub(crate) use parts::ObjectPart;
-pub(crate) use plain_name::{NameShape, PlainName};
-pub use pointer::Pointer;
-pub(crate) use pointer::{Fit, TypeWords, WordHash};
-pub(crate) use references::{ReferringType, is_found_object};
+pub(crate) use plain_name::NameShape;
+pub use plain_name::PlainName;
+pub use pointer::{Fit, Pointer, TypeWords, WordHash};
+pub use references::{ReferringType, is_found_object};
 
 /// Stands for an id or a name in its normal form. Inventories and the organization index store it, so it must
 /// never change.
@@ -69,7 +68,7 @@ impl IdHash {
     }
 
     /// Reads the text that [`fmt::Display`] writes.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let hash = u64::from_str_radix(text, 16).ok()?;
         (text.len() == 16).then_some(Self(hash))
     }
@@ -105,7 +104,7 @@ pub enum MentionKind {
 }
 
 impl MentionKind {
-    pub(crate) fn new(is_permission: bool, is_binding: bool) -> Self {
+    pub fn new(is_permission: bool, is_binding: bool) -> Self {
         if is_permission {
             Self::Permission
         } else if is_binding {
@@ -146,12 +145,12 @@ pub struct Mention {
 }
 
 impl Mention {
-    pub(crate) fn is_id(&self) -> bool {
+    pub fn is_id(&self) -> bool {
         self.pointer.is_none()
     }
 
     /// Whether it is a plain name, and its attribute points to no type.
-    pub(crate) fn is_bare_text(&self) -> bool {
+    pub fn is_bare_text(&self) -> bool {
         self.pointer.is_some_and(Pointer::is_empty)
     }
 }

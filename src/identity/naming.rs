@@ -11,7 +11,7 @@ const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link
 const NAME_SUFFIXES: [&str; 5] = ["_name", "_identifier", "_id", "_arn", ""];
 
 /// Arguments and blocks with which a data source searches among several objects.
-pub(crate) const SEARCH_ARGUMENTS: [&str; 6] = [
+pub const SEARCH_ARGUMENTS: [&str; 6] = [
     "filter",
     "tags",
     "labels",
@@ -21,7 +21,7 @@ pub(crate) const SEARCH_ARGUMENTS: [&str; 6] = [
 ];
 
 /// Arguments whose value is a part of the object's id, unless the object is global.
-pub(crate) const SCOPE_ARGUMENTS: [&str; 5] = [
+pub const SCOPE_ARGUMENTS: [&str; 5] = [
     "region",
     "zone",
     "project",
@@ -30,11 +30,11 @@ pub(crate) const SCOPE_ARGUMENTS: [&str; 5] = [
 ];
 
 /// Arguments with which a data source asks in another account than that of its provider.
-pub(crate) const OWNER_ARGUMENTS: [&str; 2] = ["registry_id", "domain_owner"];
+pub const OWNER_ARGUMENTS: [&str; 2] = ["registry_id", "domain_owner"];
 
 /// The number of objects that an argument names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum NamedObjects {
+pub enum NamedObjects {
     /// Its value is a text.
     One,
     /// Its value is a list or a set.
@@ -51,7 +51,7 @@ const IRREGULAR_ARGUMENTS: [&str; 4] = [
 
 impl NamedObjects {
     /// For an argument of a type, also in a nested block. `None` if its name does not show it.
-    pub(crate) fn find(resource_type: &str, argument: &str) -> Option<Self> {
+    pub fn find(resource_type: &str, argument: &str) -> Option<Self> {
         let (provider, _) = resource_type.split_once('_')?;
         let is_cloud = super::CLOUDS.iter().any(|cloud| cloud.name == provider);
         match (argument, argument.rsplit_once('_')) {
@@ -66,14 +66,14 @@ impl NamedObjects {
 }
 
 /// The start of a full id in each provider.
-pub(crate) fn id_prefixes() -> impl Iterator<Item = &'static str> {
+pub fn id_prefixes() -> impl Iterator<Item = &'static str> {
     super::CLOUDS
         .iter()
         .filter_map(|provider| provider.id_prefix)
 }
 
 /// Whether an argument names the object of a block of this type, and not another object.
-pub(crate) fn is_name_argument(resource_type: &str, argument: &str) -> bool {
+pub fn is_name_argument(resource_type: &str, argument: &str) -> bool {
     let mut nouns = NAME_SUFFIXES
         .iter()
         .filter_map(|suffix| argument.strip_suffix(suffix));
@@ -86,13 +86,13 @@ pub(crate) fn is_name_argument(resource_type: &str, argument: &str) -> bool {
 }
 
 /// Whether an argument takes the whole id of an existing object.
-pub(crate) fn is_id_argument(argument: &str) -> bool {
+pub fn is_id_argument(argument: &str) -> bool {
     matches!(argument, "id" | "arn" | "self_link")
 }
 
 /// Whether an id is this name, or ends with it after a separator. Case and the last dot of a domain
 /// do not count.
-pub(crate) fn id_has_name(id: &str, name: &str) -> bool {
+pub fn id_has_name(id: &str, name: &str) -> bool {
     let (id, name) = (
         id.trim_end_matches('.'),
         name.trim_end_matches('.').trim_start_matches('/'),
@@ -109,7 +109,7 @@ pub(crate) fn id_has_name(id: &str, name: &str) -> bool {
 }
 
 /// Stands for a name in the organization index. Names that [`id_has_name`] takes as equal have one hash.
-pub(crate) fn hash_name(name: &str) -> String {
+pub fn hash_name(name: &str) -> String {
     let name = name.trim_end_matches('.').trim_start_matches('/');
     let hash = Sha256::digest(name.to_ascii_lowercase());
     hash[..16]
@@ -119,15 +119,15 @@ pub(crate) fn hash_name(name: &str) -> String {
 }
 
 /// The parts of an id between its separators.
-pub(crate) fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
+pub fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
     id.split([':', '/'])
 }
 
 /// An id that the cloud generates ends with at least this many hexadecimal digits.
-pub(crate) const GENERATED_DIGITS: usize = 8;
+pub const GENERATED_DIGITS: usize = 8;
 
 /// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
-pub(crate) fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
+pub fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
     let text = |name| row.attributes.text(name).map(|text| text.as_str());
     let arn = text("arn").filter(|arn| arn.contains(':'));
     let short = arn.and_then(|arn| id_segments(arn).next_back());

@@ -1,15 +1,16 @@
 //! Describes a provider, and finds the one of a type or a source.
 
+use gantrycd_base::text::split_at_byte;
+
 use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
 use super::{
     EndpointSource, IdentityRule, Mode, ProviderBehavior, TagScheme, UserFile, aws, azurerm, google,
 };
-use crate::base::text::split_at_byte;
 
 /// The providers with identity rules. Each other provider is a [file](super::provider_file).
-pub(crate) const CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
+pub const CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
 
 /// Stands for each provider without rules.
 const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[]);
@@ -30,7 +31,7 @@ const WITHOUT_OBJECTS: &[&str] = &[
 
 /// Whether the resources of a provider can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Support {
+pub enum Support {
     Rules,
     NoRules,
     /// No two stacks can share its objects, or the user turns the provider off.
@@ -73,16 +74,16 @@ pub struct ProviderRules {
     /// `None` if no resource can mention its objects.
     pub(super) ids: Option<IdRules>,
     /// `None` if its resources cannot declare an identity or a realm.
-    pub(crate) tags: Option<TagRules>,
+    pub tags: Option<TagRules>,
     /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
-    pub(crate) keeping_arguments: &'static [(&'static str, &'static str)],
+    pub keeping_arguments: &'static [(&'static str, &'static str)],
     /// The hooks for the next apply.
-    pub(crate) behavior: &'static dyn ProviderBehavior,
+    pub behavior: &'static dyn ProviderBehavior,
 }
 
 /// The tags of one provider.
-pub(crate) struct TagRules {
-    pub scheme: &'static TagScheme,
+pub struct TagRules {
+    pub(crate) scheme: &'static TagScheme,
     /// The text of its `tags.json`, which has the types that take tags.
     pub table: fn() -> &'static str,
 }
@@ -111,7 +112,7 @@ impl ProviderRules {
     }
 
     /// The providers that ship with the program.
-    pub(crate) fn built_in() -> impl Iterator<Item = &'static Self> {
+    pub fn built_in() -> impl Iterator<Item = &'static Self> {
         CLOUDS.iter().chain(&TABLES.file_providers)
     }
 
@@ -121,12 +122,12 @@ impl ProviderRules {
     }
 
     /// `None` for a cloud, and for a provider whose keys are unique in the world.
-    pub(crate) fn endpoint(&self) -> Option<&'static EndpointSource> {
+    pub fn endpoint(&self) -> Option<&'static EndpointSource> {
         self.behavior.endpoint_source()
     }
 
     /// Its usual key in the setting `scopes`. Providers for one kind of server share it.
-    pub(crate) fn scope_name(&self) -> &'static str {
+    pub fn scope_name(&self) -> &'static str {
         self.endpoint().map_or(self.name, |endpoint| endpoint.kind)
     }
 
@@ -135,18 +136,18 @@ impl ProviderRules {
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
     }
 
-    pub(crate) const fn has_identities(&self) -> bool {
+    pub const fn has_identities(&self) -> bool {
         !self.rules.is_empty()
     }
 
     /// Whether a full source names this provider, or a mirror of it.
-    pub(crate) fn has_source(&self, source: &str) -> bool {
+    pub fn has_source(&self, source: &str) -> bool {
         split_at_byte(source, b'/').is_some_and(|(_, name)| self.sources.contains(&name))
             || self.sources.contains(&source)
     }
 
     /// Its first source in full. `None` for an unknown provider.
-    pub(crate) fn public_source(&self) -> Option<String> {
+    pub fn public_source(&self) -> Option<String> {
         let source = self.sources.first()?;
         let host = if source.split('/').count() == 2 {
             "registry.terraform.io/"
@@ -157,12 +158,12 @@ impl ProviderRules {
     }
 
     /// The provider with this full source. A mirror behaves like its original.
-    pub(crate) fn in_any_registry(source: &str) -> Option<&'static Self> {
+    pub fn in_any_registry(source: &str) -> Option<&'static Self> {
         Self::find(|it| it.has_source(source))
     }
 
     /// The hooks of the provider with this full source.
-    pub(crate) fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
+    pub fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
         Self::in_any_registry(source).unwrap_or(&UNKNOWN).behavior
     }
 
@@ -174,19 +175,19 @@ impl ProviderRules {
     }
 
     /// The provider that a resource type is named after, or else one that knows nothing.
-    pub(crate) fn for_type(resource_type: &str) -> &'static Self {
+    pub fn for_type(resource_type: &str) -> &'static Self {
         Self::find(|it| it.has_type(resource_type)).unwrap_or(&UNKNOWN)
     }
 
     /// The attributes in which any type has a further id, or its data source the ARN.
-    pub(crate) fn further_id_attributes() -> impl Iterator<Item = &'static str> {
+    pub fn further_id_attributes() -> impl Iterator<Item = &'static str> {
         TABLES
             .rows()
             .flat_map(|(_, row)| row.further_ids.keys().copied().chain(row.data_arn))
     }
 
     /// The paths at which any type has a unique name, or the address of an endpoint.
-    pub(crate) fn name_paths() -> impl Iterator<Item = &'static str> {
+    pub fn name_paths() -> impl Iterator<Item = &'static str> {
         let objects = TABLES.endpoint_objects.values();
         let names = TABLES.rows().flat_map(|(_, row)| &row.names).copied();
         let parts = TABLES
@@ -200,14 +201,14 @@ impl ProviderRules {
 
     /// The attributes in the id of any type. A state can name the type of a resource after its
     /// attributes, so the reader collects these first.
-    pub(crate) fn id_attributes() -> impl Iterator<Item = &'static str> {
+    pub fn id_attributes() -> impl Iterator<Item = &'static str> {
         let rows = TABLES.rows();
         rows.flat_map(|(_, row)| row.id_source(Mode::Managed).attributes())
             .copied()
     }
 
     /// The tag schemes of all types. Nearly all types share that of their provider.
-    pub(crate) fn tag_schemes() -> Vec<&'static TagScheme> {
+    pub fn tag_schemes() -> Vec<&'static TagScheme> {
         let mut schemes: Vec<&TagScheme> = Vec::new();
         for (_, row) in TABLES.rows() {
             let scheme = row.tag_scheme();
@@ -221,9 +222,10 @@ impl ProviderRules {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_language::eval::Value;
+
     use super::*;
-    use crate::identity::{PlacementPart, ResourceType};
-    use crate::language::eval::Value;
+    use crate::{PlacementPart, ResourceType};
 
     #[test]
     fn an_unknown_type_has_no_provider() {

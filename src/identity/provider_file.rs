@@ -18,7 +18,7 @@ use super::template::ValueTemplate;
 use super::{EndpointSource, ImportRule, ProviderRules, ResourceType};
 
 pub(crate) use mistakes::FileMistake;
-pub(crate) use user_files::UserFile;
+pub use user_files::UserFile;
 
 /// The texts of the files in `providers`.
 const BUILT_IN: &[&str] = &include!(concat!(env!("OUT_DIR"), "/provider_files.rs"));

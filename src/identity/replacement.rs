@@ -20,15 +20,15 @@ use smallvec::SmallVec;
 use super::line_table::{CloudTables, LineTable};
 use super::{CLOUDS, Mode, ResourceType};
 
-pub(crate) use comparison::{ArgumentChange, ConfiguredArgument};
-pub(crate) use digest::ValueDigest;
-pub(crate) use recorded::{FoundValue, PathHash, RecordedArguments};
-pub(crate) use versions::ProviderVersion;
+pub use comparison::{ArgumentChange, ConfiguredArgument};
+pub use digest::ValueDigest;
+pub use recorded::{FoundValue, PathHash, RecordedArguments};
+pub use versions::ProviderVersion;
 use versions::{VersionEffect, VersionEffects};
 
 /// An argument whose recorded value is compared with the configuration.
 #[derive(Clone, Debug)]
-pub(crate) struct ComparedArgument {
+pub struct ComparedArgument {
     /// Its name, after those of the blocks around it: `root_block_device.encrypted`.
     pub path: &'static str,
     /// The hash of each start of `path`, the shortest first.
@@ -50,7 +50,7 @@ struct VersionedArgument {
 /// A fact about an argument. Without [`Trait::May`] and [`Trait::Updates`], each new value replaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Trait {
+pub enum Trait {
     /// Only some new values replace the object.
     May,
     /// A new value only updates the object, but `replace_triggered_by` can follow that update.
@@ -88,7 +88,7 @@ enum TableFact {
     from = "BTreeMap<&'static str, Vec<TableFact>>",
     bound(deserialize = "'de: 'static")
 )]
-pub(super) struct ArgumentList(Box<[ComparedArgument]>);
+pub(crate) struct ArgumentList(Box<[ComparedArgument]>);
 
 impl From<BTreeMap<&'static str, Vec<TableFact>>> for ArgumentList {
     fn from(arguments: BTreeMap<&'static str, Vec<TableFact>>) -> Self {
@@ -116,7 +116,7 @@ impl ArgumentList {
 /// The attributes of a data source that stay the same as long as its arguments do.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub(crate) struct StableResults {
+pub struct StableResults {
     /// Each is a list of texts that are no secrets. The state reader keeps them.
     pub lists: Vec<&'static str>,
     arguments: ArgumentList,
@@ -161,10 +161,7 @@ impl ComparedArgument {
     }
 
     /// The argument as one version of its provider treats it. `None` if it never replaces there.
-    pub(crate) fn in_version(
-        &self,
-        version: impl FnOnce() -> Option<ProviderVersion>,
-    ) -> Option<&Self> {
+    pub fn in_version(&self, version: impl FnOnce() -> Option<ProviderVersion>) -> Option<&Self> {
         let Some(versions) = &self.versions else {
             return Some(self);
         };
@@ -177,7 +174,7 @@ impl ComparedArgument {
 
     /// The arguments of a resource or a data source. Empty for most data sources, and for a provider
     /// without a table. It has those of all versions: see [`Self::in_version`].
-    pub(crate) fn list(mode: Mode, resource_type: &str) -> &'static [Self] {
+    pub fn list(mode: Mode, resource_type: &str) -> &'static [Self] {
         let written = || ResourceType::find(resource_type);
         let list = match mode {
             Mode::Data => written().stable_results.as_ref().map(|it| &it.arguments),
@@ -189,7 +186,7 @@ impl ComparedArgument {
         list.map_or(&[], |list| &list.0)
     }
 
-    pub(crate) fn has(&self, wanted: Trait) -> bool {
+    pub fn has(&self, wanted: Trait) -> bool {
         self.traits.contains(&wanted)
     }
 }
@@ -200,11 +197,11 @@ static DIFFERENCES: CloudTables<ArgumentList> =
 
 /// The content of one `replaces.json`.
 #[derive(Clone, Copy)]
-pub(crate) struct ReplacementTable(&'static LineTable<ArgumentList>);
+pub struct ReplacementTable(&'static LineTable<ArgumentList>);
 
 impl ReplacementTable {
     /// `None` for a type of no cloud.
-    pub(crate) fn for_type(resource_type: &str) -> Option<Self> {
+    pub fn for_type(resource_type: &str) -> Option<Self> {
         TABLES.for_type(resource_type).map(Self)
     }
 
@@ -219,7 +216,7 @@ impl ReplacementTable {
     }
 
     /// Differs between two releases if one of their tables does.
-    pub(crate) fn checksum_of_all() -> u32 {
+    pub fn checksum_of_all() -> u32 {
         static CHECKSUM: LazyLock<u32> = LazyLock::new(|| {
             let mut hasher = crc32fast::Hasher::new();
             // Git for Windows can change the line ends.
@@ -235,7 +232,7 @@ impl ReplacementTable {
     }
 
     /// The version of the provider that was asked.
-    pub(crate) fn version(self) -> ProviderVersion {
+    pub fn version(self) -> ProviderVersion {
         ProviderVersion::parse(self.0.version).expect("the table ships with the build")
     }
 }

@@ -1,5 +1,7 @@
 //! One row of `types.json`: everything that is known about a resource type.
 
+pub(crate) mod schema_names;
+
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
@@ -27,7 +29,7 @@ use super::{
 /// The row of one type. Each field is optional.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct ResourceType {
+pub struct ResourceType {
     /// The word for its objects in messages, if that is not the last word of the type.
     pub(super) noun: Option<&'static str>,
 
@@ -83,7 +85,7 @@ pub(crate) struct ResourceType {
     pub(super) further_ids: BTreeMap<&'static str, FurtherId>,
     /// The paths of the attributes with its unique names, such as a generated host name. A name counts
     /// only if it has a form of `mention/names.json`.
-    pub(crate) names: Vec<&'static str>,
+    pub names: Vec<&'static str>,
     /// The forms of those unique names that follow from its arguments and its placement.
     pub(super) name_forms: Vec<IdForm>,
     pub parts: Vec<ObjectPart>,
@@ -153,7 +155,7 @@ pub(crate) struct ResourceType {
 /// A harmless result of two resources with the same arguments.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum SecondResource {
+pub enum SecondResource {
     /// Each creation makes an object with a new id, and no argument must be unique.
     Separate,
     /// The creation changes nothing, and teams often repeat it on purpose.
@@ -161,7 +163,7 @@ pub(crate) enum SecondResource {
 }
 
 /// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
-pub(crate) fn object_noun(resource_type: &str) -> &str {
+pub fn object_noun(resource_type: &str) -> &str {
     let word = resource_type.rsplit('_').next().unwrap_or_default();
     let is_plural = word.ends_with('s')
         && !["ss", "us", "sis", "alias"]
@@ -176,7 +178,7 @@ pub(crate) fn object_noun(resource_type: &str) -> &str {
 
 impl ResourceType {
     /// An unknown type has an empty row.
-    pub(crate) fn find(resource_type: &str) -> &'static Self {
+    pub fn find(resource_type: &str) -> &'static Self {
         TypeTables::find(resource_type)
     }
 
@@ -230,14 +232,14 @@ impl ResourceType {
     }
 
     /// The attribute that a key of the Terraform identity repeats.
-    pub(crate) fn attribute_of_key<'a>(&self, key: &'a str) -> &'a str {
+    pub fn attribute_of_key<'a>(&self, key: &'a str) -> &'a str {
         let keys = self.terraform_identity.as_ref();
         keys.and_then(|it| it.attributes.get(key).copied())
             .unwrap_or(key)
     }
 
     /// The top-level arguments that decide the id, and the result of a conflict.
-    pub(crate) fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
+    pub fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
         let in_identity = self.terraform_identity.iter().flat_map(|keys| &keys.names);
         let templates = self
             .id
@@ -256,7 +258,7 @@ impl ResourceType {
     }
 
     /// Whether the arguments and the placement decide the id.
-    pub(crate) fn has_predictable_id(&self) -> bool {
+    pub fn has_predictable_id(&self) -> bool {
         self.terraform_identity.is_none() && self.id.iter().any(IdForm::is_predictable)
     }
 
@@ -265,23 +267,19 @@ impl ResourceType {
     }
 
     /// The id of a new object, if it is certain.
-    pub(crate) fn fill_id(
-        &self,
-        arguments: ArgumentLookup,
-        placement: PlacementLookup,
-    ) -> Option<String> {
+    pub fn fill_id(&self, arguments: ArgumentLookup, placement: PlacementLookup) -> Option<String> {
         let forms = self.id.iter().filter(|_| self.has_predictable_id());
         let mut ids = forms.map(|form| form.fill(&|input| read_input(input, arguments, placement)));
         ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
     }
 
     /// Whether its resource only takes over an object, which the cloud deletes with another one.
-    pub(crate) fn is_only_adopted(&self) -> bool {
+    pub fn is_only_adopted(&self) -> bool {
         matches!(self.deletion, Deletion::Forgets)
     }
 
     /// Whether other resources can mention a new object by an id that follows from its arguments.
-    pub(crate) fn owns_predictable_id(&self) -> bool {
+    pub fn owns_predictable_id(&self) -> bool {
         !self.carries_id
             && self.foreign_id.is_none()
             && (self.has_predictable_id()
@@ -290,7 +288,7 @@ impl ResourceType {
     }
 
     /// The hash of the id of a new object. A random suffix is left out, as users may do too.
-    pub(crate) fn fill_own_id(
+    pub fn fill_own_id(
         &self,
         arguments: ArgumentLookup,
         placement: PlacementLookup,
@@ -303,11 +301,7 @@ impl ResourceType {
     }
 
     /// The unique names of a new object, as far as they are certain.
-    pub(crate) fn fill_names(
-        &self,
-        arguments: ArgumentLookup,
-        placement: PlacementLookup,
-    ) -> Vec<IdHash> {
+    pub fn fill_names(&self, arguments: ArgumentLookup, placement: PlacementLookup) -> Vec<IdHash> {
         let mut names = Vec::new();
         for form in &self.name_forms {
             if let Ok(name) = form.fill(&|input| read_input(input, arguments, placement)) {
@@ -318,7 +312,7 @@ impl ResourceType {
     }
 
     /// Whether the arguments of its data source and the placement select exactly one id.
-    pub(crate) fn is_read_by_name(&self) -> bool {
+    pub fn is_read_by_name(&self) -> bool {
         let has_lookup = self
             .data_source
             .as_ref()
@@ -333,7 +327,7 @@ impl ResourceType {
     }
 
     /// The argument of its data source for an argument of the object.
-    pub(crate) fn reading_argument<'a>(&'a self, name: &'a str) -> &'a str {
+    pub fn reading_argument<'a>(&'a self, name: &'a str) -> &'a str {
         if let Some((object_type, argument)) = self.reads
             && is_name_argument(object_type, name)
         {
@@ -346,7 +340,7 @@ impl ResourceType {
     }
 
     /// The id of an object with a random suffix, in the form of [`Self::to_lookup_id`].
-    pub(crate) fn fill_lookup_id(
+    pub fn fill_lookup_id(
         &self,
         arguments: ArgumentLookup,
         placement: PlacementLookup,
@@ -356,7 +350,7 @@ impl ResourceType {
     }
 
     /// An id without the parts that a data source need not know.
-    pub(crate) fn to_lookup_id(&self, id: &str) -> String {
+    pub fn to_lookup_id(&self, id: &str) -> String {
         self.id
             .iter()
             .find_map(|form| form.to_lookup(id))
@@ -364,7 +358,7 @@ impl ResourceType {
     }
 
     /// The argument whose value an import takes in place of the full id.
-    pub(crate) fn imported_name(&self) -> Option<&'static str> {
+    pub fn imported_name(&self) -> Option<&'static str> {
         match self.generated_id {
             Some(_) => Some(GENERATED_ATTRIBUTE),
             None => self.id.first()?.only_name(),
@@ -372,7 +366,7 @@ impl ResourceType {
     }
 
     /// The attributes of an existing object, if the arguments have its generated id.
-    pub(crate) fn fill_generated_id(
+    pub fn fill_generated_id(
         &'static self,
         arguments: ArgumentLookup,
         placement: PlacementLookup,
@@ -383,31 +377,31 @@ impl ResourceType {
     }
 
     /// Whether a new object lacks the data of an old one, or cannot decrypt it.
-    pub(crate) fn is_irreplaceable(&self) -> bool {
+    pub fn is_irreplaceable(&self) -> bool {
         self.holds_data || self.is_key
     }
 
     /// Whether its objects have something that a new object lacks.
-    pub(crate) fn has_content(&self) -> bool {
+    pub fn has_content(&self) -> bool {
         self.is_irreplaceable() || self.loses.is_some()
     }
 
     /// Whether all regions have the same objects of this type.
-    pub(crate) fn is_global(&self) -> bool {
+    pub fn is_global(&self) -> bool {
         self.id_lacks.contains(&PlacementPart::Region)
     }
 
     /// Whether its id shows that each region has its own objects of this type, or may have.
-    pub(crate) fn may_be_regional(&self) -> bool {
+    pub fn may_be_regional(&self) -> bool {
         !self.is_global() && (self.id.is_empty() || self.id.iter().any(IdForm::has_region))
     }
 
-    pub(crate) fn has_short_id(&self) -> bool {
+    pub fn has_short_id(&self) -> bool {
         self.short_id.is_some()
     }
 
     /// `None` unless the text is a short id of this type.
-    pub(crate) fn hash_short_id(&self, text: &str) -> Option<IdHash> {
+    pub fn hash_short_id(&self, text: &str) -> Option<IdHash> {
         let mut found = None;
         if text.starts_with(self.short_id?) {
             find_ids(text, &mut |id, _| found = Some(id));
@@ -416,21 +410,17 @@ impl ResourceType {
     }
 
     /// Whether a search or an import can name its objects without their full id.
-    pub(crate) fn is_found_by_id(&self) -> bool {
+    pub fn is_found_by_id(&self) -> bool {
         self.search.is_some() || self.has_short_id()
     }
 
     /// `None` unless the provider computes the attribute from the arguments in `source`.
-    pub(crate) fn derive<'a>(
-        &self,
-        attribute: &str,
-        source: KeySource<'_, 'a>,
-    ) -> Option<KeyValues<'a>> {
+    pub fn derive<'a>(&self, attribute: &str, source: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
         Some(self.derived.get(attribute)?.evaluate(source, normalize))
     }
 
     /// The attributes of a new object with this id.
-    pub(crate) fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
+    pub fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
         let source = self.id_source(Mode::Managed);
         RowAttributes::with_id(
             source,
@@ -452,7 +442,7 @@ impl ResourceType {
 
     /// The arguments whose recorded values are part of the id of a managed row. A new value of each
     /// replaces or renames the object.
-    pub(crate) fn recorded_names<'a>(&'static self, row: &'a StateRow) -> RecordedNames<'a> {
+    pub fn recorded_names<'a>(&'static self, row: &'a StateRow) -> RecordedNames<'a> {
         let mut names = RecordedNames::new();
         if let (Some(keys), Some(identity)) =
             (&self.terraform_identity, &row.attributes.terraform_identity)
@@ -479,7 +469,7 @@ impl ResourceType {
 
     /// The attributes and the names in the id of a managed row. A text is `None` if the argument
     /// may have had another spelling, or if the state reader hid it.
-    pub(crate) fn recorded_arguments<'a>(
+    pub fn recorded_arguments<'a>(
         &'static self,
         row: &'a StateRow,
     ) -> BTreeMap<&'a str, Option<&'a str>> {
@@ -497,7 +487,7 @@ impl ResourceType {
 
     /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this
     /// proves no replacement.
-    pub(crate) fn contradicts_id(
+    pub fn contradicts_id(
         &'static self,
         row: &StateRow,
         arguments: ArgumentLookup,
@@ -518,7 +508,7 @@ impl ResourceType {
     }
 
     /// The same for any id of this type.
-    pub(crate) fn find_placement<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
+    pub fn find_placement<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
         match &self.id[..] {
             [form] => form.placement_in(id, part),
             _ => None,
@@ -526,13 +516,13 @@ impl ResourceType {
     }
 
     /// Whether an argument makes a creation adopt an existing object. `None` if it is unknown.
-    pub(crate) fn adopts(&self, source: KeySource) -> Option<bool> {
+    pub fn adopts(&self, source: KeySource) -> Option<bool> {
         let argument = self.adopts_with.map(KeyInput::Attribute);
         argument.map_or(Some(false), |input| as_flag(&source(input)))
     }
 
     /// The result of the apply if a new object already exists. `None` if it is unknown.
-    pub(crate) fn on_conflict(&self, arguments: ArgumentLookup) -> Option<OnConflict> {
+    pub fn on_conflict(&self, arguments: ArgumentLookup) -> Option<OnConflict> {
         let usual = self.on_conflict?;
         let adopts = self.adopts(&|input| read_input(input, arguments, &|_| None))?;
         Some(if adopts { OnConflict::Adopts } else { usual })
@@ -540,7 +530,7 @@ impl ResourceType {
 
     /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
     /// `state` has all rows of its stack.
-    pub(crate) fn survives_destroy<'a>(
+    pub fn survives_destroy<'a>(
         &self,
         row: &StateRow,
         state: impl Iterator<Item = &'a StateRow>,
@@ -568,12 +558,9 @@ fn read_input<'a>(
 }
 
 #[cfg(test)]
-pub(crate) mod schema_names;
-
-#[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::tables::TABLES;
+    use crate::tables::TABLES;
 
     #[test]
     fn each_type_has_a_singular_noun() {

@@ -53,7 +53,7 @@ impl StateRow {
     }
 
     /// The arguments that can replace its object, each with its recorded values.
-    pub(crate) fn compared_arguments(
+    pub fn compared_arguments(
         &self,
     ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<[ValueDigest; 4]>)> {
         self.attributes.arguments.iter().flat_map(|recorded| {
@@ -63,13 +63,13 @@ impl StateRow {
     }
 
     /// Whether the row has these `tags` and `tags_all`.
-    pub(crate) fn has_tags(&self, own: &RowTags, all: &RowTags) -> bool {
+    pub fn has_tags(&self, own: &RowTags, all: &RowTags) -> bool {
         self.attributes.tags.as_deref() == Some(own)
             && self.attributes.tags_all.as_deref() == Some(all)
     }
 
     /// The same row with other `tags` and `tags_all`.
-    pub(crate) fn with_tags(&self, own: RowTags, all: RowTags) -> Self {
+    pub fn with_tags(&self, own: RowTags, all: RowTags) -> Self {
         Self {
             attributes: RowAttributes {
                 tags: Some(own.into()),
@@ -90,10 +90,10 @@ pub struct RowAttributes {
     /// absent or null.
     pub others: NamedTexts,
     /// The Terraform identity, if it is the type's [`IdSource`]. A null value is empty.
-    pub(crate) terraform_identity: Option<NamedTexts>,
+    pub terraform_identity: Option<NamedTexts>,
     /// The further attributes that only the [import id](StateRow::import_id) needs. One that is not
     /// set is empty, so one that is absent was not stored.
-    pub(crate) import_values: NamedTexts,
+    pub import_values: NamedTexts,
     /// The resource's own tags or labels. `None` if the row has no such map.
     pub tags: Option<Arc<RowTags>>,
     /// The resource's own tags and, if the provider has any, its default tags.
@@ -102,25 +102,25 @@ pub struct RowAttributes {
     /// also has attributes that are null, but its tags are not null.
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
-    pub(crate) survives_destroy: bool,
+    pub survives_destroy: bool,
     /// Whether the state marks an attribute as sensitive that the id may contain.
-    pub(crate) has_sensitive_name: bool,
+    pub has_sensitive_name: bool,
     /// The ids and names of other objects in its attributes. The ids of a data source are those of the
     /// objects that it found. Sorted, each once.
     pub mentions: Box<[Mention]>,
     /// See [`StateRow::own_names`]. Sorted.
-    pub(crate) names: Box<[OwnName]>,
+    pub names: Box<[OwnName]>,
     /// The [own ids](StateRow::own_ids) that the attributes above do not show. Sorted.
-    pub(crate) further_ids: Box<[IdHash]>,
+    pub further_ids: Box<[IdHash]>,
     /// The hashes that searches compare, sorted. `None` for a type without searches, and if they are
     /// sensitive or an inventory lacks them.
-    pub(crate) properties: Option<Arc<[Property]>>,
+    pub properties: Option<Arc<[Property]>>,
     /// The digests of the arguments that can replace its object. `None` for a type without such
     /// arguments, and if an inventory lacks them.
-    pub(crate) arguments: Option<RecordedArguments>,
+    pub arguments: Option<RecordedArguments>,
     /// The hashes of the addresses of a cluster or a server. Empty once the outputs of the state are
     /// read.
-    pub(crate) address_hashes: Box<[String]>,
+    pub address_hashes: Box<[String]>,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }
@@ -133,14 +133,14 @@ pub struct MissingValues {
     /// `is_tainted`, `skip_destroy` and `survives_destroy`.
     pub lifecycle: bool,
     /// The attributes in the keys of slots, lists and parents.
-    pub(crate) overlaps: bool,
+    pub overlaps: bool,
     /// `mentions` and `further_ids`.
     pub mentions: bool,
 }
 
 impl RowAttributes {
     /// The values that `source` names, without tags. `attribute` finds an attribute by its name.
-    pub(crate) fn with_id(
+    pub fn with_id(
         source: IdSource,
         attribute: impl Fn(&str) -> Option<ArcStr>,
         terraform_identity: Option<BTreeMap<ArcStr, ArcStr>>,
@@ -160,12 +160,12 @@ impl RowAttributes {
     }
 
     /// The mentions that are no plain names.
-    pub(crate) fn mentioned_ids(&self) -> impl Iterator<Item = &Mention> + Clone {
+    pub fn mentioned_ids(&self) -> impl Iterator<Item = &Mention> + Clone {
         self.mentions.iter().filter(|mention| mention.is_id())
     }
 
     /// The id that a row can have beside that of its identity, such as an ARN beside a declared id.
-    pub(crate) fn full_id(&self) -> Option<&ArcStr> {
+    pub fn full_id(&self) -> Option<&ArcStr> {
         self.arn.as_ref()
     }
 
@@ -178,7 +178,7 @@ impl RowAttributes {
     }
 
     /// The names and values in [`Self::others`], in the import values and in the Terraform identity.
-    pub(crate) fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
+    pub fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
         let identity = self.terraform_identity.iter_mut().flat_map(|it| &mut it.0);
         let attributes = self.others.0.iter_mut().chain(&mut self.import_values.0);
         attributes.chain(identity)
@@ -196,11 +196,11 @@ impl NamedTexts {
         Some(text)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn insert(&mut self, name: &str, text: &str) {
+    pub fn insert(&mut self, name: &str, text: &str) {
         if let Some((_, old)) = self.0.iter_mut().find(|(other, _)| other == name) {
             *old = text.into();
             return;

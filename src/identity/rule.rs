@@ -7,7 +7,7 @@ use super::{IdSource, Identity, NoIdentity, ResourceType, StateRow, TagScheme};
 pub type IdentityResult = Result<Identity, NoIdentity>;
 
 /// The result that an inventory has for a row.
-pub(crate) type InventoryVerdict<'a> = Result<&'a Identity, &'a NoIdentity>;
+pub type InventoryVerdict<'a> = Result<&'a Identity, &'a NoIdentity>;
 
 /// An identity rule. The first rule that decides counts.
 #[derive(Debug)]
@@ -17,17 +17,17 @@ pub struct IdentityRule {
     /// The question that the rule answers, in the words of a provider.
     pub question: fn(&TagScheme) -> String,
     /// The answer if the rule does not decide.
-    pub(crate) answer_if_passed: &'static str,
+    pub answer_if_passed: &'static str,
     /// The sections that the rule consults, with their values.
     pub(crate) consulted_sections: fn(&RuleInput) -> Vec<ConsultedSection>,
     /// Decides, or returns `None` to pass the row on to the next rule. This runs for every row of
     /// every state, so it must be fast.
-    pub apply: fn(&RuleInput) -> Option<IdentityResult>,
+    pub(crate) apply: fn(&RuleInput) -> Option<IdentityResult>,
 }
 
 /// A section of a state or configuration that a rule consults.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct ConsultedSection {
+pub struct ConsultedSection {
     /// `provider`, `comment`, `type`, `identity`, `inventory`, or the name of an attribute.
     pub section: &'static str,
     /// For tags: the key.
@@ -40,7 +40,7 @@ pub(crate) struct ConsultedSection {
 
 /// The value of a section.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum SectionValue {
+pub enum SectionValue {
     /// The literal value. Sensitive values were replaced before.
     Text(Box<str>),
     /// There is no value. Has the reason.
@@ -50,7 +50,7 @@ pub(crate) enum SectionValue {
 /// A row and the rules for it.
 pub struct RuleInput<'a> {
     /// The row.
-    pub row: &'a StateRow,
+    pub(crate) row: &'a StateRow,
     /// Whether the block of the row has an ignore comment.
     pub(crate) is_ignored: bool,
     /// Why there are no rules for the provider.
@@ -69,7 +69,7 @@ pub struct Trace {
     /// The rules that were applied, in order. The last one decided.
     pub steps: Vec<RuleStep>,
     /// The rules after the one that decided. They were not applied.
-    pub(crate) unreached_rules: Vec<&'static IdentityRule>,
+    pub unreached_rules: Vec<&'static IdentityRule>,
     /// The result.
     pub result: IdentityResult,
 }
@@ -80,14 +80,14 @@ pub struct RuleStep {
     /// The rule.
     pub rule: &'static IdentityRule,
     /// The sections that it consulted.
-    pub(crate) consulted: Vec<ConsultedSection>,
+    pub consulted: Vec<ConsultedSection>,
     /// The result, if the rule decided.
     pub result: Option<IdentityResult>,
 }
 
 impl<'a> RuleInput<'a> {
     /// Input for a row of an inventory. It has no attributes, but the inventory has its result.
-    pub(crate) fn from_inventory(
+    pub fn from_inventory(
         row: &'a StateRow,
         is_ignored: bool,
         verdict: InventoryVerdict<'a>,
@@ -158,7 +158,7 @@ impl<'a> RuleInput<'a> {
 
 impl ConsultedSection {
     /// A section without a key. If it has a value, that counts. Otherwise `absent` is the reason.
-    pub fn new(section: &'static str, value: Option<&str>, absent: &str) -> Self {
+    pub(crate) fn new(section: &'static str, value: Option<&str>, absent: &str) -> Self {
         Self {
             section,
             key: None,
@@ -170,7 +170,7 @@ impl ConsultedSection {
 
 impl SectionValue {
     /// The value or, if there is none, the reason.
-    pub fn new(value: Option<&str>, absent: &str) -> Self {
+    pub(crate) fn new(value: Option<&str>, absent: &str) -> Self {
         match value {
             Some(text) => SectionValue::Text(text.into()),
             None => SectionValue::Absent(absent.into()),

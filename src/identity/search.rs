@@ -11,21 +11,21 @@ use super::ResourceType;
 use super::tables::TABLES;
 
 /// The start of the name of a filter that asks for a tag.
-pub(crate) const TAG_FILTER: &str = "tag:";
+pub const TAG_FILTER: &str = "tag:";
 
 /// The tag by which most searches ask for one object.
-pub(crate) const NAME_TAG: &str = "Name";
+pub const NAME_TAG: &str = "Name";
 
 /// The keyword of a block with the `name` and the `values` of a filter.
-pub(crate) const FILTER_BLOCK: &str = "filter";
+pub const FILTER_BLOCK: &str = "filter";
 
 /// The attribute that the cloud generates for each new object.
-pub(crate) const GENERATED_ATTRIBUTE: &str = "id";
+pub const GENERATED_ATTRIBUTE: &str = "id";
 
 /// `search` in the row of a type: its data source searches, or a search finds its objects.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct SearchType {
+pub struct SearchType {
     /// The usual resource type of the objects. Its row has the filters.
     pub finds: &'static str,
     /// Whether the data source returns all matches. Otherwise it fails without exactly one.
@@ -47,11 +47,11 @@ pub(crate) struct SearchType {
 }
 
 impl SearchType {
-    pub(crate) fn find(resource_type: &str) -> Option<&'static Self> {
+    pub fn find(resource_type: &str) -> Option<&'static Self> {
         ResourceType::find(resource_type).search.as_deref()
     }
 
-    pub(crate) fn all() -> impl Iterator<Item = &'static Self> {
+    pub fn all() -> impl Iterator<Item = &'static Self> {
         TABLES.rows().filter_map(|(_, row)| row.search.as_deref())
     }
 
@@ -60,7 +60,7 @@ impl SearchType {
     }
 
     /// The attributes that a search of this type compares, beside tags. One can occur twice.
-    pub(crate) fn attributes(&self) -> impl Iterator<Item = &'static str> {
+    pub fn attributes(&self) -> impl Iterator<Item = &'static str> {
         self.filters()
             .values()
             .copied()
@@ -68,13 +68,13 @@ impl SearchType {
     }
 
     /// The name of the property that a filter compares. `None` for an unknown kind of filter.
-    pub(crate) fn property_name<'a>(&self, filter: &'a str) -> Option<&'a str> {
+    pub fn property_name<'a>(&self, filter: &'a str) -> Option<&'a str> {
         let attribute = self.filters().get(filter).copied();
         attribute.or(filter.starts_with(TAG_FILTER).then_some(filter))
     }
 
     /// The property for one value of a filter.
-    pub(crate) fn filter(&self, filter: &str, value: &str) -> Property {
+    pub fn filter(&self, filter: &str, value: &str) -> Property {
         match self.property_name(filter) {
             Some(name) => Property::wanted(TextHash::new(name), value),
             None => Property::new(TextHash::new(filter), value, PropertyKind::Pattern),
@@ -84,15 +84,15 @@ impl SearchType {
 
 /// FNV-1a with 32 bits. Inventories store it, so it must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct TextHash(u32);
+pub struct TextHash(u32);
 
 impl TextHash {
-    pub(crate) fn new(text: &str) -> Self {
+    pub fn new(text: &str) -> Self {
         Self(0x811c_9dc5).append(text)
     }
 
     /// The name of the property for a tag.
-    pub(crate) fn for_tag(key: &str) -> Self {
+    pub fn for_tag(key: &str) -> Self {
         Self::new(TAG_FILTER).append(key)
     }
 
@@ -110,14 +110,14 @@ impl From<TextHash> for u32 {
 
 /// A tag or an attribute of an object, or a value that a search asks for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct Property {
+pub struct Property {
     pub name: TextHash,
     pub value: TextHash,
     pub kind: PropertyKind,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum PropertyKind {
+pub enum PropertyKind {
     Attribute,
     Tag,
     DefaultTag,
@@ -155,7 +155,7 @@ impl Property {
     }
 
     /// A value that a search asks for.
-    pub(crate) fn wanted(name: TextHash, value: &str) -> Self {
+    pub fn wanted(name: TextHash, value: &str) -> Self {
         if value
             .bytes()
             .any(|byte| matches!(byte, b'*' | b'?' | b'\\'))
@@ -166,12 +166,12 @@ impl Property {
         }
     }
 
-    pub(crate) fn is_wanted(&self) -> bool {
+    pub fn is_wanted(&self) -> bool {
         matches!(self.kind, PropertyKind::Filter | PropertyKind::Pattern)
     }
 
     /// Reads the text that [`fmt::Display`] writes.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (kind, hashes) = text.split_once(':')?;
         let (name, value) = hashes.split_once('=')?;
         let parse_hash = |text| u32::from_str_radix(text, 16).ok().map(TextHash);
@@ -193,7 +193,7 @@ impl fmt::Display for Property {
 }
 
 /// A search finds a domain with or without its final dot.
-pub(crate) fn to_attribute_form(value: &str) -> &str {
+pub fn to_attribute_form(value: &str) -> &str {
     value.strip_suffix('.').unwrap_or(value)
 }
 

@@ -14,19 +14,19 @@ static TABLE: LazyLock<LineTable<SensitiveAttributes>> =
 /// The sensitive attributes of a resource type and its data source, or of a provider block.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub(crate) struct SensitiveAttributes {
+pub struct SensitiveAttributes {
     /// Each name follows those of the blocks around it: `["user", "password"]`.
     pub paths: Vec<Vec<&'static str>>,
 }
 
 impl SensitiveAttributes {
     /// `label` is the first label of the block. `None` if no attribute is known to be sensitive.
-    pub(crate) fn find(label: &str) -> Option<&'static Self> {
+    pub fn find(label: &str) -> Option<&'static Self> {
         TABLE.find(label)
     }
 
     /// Whether a path leads to a sensitive attribute, or into one.
-    pub(crate) fn covers(&self, path: &[&str]) -> bool {
+    pub fn covers(&self, path: &[&str]) -> bool {
         self.paths.iter().any(|own| path.starts_with(own))
     }
 }

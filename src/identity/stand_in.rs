@@ -6,7 +6,7 @@
 use std::fmt::Write as _;
 use std::hash::Hash;
 
-use crate::base::cache::Digest;
+use gantrycd_base::cache::Digest;
 
 const START: char = '‹';
 const END: char = '›';
@@ -15,10 +15,10 @@ const END: char = '›';
 const LOOKUP_START: &str = "‹?";
 
 /// Stands for an unknown part of the placement of one provider configuration.
-pub(crate) const UNKNOWN_PART: &str = "‹›";
+pub const UNKNOWN_PART: &str = "‹›";
 
 /// The stand-in with this name. It has none of the characters that separate the parts of an id.
-pub(crate) fn stand_in(name: &str) -> String {
+pub fn stand_in(name: &str) -> String {
     let mut text = String::from(START);
     for byte in name.bytes() {
         match byte {
@@ -31,37 +31,37 @@ pub(crate) fn stand_in(name: &str) -> String {
 }
 
 /// Stands for the id of the object that a data source finds with this question.
-pub(crate) fn lookup_stand_in(question: impl Hash) -> String {
+pub fn lookup_stand_in(question: impl Hash) -> String {
     format!("{LOOKUP_START}{}{END}", Digest::new(question).to_hex())
 }
 
 /// Whether a text has a [`lookup_stand_in`]. It may then equal a text that looks different.
-pub(crate) fn has_lookup_stand_in(text: &str) -> bool {
+pub fn has_lookup_stand_in(text: &str) -> bool {
     !text.is_ascii() && text.contains(LOOKUP_START)
 }
 
-pub(crate) fn is_stand_in(text: &str) -> bool {
+pub fn is_stand_in(text: &str) -> bool {
     text.starts_with(START) && text.ends_with(END)
 }
 
-pub(crate) fn has_stand_in(text: &str) -> bool {
+pub fn has_stand_in(text: &str) -> bool {
     text.contains(START)
 }
 
 /// The text that turns an id with an [`UNKNOWN_PART`] into another id.
-pub(crate) fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
+pub fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
     let (start, _) = unknown.split_once(UNKNOWN_PART)?;
     let part = other.strip_prefix(start)?.split([':', '/']).next()?;
     (unknown.replace(UNKNOWN_PART, part) == other).then_some(part)
 }
 
 /// An id for a message. A stand-in means nothing to the user, so only the name of the object is left.
-pub(crate) fn readable_id(id: &str) -> &str {
+pub fn readable_id(id: &str) -> &str {
     if has_stand_in(id) { last_name(id) } else { id }
 }
 
 /// The end of an id, which is the same in all scopes.
-pub(crate) fn last_name(id: &str) -> &str {
+pub fn last_name(id: &str) -> &str {
     let start = id.bytes().rposition(|byte| matches!(byte, b':' | b'/'));
     let name = &id[start.map_or(0, |at| at + 1)..];
     name.split_once('@').map_or(name, |(name, _)| name)

@@ -45,7 +45,7 @@ pub(super) fn types_with_generated_form() -> impl Iterator<Item = &'static str> 
 }
 
 /// Starts to load the tables. Otherwise all threads would wait for the first one that needs them.
-pub(crate) fn preload_tables() {
+pub fn preload_tables() {
     rayon::spawn(|| _ = LazyLock::force(&TABLES));
 }
 

@@ -7,11 +7,11 @@ use super::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TagScheme {
     /// `tag` or `label`.
-    pub(crate) noun: &'static str,
+    pub noun: &'static str,
     /// The key that declares an id, or opts out.
     pub identity_key: &'static str,
     /// The key that declares a realm.
-    pub(crate) realm_key: &'static str,
+    pub realm_key: &'static str,
     /// The argument with the resource's own tags.
     pub own: &'static str,
     /// The attribute with the own and the default tags.
@@ -19,17 +19,17 @@ pub struct TagScheme {
     /// The attribute that the provider sends to the cloud.
     pub sent: &'static str,
     /// Whether [`Self::own`] means something else in a row without [`Self::all`].
-    pub(crate) own_needs_all: bool,
+    pub own_needs_all: bool,
     /// The default tags in a provider block.
     pub defaults: DefaultTagsSyntax,
     /// Whether the cloud accepts only 63 lower-case letters, digits, `_` and `-` as a value.
-    pub(crate) has_strict_values: bool,
+    pub has_strict_values: bool,
     /// Whether the planner knows how the provider computes [`Self::all`], also with `ignore_changes`.
-    pub(crate) is_merge_known: bool,
+    pub is_merge_known: bool,
     /// Whether the provider keeps an empty default tag out of the state.
-    pub(crate) drops_empty_defaults: bool,
+    pub drops_empty_defaults: bool,
     /// Whether some types take their tags as nested blocks.
-    pub(crate) may_have_blocks: bool,
+    pub may_have_blocks: bool,
 }
 
 /// How a provider block sets default tags.
@@ -64,12 +64,12 @@ impl TagScheme {
     };
 
     /// The scheme of a resource type.
-    pub(crate) fn for_type(resource_type: &str) -> &'static Self {
+    pub fn for_type(resource_type: &str) -> &'static Self {
         ResourceType::find(resource_type).tag_scheme()
     }
 
     /// The scheme of a provider block, by its source or its local name.
-    pub(crate) fn for_provider(source: &str) -> &'static Self {
+    pub fn for_provider(source: &str) -> &'static Self {
         let name = source.rsplit('/').next().unwrap_or(source);
         Self::for_type(name.split('-').next().unwrap_or(name))
     }
@@ -80,7 +80,7 @@ impl TagScheme {
     }
 
     /// The name of the default tags, for messages.
-    pub(crate) fn defaults_name(&self) -> &'static str {
+    pub fn defaults_name(&self) -> &'static str {
         match self.defaults {
             DefaultTagsSyntax::Argument(name) => name,
             DefaultTagsSyntax::Block | DefaultTagsSyntax::None => "default_tags",
@@ -88,14 +88,14 @@ impl TagScheme {
     }
 
     /// Parses a realm that the cloud accepts as the value of a tag.
-    pub(crate) fn parse_realm(&self, text: &str) -> Result<Realm, RealmError> {
+    pub fn parse_realm(&self, text: &str) -> Result<Realm, RealmError> {
         let realm = Realm::parse(text)?;
         let refusal = self.refusal_by_cloud(text).map(RealmError::RefusedByCloud);
         refusal.map_or(Ok(realm), Err)
     }
 
     /// Why the cloud refuses a value, so that the apply fails.
-    pub(crate) fn refusal_by_cloud(&self, value: &str) -> Option<String> {
+    pub fn refusal_by_cloud(&self, value: &str) -> Option<String> {
         if !self.has_strict_values {
             return None;
         }
@@ -113,7 +113,7 @@ impl TagScheme {
     }
 
     /// Changes an ASCII realm so that the cloud accepts it.
-    pub(crate) fn fit_realm(&self, realm: &mut String) {
+    pub fn fit_realm(&self, realm: &mut String) {
         if self.has_strict_values {
             *realm = realm.to_ascii_lowercase().replace('.', "-");
             realm.truncate(MAX_STRICT_LENGTH);

@@ -13,12 +13,11 @@ mod normal_form;
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use gantrycd_base::text::split_at_byte;
+use gantrycd_language::eval::{KeyLookup, Value, ValueData};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::{SmallVec, smallvec};
-
-use crate::base::text::split_at_byte;
-use crate::language::eval::{KeyLookup, Value, ValueData};
 
 use super::PlacementPart;
 use super::overlap::is_value;
@@ -26,14 +25,14 @@ use super::overlap::is_value;
 pub(super) use normal_form::{NormalForm, is_clean_path, normalize};
 
 /// The values of an input. It is empty if the input is not set. `None` is an unknown value.
-pub(crate) type KeyValues<'a> = SmallVec<[Option<Cow<'a, str>>; 1]>;
+pub type KeyValues<'a> = SmallVec<[Option<Cow<'a, str>>; 1]>;
 
 /// Finds the values of an input for one resource.
-pub(crate) type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
+pub type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
 
 /// The origin of a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum KeyInput {
+pub enum KeyInput {
     /// `name` or `block.name`, at any depth. In an entry, `.` is the element of the list itself.
     Attribute(&'static str),
     /// `written.name`: the argument in the block, without a value that the provider computes for it.
@@ -197,28 +196,28 @@ fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
 }
 
 /// One known value, or none.
-pub(crate) fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
+pub fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
     text.map_or_else(KeyValues::new, |text| KeyValues::from([Some(text.into())]))
 }
 
-pub(crate) fn unknown<'a>() -> KeyValues<'a> {
+pub fn unknown<'a>() -> KeyValues<'a> {
     smallvec![None]
 }
 
 /// A flag that is not set is false. `None` if it is unknown.
-pub(crate) fn as_flag(values: &KeyValues) -> Option<bool> {
+pub fn as_flag(values: &KeyValues) -> Option<bool> {
     values.first().map_or(Some(false), |value| {
         Some(is_value(value.as_deref()?, "true"))
     })
 }
 
 /// Splits a path into its argument and the rest.
-pub(crate) fn split_path(path: &str) -> (&str, &str) {
+pub fn split_path(path: &str) -> (&str, &str) {
     split_at_byte(path, b'.').unwrap_or((path, ""))
 }
 
 /// The texts at a path such as `condition.title`, in all elements of the lists on the way.
-pub(crate) fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
+pub fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
     let (name, rest) = split_path(path);
     match &value.data {
         _ if value.is_sensitive() => unknown(),

@@ -3,14 +3,12 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state};
+use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
-
-use crate::base::text::{Source, Span};
-use crate::engine::checks::{CHECK_CODES, Finding, describe_old_state};
-use crate::inputs::settings::Settings;
-use crate::views::ide::{self, OfferedFix};
 
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
@@ -165,7 +163,7 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
         return action;
     };
     let snapshot = file.snapshot;
-    let settings = Settings::merged(snapshot, &file.view.editor_settings).states;
+    let settings = snapshot.merged_settings(&file.view.editor_settings).states;
     let mut stacks = finding
         .source_stacks()
         .take(MAX_SEARCHED_STATES)

@@ -6,10 +6,9 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_inputs::state::LostRows;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
-
-use crate::inputs::state::LostRows;
 
 use super::failure::Failure;
 use super::open_workspaces::{AnalysisResult, OpenWorkspaces};

@@ -2,13 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::StackId;
+use gantrycd_views::ide::{self, NavigationTarget, RelatedStack};
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types as lsp;
-
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackId;
-use crate::views::ide::{self, NavigationTarget, RelatedStack};
 
 use super::convert::{location, range};
 use super::session::Session;

@@ -1,9 +1,8 @@
 //! Features that the client supports, and those that the server offers.
 
+use gantrycd_base::text::Encoding;
 use serde_json::{Value, json};
 use tower_lsp::ls_types as lsp;
-
-use crate::base::text::Encoding;
 
 use super::actions::FIX_ALL;
 use super::commands;

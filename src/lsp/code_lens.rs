@@ -1,13 +1,12 @@
 //! Code lenses above blocks, and inlay hints with the identity of each resource.
 
+use gantrycd_base::text::{Span, escape_control_characters};
+use gantrycd_checks::Finding;
+use gantrycd_views::ide;
+use gantrycd_views::report::RowRelation;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
-
-use crate::base::text::{Span, escape_control_characters};
-use crate::engine::checks::Finding;
-use crate::views::ide;
-use crate::views::report::RowRelation;
 
 use super::actions::text_hash;
 use super::session::Session;

@@ -1,8 +1,8 @@
 //! The errors of the commands that a client can execute.
 
-use crate::network::fetch::TargetError;
-use crate::views::graph::SelectionError;
-use crate::views::report::QueryError;
+use gantrycd_network::fetch::TargetError;
+use gantrycd_views::graph::SelectionError;
+use gantrycd_views::report::QueryError;
 
 /// Why a command has no result.
 #[derive(Debug, thiserror::Error)]

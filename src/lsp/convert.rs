@@ -1,12 +1,11 @@
 //! Converts results into the protocol's types.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{self, Encoding, Source, Span, escape_control_characters};
+use gantrycd_checks::{Finding, Severity};
+use gantrycd_language::eval::Location;
+use gantrycd_views::ide::{self, Completion, CompletionKind};
 use tower_lsp::ls_types as lsp;
-
-use crate::base::text::{self, Encoding, Source, Span, escape_control_characters};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Severity};
-use crate::language::eval::Location;
-use crate::views::ide::{self, Completion, CompletionKind};
 
 use super::help_pages;
 use super::session::Session;

@@ -4,11 +4,11 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, has_new_configured_uses};
-use crate::engine::checks::{Finding, FindingsByFile};
-use crate::engine::claims::SharedKey;
-use crate::engine::plan::Stack;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, has_new_configured_uses};
+use gantrycd_checks::{Finding, FindingsByFile};
+use gantrycd_claims::SharedKey;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Stack;
 
 /// The decorations that have changed.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -133,12 +133,13 @@ fn has_same_identities(a: &Stack, b: &Stack) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_analysis::Analyzer;
+    use gantrycd_base::text::Source;
+    use gantrycd_checks::Findings;
+    use gantrycd_fixture::{Fixture, state_json};
+    use gantrycd_inputs::settings::Settings;
+
     use super::*;
-    use crate::base::text::Source;
-    use crate::engine::analysis::Analyzer;
-    use crate::engine::checks::Findings;
-    use crate::fixture::{Fixture, state_json};
-    use crate::inputs::settings::Settings;
 
     const WORKSPACE: &str = r#"
 #- a/main.tf
@@ -252,7 +253,7 @@ data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
         ] {
             let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
             let (before, _) = analyzer.update(&mut workspace);
-            crate::views::ide::lens_spans(&before, &fixture.path("a/main.tf"));
+            gantrycd_views::ide::lens_spans(&before, &fixture.path("a/main.tf"));
             workspace.open_document(&fixture.path(path), Source::new(text));
             let (after, diff) = analyzer.update(&mut workspace);
             let mut unsent = UnsentChanges::default();

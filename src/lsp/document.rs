@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
+use gantrycd_base::files::{self, FileStamp};
+use gantrycd_base::text::{Encoding, Position, Source};
 use tower_lsp::ls_types::{self as lsp, TextDocumentContentChangeEvent, Uri};
-
-use crate::base::files::{self, FileStamp};
-use crate::base::text::{Encoding, Position, Source};
 
 #[derive(Clone)]
 pub(super) struct Document {

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
+use gantrycd_checks::read_editor_settings;
+use gantrycd_inputs::settings::Settings;
 use serde_json::Value;
 use tower_lsp::ls_types::{ConfigurationItem, MessageType};
-
-use crate::inputs::settings::Settings;
 
 use super::notice::show_notice;
 use super::session::Session;
@@ -102,7 +102,7 @@ impl Session {
         }
         let (editor_settings, mistakes) = match &settings {
             Value::Null => Default::default(),
-            settings => Settings::of_editor(settings),
+            settings => read_editor_settings(settings),
         };
         received.current = settings;
         // recorded while the lock is held, so that settings apply in order

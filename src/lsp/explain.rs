@@ -6,13 +6,12 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::Encoding;
+use gantrycd_views::report::{Explanation, ValueReport, find_resources, render_text};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc;
 use tower_lsp::ls_types::{Position, Uri};
-
-use crate::base::text::Encoding;
-use crate::views::report::{Explanation, ValueReport, find_resources, render_text};
 
 use super::command_error::CommandError;
 use super::notice::notice_text;

@@ -9,14 +9,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use gantrycd_inputs::project::normalize;
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
 use rustc_hash::FxHashSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 use tower_lsp::ls_types::{self as lsp, MessageType};
-
-use crate::inputs::project::normalize;
 
 use super::session::Session;
 use super::view::AnalysisView;

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::checks::{Severity, joined_harms};
-use crate::engine::claims::Harm;
-use crate::views::report::summarise_harms;
+use gantrycd_checks::{Severity, joined_harms};
+use gantrycd_claims::Harm;
+use gantrycd_views::report::summarise_harms;
 
 use super::open_workspaces::AnalysisResult;
 use super::view::AnalysisView;

@@ -7,13 +7,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, ErrorCode};
 use tower_lsp::ls_types::Uri;
-
-use crate::engine::analysis::Snapshot;
-use crate::views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 
 use super::actions::hash_text;
 use super::command_error::CommandError;

@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use etcetera::BaseStrategy as _;
+use gantrycd_base::files;
+use gantrycd_checks as checks;
 use tower_lsp::ls_types::Uri;
-
-use crate::base::files;
-use crate::engine::checks;
 
 use super::uri::uri_of;
 

@@ -4,9 +4,8 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_views::setup::Proposal;
 use tower_lsp::ls_types::MessageType;
-
-use crate::views::setup::Proposal;
 
 use super::notice::show_notice;
 use super::session::Session;

@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
+use gantrycd_base::durations::adjustable;
+use gantrycd_inputs::project::Progress;
 use tokio::sync::watch;
 use tower_lsp::ls_types::ProgressToken;
-
-use crate::base::durations::adjustable;
-use crate::inputs::project::Progress;
 
 use super::session::Session;
 

@@ -1,8 +1,7 @@
 //! Definitions, references and document links.
 
+use gantrycd_views::ide::{self, NavigationTarget};
 use tower_lsp::ls_types as lsp;
-
-use crate::views::ide::{self, NavigationTarget};
 
 use super::view::OpenFile;
 

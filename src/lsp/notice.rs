@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::escape_control_characters;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{MessageType, ShowDocumentParams, Uri};
-
-use crate::base::text::escape_control_characters;
 
 use super::session::Session;
 

@@ -6,16 +6,15 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_analysis::{Analyzer, Snapshot, SnapshotDiff};
+use gantrycd_base::cache::Cache;
+use gantrycd_checks::{FindingCache, Findings};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{Workspace, find_root, is_same_arc};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_network::elsewhere::IndexFacts;
 use tokio::time::Instant;
 use tower_lsp::ls_types::MessageType;
-
-use crate::base::cache::Cache;
-use crate::engine::analysis::{Analyzer, Snapshot, SnapshotDiff};
-use crate::engine::checks::{FindingCache, Findings};
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{Workspace, find_root, is_same_arc};
-use crate::inputs::settings::Settings;
-use crate::network::elsewhere::IndexFacts;
 
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
 use super::document::Document;

@@ -11,17 +11,16 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::durations::adjustable;
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 use tower_lsp::ls_types::MessageType;
-
-use crate::base::durations::adjustable;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackId;
-use crate::network::elsewhere::IndexFacts;
-use crate::network::organization_index::{IndexServer, ServerUrlError};
 
 use super::notice::show_notice;
 use super::session::Session;

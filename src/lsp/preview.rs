@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_analysis::{build_preview, is_widely_shared};
+use gantrycd_checks::{join_findings, preview_findings};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
-
-use crate::engine::analysis::{build_preview, is_widely_shared};
-use crate::engine::checks::{join_findings, preview_findings};
 
 use super::convert;
 use super::document::Document;

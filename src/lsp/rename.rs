@@ -6,10 +6,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_views::ide;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
-
-use crate::views::ide;
 
 use super::notice::{notice_text, show_notice};
 use super::run_blocking;

@@ -11,14 +11,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use dashmap::DashMap;
+use gantrycd_base::durations::adjustable;
+use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::timeout;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
-
-use crate::base::durations::adjustable;
-use crate::inputs::settings::Settings;
 
 use super::capabilities::{ClientCapabilities, server_capabilities};
 use super::document::Document;
@@ -77,7 +76,7 @@ pub(super) struct SessionChanges {
     pub(super) editor_settings: Option<Arc<Settings>>,
     /// A request for diagnostics got a preview, so the client must ask again.
     pub(super) has_sent_preview: bool,
-    /// The workspaces must be opened again. See [`LostRows`](crate::inputs::state::LostRows).
+    /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
     pub(super) has_lost_rows: bool,
 }
 

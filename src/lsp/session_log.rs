@@ -10,12 +10,11 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use gantrycd_network::organization_index::hide_server_urls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tower_lsp::jsonrpc::Response;
-
-use crate::network::organization_index::hide_server_urls;
 
 use super::codec::InvalidMessage;
 use super::redact;
@@ -75,7 +74,7 @@ impl SessionLog {
                 .collect(),
             redact: options.redact,
         };
-        let (name, version) = (env!("CARGO_PKG_NAME"), env!("CARGO_PKG_VERSION"));
+        let (name, version) = ("gantrycd-ls", env!("CARGO_PKG_VERSION"));
         let process = std::process::id();
         log.write_log(format_args!("started {name} {version}, process {process}"));
         Ok(log)

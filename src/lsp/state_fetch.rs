@@ -12,17 +12,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
 
+use gantrycd_network::fetch::{
+    CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
+    StackFilter, find_package_requests, stack_states_json,
+};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tower_lsp::ls_types::{MessageType, ProgressToken};
-
-use crate::inputs::settings::Settings;
-use crate::network::fetch::{
-    CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
-    StackFilter, find_package_requests, stack_states_json,
-};
 
 use super::command_error::CommandError;
 use super::file_watcher::FileChanges;
@@ -142,7 +140,7 @@ pub(super) async fn execute_status(session: Arc<Session>) -> Value {
     let view = session.view().await;
     let now = SystemTime::now();
     let stacks = view.snapshots().flat_map(|snapshot| {
-        let settings = Settings::merged(snapshot, &view.editor_settings);
+        let settings = snapshot.merged_settings(&view.editor_settings);
         stack_states_json(snapshot, &settings.states, now)
     });
     json!({ "version": 1, "stacks": stacks.collect::<Vec<_>>() })

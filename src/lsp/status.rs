@@ -2,12 +2,10 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
+use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
-
-use crate::engine::analysis::{Coverage, count_coverage};
-use crate::inputs::settings::Settings;
-use crate::views::setup::{Advisor, CoverageReport};
 
 use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
@@ -101,7 +99,7 @@ impl StatusReporter {
 
     /// The remedies need files, so they are only searched if the coverage has changed.
     fn update_coverage(&mut self, view: &AnalysisView) {
-        let settings = |snapshot| Settings::merged(snapshot, &view.editor_settings).states;
+        let settings = |snapshot: &Snapshot| snapshot.merged_settings(&view.editor_settings).states;
         let now = SystemTime::now();
         let all = Vec::from_iter(
             view.snapshots()

@@ -1,10 +1,9 @@
 //! Search for resources and stacks in all workspaces.
 
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_network::fetch::CancelToken;
+use gantrycd_views::ide::{self, FoundSymbol, MAX_SYMBOLS};
 use tower_lsp::ls_types as lsp;
-
-use crate::base::text::escape_control_characters;
-use crate::network::fetch::CancelToken;
-use crate::views::ide::{self, FoundSymbol, MAX_SYMBOLS};
 
 use super::convert::location;
 use super::session::Session;

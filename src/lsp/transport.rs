@@ -15,6 +15,7 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
+use gantrycd_inputs::state::LostRows;
 use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
@@ -24,8 +25,6 @@ use tower_lsp::jsonrpc::{Error, Request, Response};
 use tower_lsp::ls_types::{DidChangeTextDocumentParams, MessageType, Uri};
 use tower_lsp::{ClientSocket, Loopback, LspService};
 use tower_service::Service as _;
-
-use crate::inputs::state::LostRows;
 
 use super::codec::{self, InvalidMessage, Message};
 use super::session::Session;

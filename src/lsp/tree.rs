@@ -5,13 +5,12 @@
 
 use std::path::PathBuf;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_views::ide::tree::{TreeNode, children};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
-
-use crate::base::text::escape_control_characters;
-use crate::engine::analysis::Snapshot;
-use crate::views::ide::tree::{TreeNode, children};
 
 use super::convert::location;
 use super::session::Session;

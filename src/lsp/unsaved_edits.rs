@@ -9,15 +9,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use gantrycd_base::durations::adjustable;
+use gantrycd_base::files;
+use gantrycd_base::text::{Source, join_briefly};
+use gantrycd_checks::Edit;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
 use tower_lsp::ls_types::{MessageType, Uri};
-
-use crate::base::durations::adjustable;
-use crate::base::files;
-use crate::base::text::{Source, join_briefly};
-use crate::engine::checks::Edit;
 
 use super::notice::show_notice;
 use super::session::Session;

@@ -3,12 +3,11 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use gantrycd_inputs::project::normalize;
 use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::Value;
 use tower_lsp::ls_types::Uri;
-
-use crate::inputs::project::normalize;
 
 /// The characters of a path that must be escaped in a URI.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC

@@ -5,13 +5,12 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Position, Source, Span, TextChange};
+use gantrycd_checks::{Check, Finding, Findings, FindingsByFile, join_findings};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_language::eval::Location;
 use tower_lsp::ls_types::{self as lsp, Uri};
-
-use crate::base::text::{Position, Source, Span, TextChange};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, Finding, Findings, FindingsByFile, join_findings};
-use crate::inputs::settings::Settings;
-use crate::language::eval::Location;
 
 use super::convert;
 use super::session::Session;

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
+use gantrycd_inputs::published::is_web_link;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 use tower_lsp::ls_types::{self as lsp, Uri};
-
-use crate::inputs::published::is_web_link;
 
 use super::notice::open_externally;
 use super::session::Session;

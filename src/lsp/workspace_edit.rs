@@ -3,9 +3,8 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use gantrycd_checks::{Edit, align_edits};
 use tower_lsp::ls_types::{self as lsp, Uri};
-
-use crate::engine::checks::{Edit, align_edits};
 
 use super::convert;
 use super::unsaved_edits::note_offer;

@@ -1,20 +1,20 @@
 //! Runs `git` to read a repository. No call writes, uses the network, or leaves a process behind.
 //!
-//! Commands that must start no program use [`crate::base::files::GitDirectory`].
+//! Commands that must start no program use [`gantrycd_base::files::GitDirectory`].
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::network::fetch::{REPOSITORY_VARIABLES, helper_command};
+use crate::fetch::{REPOSITORY_VARIABLES, helper_command};
 
 /// The repository around a directory.
-pub(crate) struct Git {
+pub struct Git {
     directory: PathBuf,
 }
 
 #[derive(Debug)]
-pub(crate) enum GitFailure {
+pub enum GitFailure {
     NotInstalled,
     Io(io::Error),
     /// `command` is the first argument, and `message` is standard error in one line.
@@ -25,18 +25,18 @@ pub(crate) enum GitFailure {
 }
 
 impl Git {
-    pub(crate) fn new(directory: &Path) -> Self {
+    pub fn new(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
         }
     }
 
-    pub(crate) fn directory(&self) -> &Path {
+    pub fn directory(&self) -> &Path {
         &self.directory
     }
 
     /// A call that has not started yet, for a caller that needs its pipes.
-    pub(crate) fn command(&self, arguments: &[&str]) -> Result<Command, GitFailure> {
+    pub fn command(&self, arguments: &[&str]) -> Result<Command, GitFailure> {
         let mut command = helper_command(&self.directory, "git").ok_or(GitFailure::NotInstalled)?;
         // The monitor is a program that the repository can name, and it keeps running.
         command.args(["-c", "core.fsmonitor=false"]).args(arguments);
@@ -49,7 +49,7 @@ impl Git {
         Ok(command)
     }
 
-    pub(crate) fn read_text(&self, arguments: &[&str]) -> Result<String, GitFailure> {
+    pub fn read_text(&self, arguments: &[&str]) -> Result<String, GitFailure> {
         let output = self.command(arguments)?.output().map_err(GitFailure::Io)?;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
@@ -61,7 +61,7 @@ impl Git {
         })
     }
 
-    pub(crate) fn read_line(&self, arguments: &[&str]) -> Result<String, GitFailure> {
+    pub fn read_line(&self, arguments: &[&str]) -> Result<String, GitFailure> {
         Ok(self.read_text(arguments)?.trim_end().to_owned())
     }
 
@@ -86,10 +86,10 @@ impl Git {
 /// The URL of a remote, without its login.
 pub(crate) struct RemoteUrl<'a> {
     /// `ssh` for the form `user@host:path`.
-    pub(crate) scheme: &'a str,
-    pub(crate) host_and_port: &'a str,
+    pub scheme: &'a str,
+    pub host_and_port: &'a str,
     /// Without `.git`, and without slashes at its ends.
-    pub(crate) path: &'a str,
+    pub path: &'a str,
 }
 
 impl<'a> RemoteUrl<'a> {

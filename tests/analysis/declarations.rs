@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::engine::checks;
-use gantrycd_ls::engine::plan::IdentityAfter;
-use gantrycd_ls::engine::plan::ResolvedRow;
-use gantrycd_ls::identity::{IdOrigin, Identity, IdentityRegistry, NoIdentity};
-use gantrycd_ls::inputs::project::Workspace;
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks as checks;
+use gantrycd_identity::{IdOrigin, Identity, IdentityRegistry, NoIdentity};
+use gantrycd_inputs::project::Workspace;
+use gantrycd_plan::IdentityAfter;
+use gantrycd_plan::ResolvedRow;
 use serde_json::{Map, Value as Json, json};
 
 const IDENTITY: &str = "gantrycd:resource-identity";
@@ -180,7 +180,7 @@ fn write(path: &Path, text: &str) {
 }
 
 fn open(root: &Path) -> Snapshot {
-    gantrycd_ls::engine::analysis::analyze(&mut Workspace::open(
+    gantrycd_analysis::analyze(&mut Workspace::open(
         root,
         Arc::new(IdentityRegistry::built_in()),
     ))
@@ -188,7 +188,7 @@ fn open(root: &Path) -> Snapshot {
 
 /// The row of each stack, by the stack's name.
 fn rows(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
-    let row = |it: &gantrycd_ls::engine::plan::Stack| it.rows.len() == 1;
+    let row = |it: &gantrycd_plan::Stack| it.rows.len() == 1;
     let stacks = snapshot.stacks.plan_all();
     stacks
         .filter(|it| row(it))

@@ -7,11 +7,11 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::language::eval::scope::{ResolvedReference, Scope};
-use gantrycd_ls::language::eval::value::{KeyLookup, Value, ValueData};
-use gantrycd_ls::language::eval::{Budget, evaluate};
-use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::scope::{ResolvedReference, Scope};
+use gantrycd_language::eval::value::{KeyLookup, Value, ValueData};
+use gantrycd_language::eval::{Budget, evaluate};
+use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 
 use crate::support::process::thread_clock;
 

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use crate::support::example::Example;
 use crate::support::random::Random;
 use crate::support::tools::can_run_slow;
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::engine::analysis::{Analyzer, Snapshot, SnapshotDiff, analyze};
-use gantrycd_ls::engine::claims::RowRef;
-use gantrycd_ls::engine::plan::Stack;
-use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::inputs::project::Workspace;
+use gantrycd_analysis::{Analyzer, Snapshot, SnapshotDiff, analyze};
+use gantrycd_base::text::Source;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_plan::Stack;
 
 /// The number of edits.
 const STEPS: usize = 120;

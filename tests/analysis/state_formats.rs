@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::support::tools::can_run_slow;
-use gantrycd_ls::identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
-use gantrycd_ls::inputs::state::{
+use gantrycd_identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
+use gantrycd_inputs::state::{
     Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
 };
 use serde_json::{Value, json};
@@ -1132,7 +1132,7 @@ fn secrets_are_not_kept() {
                 [&text.as_bytes()[..at], b"\\", &text.as_bytes()[at..]].concat(),
                 [&text.as_bytes()[..at], b"]", &text.as_bytes()[at..]].concat(),
             ] {
-                if let Err(error) = gantrycd_ls::inputs::state::read(&broken) {
+                if let Err(error) = gantrycd_inputs::state::read(&broken) {
                     assert!(!format!("{error:?}").contains(secret), "{error:?}");
                 }
             }

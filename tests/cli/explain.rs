@@ -4,11 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::support::example::Example;
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::engine::claims::RowRef;
-use gantrycd_ls::engine::plan::IdentityAfter;
-use gantrycd_ls::identity::{Address, IdentityRegistry, InstanceKey, Mode};
-use gantrycd_ls::inputs::project::Workspace;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, IdentityRegistry, InstanceKey, Mode};
+use gantrycd_inputs::project::Workspace;
+use gantrycd_plan::IdentityAfter;
 use serde_json::{Value, json};
 
 use super::Run;
@@ -144,7 +144,7 @@ fn explain_in_repository(arguments: &[&str]) -> String {
 // The steps and the identity
 
 fn open(root: &Path) -> Snapshot {
-    gantrycd_ls::engine::analysis::analyze(&mut Workspace::open(
+    gantrycd_analysis::analyze(&mut Workspace::open(
         root,
         Arc::new(IdentityRegistry::built_in()),
     ))

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use gantrycd_ls::base::text::escape_control_characters;
-use gantrycd_ls::language::syntax::string_literal;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_language::syntax::string_literal;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use pulldown_cmark::{Event, Options, Parser, Tag};
 use serde_json::{Value, json};

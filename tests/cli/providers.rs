@@ -147,7 +147,7 @@ fn values_that_no_rule_reads_are_not_kept() {
             "sensitive_attributes": [[{ "type": "get_attr", "value": sensitive }]],
         });
         let read =
-            gantrycd_ls::inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
+            gantrycd_inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
         assert!(
             !format!("{:?}", read.rows.unpack_all()[0]).contains(secret),
             "{read:?}"

@@ -5,7 +5,7 @@ use std::sync::Barrier;
 use std::thread;
 use std::time::Duration;
 
-use gantrycd_ls::network::organization_index::{IndexQuery, StackToPublish};
+use gantrycd_network::organization_index::{IndexQuery, StackToPublish};
 
 use crate::index::with_topic;
 use crate::support::index_client::{IndexClient, queue_key, stack_with_queues};

@@ -7,8 +7,8 @@ use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::language::syntax::{
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{
     Body, Expression, ExpressionKind, HclFile, KeyExpression, Name, Template, TemplatePart,
 };
 use hcl::edit::expr::{self as other, BinaryOperator, ObjectKey, TraversalOperator, UnaryOperator};
@@ -294,7 +294,7 @@ fn hcl_rs_reads_the_same_trees_from_real_files() {
     assert!(differences.is_empty());
 }
 
-fn collect(body: &Body, faults: &mut Vec<gantrycd_ls::language::syntax::SyntaxError>) {
+fn collect(body: &Body, faults: &mut Vec<gantrycd_language::syntax::SyntaxError>) {
     faults.extend(&body.errors);
     for block in &body.blocks {
         collect(&block.body, faults);

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::language::syntax::{
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::{
     BinaryOperator, Body, Expression, ExpressionKind, KeyExpression, Name, TemplatePart,
     UnaryOperator,
 };

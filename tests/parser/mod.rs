@@ -8,8 +8,8 @@ mod terraform;
 
 use std::path::{Path, PathBuf};
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::language::syntax::{HclFile, SyntaxError};
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::{HclFile, SyntaxError};
 
 use crate::support::process::thread_clock;
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::support::random::Random;
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::language::syntax::{ChunkKind, CommentPosition, HclFile, SyntaxError};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{ChunkKind, CommentPosition, HclFile, SyntaxError};
 use hcl::edit::Span as _;
 use hcl::edit::structure::{BlockLabel, Structure};
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use gantrycd_ls::language::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
+use gantrycd_language::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
 
 use crate::parser::corpus::corpus;
 use crate::parser::{file, form};

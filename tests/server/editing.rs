@@ -215,7 +215,7 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
     let files = std::fs::read_dir(cache.path(&pages)).unwrap();
     assert_eq!(
         files.count(),
-        gantrycd_ls::engine::checks::ALL.len(),
+        gantrycd_checks::ALL.len(),
         "one page for each check"
     );
 }

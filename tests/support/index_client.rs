@@ -2,8 +2,8 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use gantrycd_ls::inputs::published::{IndexKey, PublishedObject, RowDetails};
-use gantrycd_ls::network::organization_index::{
+use gantrycd_inputs::published::{IndexKey, PublishedObject, RowDetails};
+use gantrycd_network::organization_index::{
     Commit, IndexConnection, IndexServer, PublishSource, RowToPublish, StackToPublish,
 };
 use tokio::runtime::{Builder, Runtime};

@@ -6,9 +6,9 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use gantrycd_ls::engine::claims::RowRef;
-use gantrycd_ls::engine::plan::IdentityAfter;
-use gantrycd_ls::identity::REALM_TAG;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::REALM_TAG;
+use gantrycd_plan::IdentityAfter;
 use serde_json::{Value as Json, json};
 
 use crate::support::terraform;

@@ -27,9 +27,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::engine::analysis::{self, Snapshot};
-use gantrycd_ls::identity::{Address, IdentityRegistry, InstanceKey};
-use gantrycd_ls::inputs::project::Workspace;
+use gantrycd_analysis::{self as analysis, Snapshot};
+use gantrycd_identity::{Address, IdentityRegistry, InstanceKey};
+use gantrycd_inputs::project::Workspace;
 use serde_json::{Value as Json, json};
 
 /// Analyses a workspace with one root module.

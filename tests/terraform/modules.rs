@@ -6,9 +6,9 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::identity::Address;
-use gantrycd_ls::language::eval::{Value, ValueData};
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::Address;
+use gantrycd_language::eval::{Value, ValueData};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use gantrycd_ls::engine::plan::IdentityAfter;
+use gantrycd_plan::IdentityAfter;
 
 use crate::support::terraform::{self, write_files};
 use crate::terraform::{analyse, write_state};

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_ls::engine::checks;
-use gantrycd_ls::inputs::settings::Settings;
+use gantrycd_checks as checks;
+use gantrycd_inputs::settings::Settings;
 use serde_json::Value as Json;
 
 use crate::support::programs::{Tool, with_each_tool};

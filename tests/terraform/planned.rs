@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::engine::claims::RowRef;
-use gantrycd_ls::engine::plan::{Action, IdentityAfter, PlanReason};
-use gantrycd_ls::identity::{Address, IdentityResult};
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, IdentityResult};
+use gantrycd_plan::{Action, IdentityAfter, PlanReason};
 
 use crate::support::terraform;
 use crate::terraform::analyse;

@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use gantrycd_ls::engine::plan::Stack;
-use gantrycd_ls::inputs::project::{ModuleTree, NodeId, ProviderLookup};
+use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup};
+use gantrycd_plan::Stack;
 use serde_json::Value as Json;
 
 use crate::support::terraform;

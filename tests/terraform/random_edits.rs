@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::path::Path;
 
-use gantrycd_ls::engine::analysis::Snapshot;
-use gantrycd_ls::engine::plan::Action;
-use gantrycd_ls::identity::{IDENTITY_TAG, REALM_TAG};
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
+use gantrycd_plan::Action;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};

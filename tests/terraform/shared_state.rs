@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use gantrycd_ls::engine::checks::{self, Severity};
-use gantrycd_ls::inputs::settings::Settings;
+use gantrycd_checks::{self as checks, Severity};
+use gantrycd_inputs::settings::Settings;
 use serde_json::Value as Json;
 
 use crate::support::programs::{Tool, with_each_tool};

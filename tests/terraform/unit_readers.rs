@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use std::process::Output;
 use std::sync::Arc;
 
-use gantrycd_ls::engine::{analysis, checks};
-use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::inputs::project::Workspace;
-use gantrycd_ls::inputs::settings::Settings;
+use gantrycd_analysis as analysis;
+use gantrycd_checks as checks;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::Settings;
 
 use crate::support::example::Example;
 use crate::support::programs;

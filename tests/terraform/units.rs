@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use gantrycd_ls::engine::plan::Action;
+use gantrycd_plan::Action;
 
 use crate::support::example::Example;
 use crate::support::terragrunt::search_path;

@@ -7,30 +7,30 @@ use sha2::{Digest as _, Sha256};
 
 /// Stands for a value. Other values have other digests, but only within one build.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct Digest([u8; 16]);
+pub struct Digest([u8; 16]);
 
 impl Digest {
-    pub(crate) fn new(value: impl Hash) -> Self {
+    pub fn new(value: impl Hash) -> Self {
         let mut builder = DigestBuilder::default();
         builder.add(value);
         builder.build()
     }
 
-    pub(crate) fn to_hex(self) -> String {
+    pub fn to_hex(self) -> String {
         format!("{:032x}", u128::from_be_bytes(self.0))
     }
 }
 
 /// Computes the digest of several values.
 #[derive(Clone, Default)]
-pub(crate) struct DigestBuilder(Sha256);
+pub struct DigestBuilder(Sha256);
 
 impl DigestBuilder {
-    pub(crate) fn add(&mut self, value: impl Hash) {
+    pub fn add(&mut self, value: impl Hash) {
         value.hash(self);
     }
 
-    pub(crate) fn build(self) -> Digest {
+    pub fn build(self) -> Digest {
         let mut start = [0; 16];
         start.copy_from_slice(&self.0.finalize()[..16]);
         Digest(start)

@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
 use dashmap::DashMap;
@@ -24,13 +25,13 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::base::files;
-use crate::base::files::FileStamp;
-use crate::base::limits::Limit;
+use crate::files;
+use crate::files::FileStamp;
+use crate::limits::Limit;
 
-pub(crate) use digest::{Digest, DigestBuilder};
+pub use digest::{Digest, DigestBuilder};
 use pack::{Pack, PackWriter};
-pub(crate) use stored_bytes::StoredBytes;
+pub use stored_bytes::StoredBytes;
 
 /// If this environment variable is set and not empty, there is no cache.
 const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";
@@ -40,17 +41,25 @@ const MAX_AGE: Duration = DAY.saturating_mul(30);
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
+static SOURCE_ID: OnceLock<&str> = OnceLock::new();
+
+/// Names the source of this build, before any cache is opened. The id changes with each edit of any
+/// layer, so a constant here would make cargo compile all layers again.
+pub fn set_source_id(id: &'static str) {
+    SOURCE_ID.get_or_init(|| id);
+}
+
 /// Stands for this build. Two builds with the same version can give different results.
-pub(crate) fn program_digest() -> Digest {
+pub fn program_digest() -> Digest {
     Digest::new((
-        env!("SOURCE_ID"),
+        SOURCE_ID.get(),
         std::env::consts::OS,
         std::env::consts::ARCH,
     ))
 }
 
 /// The cached results of one workspace.
-pub(crate) struct Cache {
+pub struct Cache {
     directory: PathBuf,
     /// The paths of `large` and of `small`.
     paths: [PathBuf; 2],
@@ -72,10 +81,12 @@ enum NewEntries {
 
 impl Cache {
     /// Opens the cache of a workspace. `None` if caching is off or impossible.
-    pub(crate) fn open_default(root: &Path) -> Option<Self> {
+    pub fn open_default(root: &Path) -> Option<Self> {
         if std::env::var_os(DISABLE_VARIABLE).is_some_and(|it| !it.is_empty()) {
             return None;
         }
+        // A test or a benchmark has no id, so it would take the results of other builds for its own.
+        SOURCE_ID.get()?;
         let directory = etcetera::choose_base_strategy().ok()?.cache_dir();
         let directory = directory.join("gantrycd-ls/states");
         directory
@@ -83,7 +94,7 @@ impl Cache {
             .then(|| Self::open(&directory, root))
     }
 
-    pub(crate) fn open(directory: &Path, root: &Path) -> Self {
+    pub fn open(directory: &Path, root: &Path) -> Self {
         let owner = Digest::new((program_digest(), root));
         let large = directory.join(Digest::new(root).to_hex());
         let small = large.with_extension("recent");
@@ -101,13 +112,13 @@ impl Cache {
 
     /// Whether a stamp can stand for the content of its file. A new file could change again without
     /// a new stamp.
-    pub(crate) fn trusts(&self, stamp: &FileStamp) -> bool {
+    pub fn trusts(&self, stamp: &FileStamp) -> bool {
         !stamp.is_too_new(self.opened_at)
     }
 
     /// The digest of a file, or of the names in a directory, as they were when the stamp was taken. It is
     /// the same in a new checkout. `None` if they may have changed since.
-    pub(crate) fn content_digest(&self, path: &Path, stamp: FileStamp) -> Option<Digest> {
+    pub fn content_digest(&self, path: &Path, stamp: FileStamp) -> Option<Digest> {
         let find = || {
             let digest = self
                 .trusts(&stamp)
@@ -120,28 +131,28 @@ impl Cache {
             .or_insert_with(find)
     }
 
-    pub(crate) fn get_bytes(&self, key: Digest) -> Option<Vec<u8>> {
+    pub fn get_bytes(&self, key: Digest) -> Option<Vec<u8>> {
         let mut packs = self.small.iter().chain(&self.large);
         packs.find_map(|pack| pack.get(key))
     }
 
     /// Like [`Self::get_bytes`], with the location from which this run can read the bytes again.
-    pub(crate) fn get_stored(&self, key: Digest) -> Option<(Vec<u8>, StoredBytes)> {
+    pub fn get_stored(&self, key: Digest) -> Option<(Vec<u8>, StoredBytes)> {
         let mut packs = self.small.iter().chain(&self.large);
         packs.find_map(|pack| pack.get(key).zip(pack.locate(key)))
     }
 
-    pub(crate) fn get<T: DeserializeOwned>(&self, key: Digest) -> Option<T> {
+    pub fn get<T: DeserializeOwned>(&self, key: Digest) -> Option<T> {
         postcard::from_bytes(&self.get_bytes(key)?).ok()
     }
 
     /// Adds an entry for later runs. This run cannot read it.
-    pub(crate) fn insert_bytes(&self, key: Digest, bytes: &[u8]) {
+    pub fn insert_bytes(&self, key: Digest, bytes: &[u8]) {
         self.write(|writer| writer.add(key, bytes));
     }
 
     /// Adds an entry for later runs, and keeps it for this one.
-    pub(crate) fn store(&self, key: Digest, bytes: Vec<u8>) -> StoredBytes {
+    pub fn store(&self, key: Digest, bytes: Vec<u8>) -> StoredBytes {
         let stored = self.write(|writer| writer.add_readable(key, &bytes));
         stored.unwrap_or_else(|| bytes.into())
     }
@@ -159,14 +170,14 @@ impl Cache {
         Some(result)
     }
 
-    pub(crate) fn insert(&self, key: Digest, value: &impl Serialize) {
+    pub fn insert(&self, key: Digest, value: &impl Serialize) {
         if let Ok(bytes) = postcard::to_allocvec(value) {
             self.insert_bytes(key, &bytes);
         }
     }
 
     /// The cached value, or else the computed one.
-    pub(crate) fn get_or_insert<T>(&self, key: Digest, compute: impl FnOnce() -> T) -> T
+    pub fn get_or_insert<T>(&self, key: Digest, compute: impl FnOnce() -> T) -> T
     where
         T: Serialize + DeserializeOwned,
     {
@@ -178,7 +189,7 @@ impl Cache {
     }
 
     /// Stores the new entries, and drops unused ones if they are many. Old entries stay readable.
-    pub(crate) fn save(&self) {
+    pub fn save(&self) {
         let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);
         // Without a cache the next start is slower, but correct.
         _ = match entries {
@@ -191,7 +202,7 @@ impl Cache {
     }
 
     /// Stores the new entries of a run that cannot tell which of the old ones are unused.
-    pub(crate) fn save_additions(&self) {
+    pub fn save_additions(&self) {
         let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);
         if let NewEntries::Written(writer) = entries {
             _ = self.extend_small_pack(writer);

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
 use super::{Digest, StoredBytes};
-use crate::base::files;
+use crate::files;
 
 /// The position of the index and its checksum.
 const TRAILER_LENGTH: u64 = 8 + 4;
@@ -49,7 +49,7 @@ impl PackEntry {
 
 /// It stays open, because another process may replace the file.
 #[derive(Clone)]
-pub(crate) struct SharedFile(Arc<Mutex<File>>);
+pub struct SharedFile(Arc<Mutex<File>>);
 
 impl SharedFile {
     fn new(file: File) -> Self {

@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::pack::SharedFile;
 
 /// They stay in an open file of the cache, also if that file is replaced or deleted.
-pub(crate) enum StoredBytes {
+pub enum StoredBytes {
     /// There is no cache, or it cannot be written.
     InMemory(Box<[u8]>),
     InFile {
@@ -17,7 +17,7 @@ pub(crate) enum StoredBytes {
 
 impl StoredBytes {
     /// A part of the bytes. A file can be damaged at any time, so the caller must compare a checksum.
-    pub(crate) fn read(&self, range: Range<usize>) -> Option<Cow<'_, [u8]>> {
+    pub fn read(&self, range: Range<usize>) -> Option<Cow<'_, [u8]>> {
         match self {
             Self::InMemory(bytes) => bytes.get(range).map(Cow::Borrowed),
             Self::InFile { file, start } => file

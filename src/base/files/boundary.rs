@@ -10,15 +10,15 @@ use super::links::resolve_links;
 
 /// The real paths of a workspace and of its git repository.
 #[derive(Debug)]
-pub(crate) struct FileBoundary([PathBuf; 2]);
+pub struct FileBoundary([PathBuf; 2]);
 
 impl FileBoundary {
-    pub(crate) fn new(workspace: &Path, repository: Option<&Path>) -> Self {
+    pub fn new(workspace: &Path, repository: Option<&Path>) -> Self {
         Self([workspace, repository.unwrap_or(workspace)].map(resolve_links))
     }
 
     /// Whether an absolute path is inside, after all its links are followed. It need not exist.
-    pub(crate) fn contains(&self, path: &Path, overlay: &Overlay) -> bool {
+    pub fn contains(&self, path: &Path, overlay: &Overlay) -> bool {
         let Some(real) = overlay.path_on_disk(path).map(resolve_links) else {
             return true;
         };
@@ -40,7 +40,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
-    use crate::base::files::FileVersion;
+    use crate::files::FileVersion;
 
     #[test]
     fn the_real_path_decides() {

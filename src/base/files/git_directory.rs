@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use super::read_text;
 
 /// The directory in which git keeps the data of one checkout.
-pub(crate) struct GitDirectory {
+pub struct GitDirectory {
     path: PathBuf,
     /// Whether `.git` is a file that names the directory, as in a linked worktree or a submodule.
     is_linked: bool,
 }
 
 impl GitDirectory {
-    pub(crate) fn find(repository: &Path) -> Self {
+    pub fn find(repository: &Path) -> Self {
         let git = repository.join(".git");
         let text = read_text(&git).unwrap_or_default();
         let linked = text.strip_prefix("gitdir:");
@@ -22,18 +22,18 @@ impl GitDirectory {
         }
     }
 
-    pub(crate) fn exists(&self) -> bool {
+    pub fn exists(&self) -> bool {
         self.path.exists()
     }
 
     /// The directory of a linked worktree is `…/worktrees/NAME`.
-    pub(crate) fn is_linked_worktree(&self) -> bool {
+    pub fn is_linked_worktree(&self) -> bool {
         let parent = self.path.parent();
         self.is_linked && parent.is_some_and(|it| it.ends_with("worktrees"))
     }
 
     /// The URL of the remote `origin`, as written.
-    pub(crate) fn origin_url(&self) -> Option<String> {
+    pub fn origin_url(&self) -> Option<String> {
         let config = self.read_shared("config")?;
         let (_, rest) = config.split_once("[remote \"origin\"]")?;
         config_values(rest.split("\n[").next()?, "url")
@@ -42,7 +42,7 @@ impl GitDirectory {
     }
 
     /// The id of the commit that is checked out.
-    pub(crate) fn head_commit(&self) -> Option<String> {
+    pub fn head_commit(&self) -> Option<String> {
         let head = self.read("HEAD")?;
         match head.trim().strip_prefix("ref: ") {
             Some(branch) => self.resolve(branch),
@@ -51,12 +51,12 @@ impl GitDirectory {
     }
 
     /// The id of the commit that is checked out, unless a branch is checked out.
-    pub(crate) fn detached_commit(&self) -> Option<String> {
+    pub fn detached_commit(&self) -> Option<String> {
         parse_commit(&self.read("HEAD")?)
     }
 
     /// The id that a whole name such as `refs/tags/v1` stands for.
-    pub(crate) fn resolve(&self, reference: &str) -> Option<String> {
+    pub fn resolve(&self, reference: &str) -> Option<String> {
         if let Some(line) = self.read_shared(reference) {
             return parse_commit(&line);
         }
@@ -66,7 +66,7 @@ impl GitDirectory {
     }
 
     /// The patterns of the files in a sparse checkout. `None` for a whole checkout.
-    pub(crate) fn sparse_patterns(&self) -> Option<String> {
+    pub fn sparse_patterns(&self) -> Option<String> {
         let patterns = self.read("info/sparse-checkout")?;
         // The patterns stay after the user turns the sparse checkout off.
         let configs = [self.read("config.worktree"), self.read_shared("config")];
@@ -100,7 +100,7 @@ impl GitDirectory {
 }
 
 /// The directories of the submodules that a repository declares.
-pub(crate) fn list_submodules(repository: &Path) -> Vec<PathBuf> {
+pub fn list_submodules(repository: &Path) -> Vec<PathBuf> {
     let text = read_text(&repository.join(".gitmodules")).unwrap_or_default();
     let paths = config_values(&text, "path");
     paths.map(|path| repository.join(path)).collect()

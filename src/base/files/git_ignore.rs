@@ -12,7 +12,7 @@ use super::{GitDirectory, read_text, relative};
 
 /// Whether git ignores a file below the root of a workspace. Without a repository, and in a workspace
 /// that is ignored as a whole, only the `.gitignore` files of the workspace count.
-pub(crate) fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
+pub fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
     let mut directories = file.ancestors().skip(1);
     if let Some(repository) = directories.find(|it| it.join(".git").exists()) {
         let git = GitDirectory::find(repository);
@@ -28,7 +28,7 @@ pub(crate) fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
 
 /// The texts with all patterns that can apply to the files of some directories, each with its own
 /// directory.
-pub(crate) fn read_ignore_patterns<'a>(
+pub fn read_ignore_patterns<'a>(
     directories: impl Iterator<Item = &'a Path>,
 ) -> Vec<(&'a Path, String)> {
     let mut all = FxHashSet::default();

@@ -6,14 +6,14 @@ use std::io::{self, BufRead};
 
 use serde::de::DeserializeOwned;
 
-use crate::base::text::to_utf8;
+use crate::text::to_utf8;
 
 /// Input with more bytes before its first `{` is some other kind of data.
 const MAX_SKIPPED_BYTES: u64 = 16 << 20;
 
 /// The reason why the input is not exactly one JSON object.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum DocumentError {
+pub enum DocumentError {
     #[error(transparent)]
     Unreadable(#[from] io::Error),
     #[error("the file is empty")]
@@ -26,7 +26,7 @@ pub(crate) enum DocumentError {
 
 /// Why [`parse_json`] failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum JsonError {
+pub enum JsonError {
     #[error(transparent)]
     Document(#[from] DocumentError),
     #[error(transparent)]
@@ -35,7 +35,7 @@ pub(crate) enum JsonError {
 
 /// Parses the JSON object of a file in any encoding. Errors can quote the object, so do not use
 /// this for files with secrets.
-pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
+pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
     let mut rest = &*to_utf8(bytes);
     skip_lines_before(&mut rest)?;
     let value = T::deserialize(&mut serde_json::Deserializer::from_reader(&mut rest))?;
@@ -44,7 +44,7 @@ pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonErr
 }
 
 /// Moves to the first `{` that starts a line. Returns the number of lines before it.
-pub(crate) fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
+pub fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
     let mut input = input.take(MAX_SKIPPED_BYTES);
     let (mut lines, mut has_text) = (0, false);
     loop {
@@ -63,7 +63,7 @@ pub(crate) fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentEr
 ///
 /// # Errors
 /// If the remaining input looks like JSON. It is then a second document, or the rest of a damaged one.
-pub(crate) fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
+pub fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
     if skip_indentation(&mut input)?.is_some_and(|byte| byte != b'\n') {
         return Err(DocumentError::TrailingText);
     }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::normalize;
 
 /// The symbolic links in some directories, each with the changed or deleted file to which it points.
-pub(crate) fn links_to<'a>(
+pub fn links_to<'a>(
     directories: &BTreeSet<PathBuf>,
     changed: &'a BTreeSet<PathBuf>,
 ) -> Vec<(PathBuf, &'a PathBuf)> {
@@ -31,7 +31,7 @@ pub(crate) fn links_to<'a>(
 }
 
 /// Resolves links in those directories of an absolute path that still exist.
-pub(crate) fn resolve_directories(path: &Path) -> PathBuf {
+pub fn resolve_directories(path: &Path) -> PathBuf {
     let resolved = path.ancestors().skip(1).find_map(|directory| {
         Some(
             directory

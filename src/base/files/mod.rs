@@ -20,36 +20,35 @@ use std::path::Path;
 
 use serde::de::DeserializeOwned;
 
-use crate::base::text::{FileEncoding, to_utf8};
+use crate::text::{FileEncoding, to_utf8};
 
-pub(crate) use boundary::FileBoundary;
-pub(crate) use git_directory::{GitDirectory, list_submodules};
-pub(crate) use git_ignore::{is_ignored_by_git, read_ignore_patterns};
-pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
-pub(crate) use links::{links_to, resolve_directories};
-pub(crate) use overlay::{FileVersion, Overlay};
-pub use paths::relative;
-pub(crate) use paths::{clean_path, file_name, normalize};
-pub(crate) use read_log::ReadLog;
-pub(crate) use stamp::FileStamp;
-pub(crate) use write::{create, create_replacement, write, write_privately};
+pub use boundary::FileBoundary;
+pub use git_directory::{GitDirectory, list_submodules};
+pub use git_ignore::{is_ignored_by_git, read_ignore_patterns};
+pub use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
+pub use links::{links_to, resolve_directories};
+pub use overlay::{FileVersion, Overlay};
+pub use paths::{clean_path, file_name, normalize, relative};
+pub use read_log::ReadLog;
+pub use stamp::FileStamp;
+pub use write::{create, create_replacement, write, write_privately};
 
 /// Opens a file that the program found by itself.
 ///
 /// # Errors
 /// Also if it is not a regular file: a named pipe would block, and a device may never end.
-pub(crate) fn open(path: &Path) -> io::Result<File> {
+pub fn open(path: &Path) -> io::Result<File> {
     regular_length(path)?;
     File::open(path)
 }
 
 /// Reads the bytes of a regular file.
-pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     read_regular(path, regular_length(path)?)
 }
 
 /// Like [`read`]. With the new stamp of a regular file, it needs one system call less.
-pub(crate) fn read_stamped(path: &Path, stamp: Option<FileStamp>) -> io::Result<Vec<u8>> {
+pub fn read_stamped(path: &Path, stamp: Option<FileStamp>) -> io::Result<Vec<u8>> {
     stamp.map_or_else(|| read(path), |stamp| read_regular(path, stamp.length))
 }
 
@@ -74,12 +73,12 @@ fn regular_length(path: &Path) -> io::Result<u64> {
 }
 
 /// Reads a regular file in any encoding.
-pub(crate) fn read_text(path: &Path) -> io::Result<String> {
+pub fn read_text(path: &Path) -> io::Result<String> {
     String::from_utf8(to_utf8(&read(path)?).into_owned()).map_err(io::Error::other)
 }
 
 /// Reads a regular file with [`parse_json`]. `None` after any error.
-pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+pub fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
     parse_json(&read(path).ok()?).ok()
 }
 
@@ -87,7 +86,7 @@ pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
 /// memory as a whole.
 ///
 /// The first `fill_buf` returns enough bytes to recognise a format, even if a pipe delivers fewer.
-pub(crate) fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
+pub fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
     const HEAD_LENGTH: u64 = 1024;
     let mut head = Vec::new();
     stream.by_ref().take(HEAD_LENGTH).read_to_end(&mut head)?;
@@ -100,19 +99,19 @@ pub(crate) fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
 
 /// Whether a path may name a file that cannot be reached. This is true for a broken link, and for
 /// an entry of a directory that the user has no permission to enter.
-pub(crate) fn is_unreachable(path: &Path) -> bool {
+pub fn is_unreachable(path: &Path) -> bool {
     fs::metadata(path)
         .is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied || path.is_symlink())
 }
 
 /// Whether macOS created this file to hold the attributes of another. Archives have such a `._NAME`
 /// beside each `NAME`.
-pub(crate) fn is_companion(path: &Path) -> bool {
+pub fn is_companion(path: &Path) -> bool {
     path.file_name()
         .is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
 }
 
 /// Whether the bytes are those of a file that git-crypt has locked.
-pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
+pub fn is_encrypted(bytes: &[u8]) -> bool {
     bytes.starts_with(b"\0GITCRYPT\0")
 }

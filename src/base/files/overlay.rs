@@ -13,7 +13,7 @@ const MAX_LINKS: usize = 8;
 
 /// The version of one file in an [`Overlay`].
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) enum FileVersion {
+pub enum FileVersion {
     Missing,
     Content(Arc<[u8]>),
     /// A symbolic link, with its absolute target.
@@ -22,7 +22,7 @@ pub(crate) enum FileVersion {
 
 /// The file system, with other versions of some files. The default hides no file. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct Overlay(Option<Arc<BTreeMap<PathBuf, FileVersion>>>);
+pub struct Overlay(Option<Arc<BTreeMap<PathBuf, FileVersion>>>);
 
 /// The source of the content of a path.
 enum FileSource<'a> {
@@ -33,39 +33,39 @@ enum FileSource<'a> {
 
 impl Overlay {
     /// The paths must be absolute and normalized.
-    pub(crate) fn new(files: BTreeMap<PathBuf, FileVersion>) -> Self {
+    pub fn new(files: BTreeMap<PathBuf, FileVersion>) -> Self {
         Self((!files.is_empty()).then(|| files.into()))
     }
 
     /// The same with versions of further files.
-    pub(crate) fn with_versions(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Self {
+    pub fn with_versions(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Self {
         let own = self.0.iter().flat_map(|files| files.iter());
         files.extend(own.map(|(path, version)| (path.clone(), version.clone())));
         Self::new(files)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
 
     /// The paths whose version differs from that on disk.
-    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+    pub fn paths(&self) -> impl Iterator<Item = &Path> {
         let paths = self.0.iter().flat_map(|files| files.keys());
         paths.map(PathBuf::as_path)
     }
 
     /// Whether it has another version of the file at a normalized path.
-    pub(crate) fn has_version(&self, path: &Path) -> bool {
+    pub fn has_version(&self, path: &Path) -> bool {
         (self.0.as_ref()).is_some_and(|files| files.contains_key(path))
     }
 
     /// Whether it has another version of a file, or of a file below a directory.
-    pub(crate) fn affects(&self, path: &Path) -> bool {
+    pub fn affects(&self, path: &Path) -> bool {
         !self.is_empty() && self.versions_below(&normalize(path)).next().is_some()
     }
 
     /// The stamp of a regular file. A cache never trusts that of another version.
-    pub(crate) fn stamp(&self, path: &Path) -> Option<FileStamp> {
+    pub fn stamp(&self, path: &Path) -> Option<FileStamp> {
         match self.locate(path) {
             FileSource::Disk(path) => FileStamp::from_path(path),
             FileSource::Memory(bytes) => Some(FileStamp {
@@ -77,12 +77,12 @@ impl Overlay {
         }
     }
 
-    pub(crate) fn is_file(&self, path: &Path) -> bool {
+    pub fn is_file(&self, path: &Path) -> bool {
         self.stamp(path).is_some()
     }
 
     /// Reads the bytes of a regular file.
-    pub(crate) fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
+    pub fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
         match self.locate(path) {
             FileSource::Disk(path) => super::read(path),
             FileSource::Memory(bytes) => Ok(bytes.to_vec()),
@@ -99,7 +99,7 @@ impl Overlay {
     }
 
     /// The entries of a directory. They can include files that this overlay removes.
-    pub(crate) fn list(&self, directory: &Path) -> BTreeSet<PathBuf> {
+    pub fn list(&self, directory: &Path) -> BTreeSet<PathBuf> {
         let on_disk = fs::read_dir(directory).into_iter().flatten().flatten();
         let directory = normalize(directory);
         let own = self.versions_below(&directory).filter_map(|(path, _)| {
@@ -110,7 +110,7 @@ impl Overlay {
     }
 
     /// Corrects the relative names of the files on disk, down to a depth below a directory.
-    pub(crate) fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
+    pub fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
         let directory = normalize(directory);
         for (path, version) in self.versions_below(&directory) {
             let name = relative(&directory, path);

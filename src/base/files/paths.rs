@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 /// Removes `.` and `..` from a path.
-pub(crate) fn normalize(path: &Path) -> PathBuf {
+pub fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::with_capacity(path.as_os_str().len());
     for component in path.components() {
         match component {
@@ -21,7 +21,7 @@ pub(crate) fn normalize(path: &Path) -> PathBuf {
 
 /// Removes empty parts, `.` and `..` from a path with `/`, as Terraform and its backends do. See
 /// <https://pkg.go.dev/path/filepath#Clean>.
-pub(crate) fn clean_path(path: &str) -> String {
+pub fn clean_path(path: &str) -> String {
     let root = if path.starts_with('/') { "/" } else { "" };
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -39,7 +39,7 @@ pub(crate) fn clean_path(path: &str) -> String {
 }
 
 /// The last name of a path. It is empty if there is none, or if it is not UTF-8.
-pub(crate) fn file_name(path: &Path) -> &str {
+pub fn file_name(path: &Path) -> &str {
     let name = path.file_name().and_then(|name| name.to_str());
     name.unwrap_or_default()
 }

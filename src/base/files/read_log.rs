@@ -13,11 +13,11 @@ type FileStamps = BTreeMap<Arc<Path>, Option<FileStamp>>;
 
 /// The paths that were read so far. All clones write to one log.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct ReadLog(Arc<Mutex<FileStamps>>);
+pub struct ReadLog(Arc<Mutex<FileStamps>>);
 
 impl ReadLog {
     /// Call it before the read, so that a change during the read is noticed.
-    pub(crate) fn record(&self, path: &Path) {
+    pub fn record(&self, path: &Path) {
         let mut stamps = self.0.lock();
         if !stamps.contains_key(path) {
             stamps.insert(path.into(), FileStamp::from_file_or_directory(path));
@@ -25,7 +25,7 @@ impl ReadLog {
     }
 
     /// Adds the paths of another log, with the stamps that they have there.
-    pub(crate) fn extend(&self, other: &Self) {
+    pub fn extend(&self, other: &Self) {
         let new = other.stamps();
         let mut stamps = self.0.lock();
         for (path, stamp) in new {
@@ -33,15 +33,15 @@ impl ReadLog {
         }
     }
 
-    pub(crate) fn stamps(&self) -> FileStamps {
+    pub fn stamps(&self) -> FileStamps {
         self.0.lock().clone()
     }
 
-    pub(crate) fn path_count(&self) -> usize {
+    pub fn path_count(&self) -> usize {
         self.0.lock().len()
     }
 
-    pub(crate) fn is_unchanged(&self) -> bool {
+    pub fn is_unchanged(&self) -> bool {
         let mut stamps = self.stamps().into_iter();
         stamps.all(|(path, stamp)| FileStamp::from_file_or_directory(&path) == stamp)
     }

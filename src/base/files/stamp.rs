@@ -9,26 +9,26 @@ const TIME_RESOLUTION: Duration = Duration::from_secs(2);
 
 /// The metadata that changes with the content of a file. Take it before you read the file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct FileStamp {
-    pub(crate) modified: Option<SystemTime>,
-    pub(crate) length: u64,
+pub struct FileStamp {
+    pub modified: Option<SystemTime>,
+    pub length: u64,
     /// The inode's number and `ctime`, on Unix. `cp -p` restores `modified`, but not this.
     pub(crate) inode: Option<(u64, SystemTime)>,
 }
 
 impl FileStamp {
     /// The stamp of a regular file. `None` for anything else.
-    pub(crate) fn from_path(path: &Path) -> Option<Self> {
+    pub fn from_path(path: &Path) -> Option<Self> {
         let metadata = fs::metadata(path).ok().filter(Metadata::is_file);
         metadata.map(Self::from_metadata)
     }
 
     /// The stamp of a directory changes if an entry is added or removed.
-    pub(crate) fn from_file_or_directory(path: &Path) -> Option<Self> {
+    pub fn from_file_or_directory(path: &Path) -> Option<Self> {
         fs::metadata(path).ok().map(Self::from_metadata)
     }
 
-    pub(crate) fn from_metadata(metadata: Metadata) -> Self {
+    pub fn from_metadata(metadata: Metadata) -> Self {
         Self {
             modified: metadata.modified().ok().filter(|time| *time >= UNIX_EPOCH),
             length: metadata.len(),

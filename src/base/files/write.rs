@@ -14,7 +14,7 @@ const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
 
 /// Creates or replaces a file that the user named. A link stays a link. A pipe or a device, such as
 /// `/dev/stdout`, is written directly.
-pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {
             let target = path.canonicalize()?;
@@ -30,7 +30,7 @@ pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
 ///
 /// # Errors
 /// Also if it exists.
-pub(crate) fn create(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn create(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut new = Builder::new()
         .prefix(UNFINISHED_PREFIX)
         .make_in(directory_of(path), |path| File::create_new(path))?;
@@ -40,7 +40,7 @@ pub(crate) fn create(path: &Path, content: &[u8]) -> io::Result<()> {
 }
 
 /// Creates or replaces a file that only the user can read. It does not follow a link at `path`.
-pub(crate) fn write_privately(
+pub fn write_privately(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<()> {
@@ -52,7 +52,7 @@ pub(crate) fn write_privately(
 
 /// Creates a replacement beside `file`, with the same permissions and, if possible, the same owner.
 /// The caller persists it.
-pub(crate) fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
+pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
     let metadata = fs::metadata(file)?;
     if metadata.permissions().readonly() {
         return Err(io::Error::other("the file is read-only"));

@@ -4,13 +4,13 @@ use super::Span;
 
 /// The text between the common start and the common end of two versions.
 #[derive(Clone, Copy)]
-pub(crate) struct TextChange {
-    pub(crate) old: Span,
-    pub(crate) new: Span,
+pub struct TextChange {
+    pub old: Span,
+    pub new: Span,
 }
 
 impl TextChange {
-    pub(crate) fn new(old: &str, new: &str) -> Self {
+    pub fn new(old: &str, new: &str) -> Self {
         // Whole chunks are much faster to compare than single bytes.
         const CHUNK_SIZES: [usize; 2] = [256, 1];
         let (mut old, mut new, mut start) = (old.as_bytes(), new.as_bytes(), 0);
@@ -29,7 +29,7 @@ impl TextChange {
     }
 
     /// Where a span of the old text is now. `None` if the change is inside of it, or removes it.
-    pub(crate) fn move_span(self, span: Span) -> Option<Span> {
+    pub fn move_span(self, span: Span) -> Option<Span> {
         let moved = |offset: u32| offset - self.old.end + self.new.end;
         if span.start >= self.old.end {
             Some((moved(span.start)..moved(span.end)).into())
@@ -39,7 +39,7 @@ impl TextChange {
     }
 
     /// Whether a span of the new text has changed, or is next to the change.
-    pub(crate) fn touches(self, span: Span) -> bool {
+    pub fn touches(self, span: Span) -> bool {
         span.start <= self.new.end && self.new.start <= span.end
     }
 }

@@ -6,7 +6,7 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// The encoding of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum FileEncoding {
+pub enum FileEncoding {
     Utf8,
     /// UTF-8 after a byte order mark.
     MarkedUtf8,
@@ -17,7 +17,7 @@ pub(crate) enum FileEncoding {
 
 impl FileEncoding {
     /// Recognises a byte order mark. Without one, a text is UTF-16 if every second byte is zero.
-    pub(crate) fn detect(head: &[u8]) -> Self {
+    pub fn detect(head: &[u8]) -> Self {
         match head {
             [0xef, 0xbb, 0xbf, ..] => Self::MarkedUtf8,
             [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => Self::Utf16Le,
@@ -32,7 +32,7 @@ impl FileEncoding {
 
     /// The same text in UTF-8, without a byte order mark. Invalid UTF-8 stays as it is, and invalid
     /// UTF-16 becomes invalid UTF-8. So the caller sees damage in the same way for both.
-    pub(crate) fn decode(self, bytes: &[u8]) -> Cow<'_, [u8]> {
+    pub fn decode(self, bytes: &[u8]) -> Cow<'_, [u8]> {
         const INVALID_BYTE: u8 = 0xff;
         let to_unit = match self {
             Self::Utf8 | Self::MarkedUtf8 => {
@@ -60,7 +60,7 @@ impl FileEncoding {
 
     /// The reverse of [`Self::decode`]. UTF-16 always gets a byte order mark. `None` if it would lose
     /// invalid bytes.
-    pub(crate) fn encode(self, utf8: &[u8]) -> Option<Vec<u8>> {
+    pub fn encode(self, utf8: &[u8]) -> Option<Vec<u8>> {
         let to_pair = match self {
             Self::Utf8 => return Some(utf8.to_vec()),
             Self::MarkedUtf8 => return Some([BYTE_ORDER_MARK.as_bytes(), utf8].concat()),
@@ -73,12 +73,12 @@ impl FileEncoding {
 }
 
 /// The content of a file in any encoding, as UTF-8 without a byte order mark.
-pub(crate) fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
+pub fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     FileEncoding::detect(bytes).decode(bytes)
 }
 
 /// Converts a text to Unix line ends. On Windows, Git checks files out with other line ends.
-pub(crate) fn with_unix_line_ends(text: &str) -> Cow<'_, str> {
+pub fn with_unix_line_ends(text: &str) -> Cow<'_, str> {
     if text.contains("\r\n") {
         text.replace("\r\n", "\n").into()
     } else {

@@ -7,16 +7,16 @@ use siphasher::sip::SipHasher13;
 
 /// Inventories store it, so it must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct KeyHash(u64);
+pub struct KeyHash(u64);
 
 impl KeyHash {
     /// SipHash-1-3 with a zero key.
-    pub(crate) fn new(key: &str) -> Self {
+    pub fn new(key: &str) -> Self {
         Self(SipHasher13::new().hash(key.as_bytes()))
     }
 
     /// Reads the text that [`fmt::Display`] writes.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         u64::from_str_radix(text, 16).ok().map(Self)
     }
 }

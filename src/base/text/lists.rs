@@ -3,10 +3,10 @@
 use std::fmt::Display;
 
 /// The maximum number of names in a list. Further names are only counted.
-pub(crate) const MAX_NAMES: usize = 10;
+pub const MAX_NAMES: usize = 10;
 
 /// `1 stack`, `2 stacks`, `2 directories`.
-pub(crate) fn count_noun(count: usize, noun: &str) -> String {
+pub fn count_noun(count: usize, noun: &str) -> String {
     match noun.strip_suffix('y') {
         _ if count == 1 => format!("1 {noun}"),
         Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{count} {stem}ies"),
@@ -16,7 +16,7 @@ pub(crate) fn count_noun(count: usize, noun: &str) -> String {
 }
 
 /// `a bucket`, `an alias`, `a user`.
-pub(crate) fn with_article(noun: &str) -> String {
+pub fn with_article(noun: &str) -> String {
     let article = if noun.starts_with(['a', 'e', 'i', 'o', 'A', 'E', 'I', 'O']) {
         "an"
     } else {
@@ -26,7 +26,7 @@ pub(crate) fn with_article(noun: &str) -> String {
 }
 
 /// All stacks within an advice, which must leave none out: `a and b`, or `these 4 stacks`.
-pub(crate) fn name_stacks(stacks: &[impl Display]) -> String {
+pub fn name_stacks(stacks: &[impl Display]) -> String {
     match stacks.len() {
         0..=3 => join_with("and", stacks),
         count => format!("these {count} stacks"),
@@ -34,7 +34,7 @@ pub(crate) fn name_stacks(stacks: &[impl Display]) -> String {
 }
 
 /// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
-pub(crate) fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
+pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
     let omitted = names.len().saturating_sub(MAX_NAMES);
     let mut listed = Vec::from_iter(names.take(MAX_NAMES).map(|it| it.to_string()));
     listed.extend((omitted > 0).then(|| format!("and {omitted} more")));
@@ -42,7 +42,7 @@ pub(crate) fn join_names(names: impl ExactSizeIterator<Item: Display>, separator
 }
 
 /// A list within a sentence: `a, b and c`, or `a, b or c`.
-pub(crate) fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
+pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
     match &Vec::from_iter(names.into_iter().map(|it| it.to_string()))[..] {
         [first @ .., last] if !first.is_empty() => {
             format!("{} {conjunction} {last}", first.join(", "))
@@ -53,18 +53,14 @@ pub(crate) fn join_with(conjunction: &str, names: impl IntoIterator<Item: Displa
 
 /// The first `shown` of `count` names within a sentence: `a, b and 7 more`. Takes only these names
 /// from the iterator.
-pub(crate) fn join_first(
-    shown: usize,
-    count: usize,
-    names: impl IntoIterator<Item: Display>,
-) -> String {
+pub fn join_first(shown: usize, count: usize, names: impl IntoIterator<Item: Display>) -> String {
     let names = names.into_iter().take(shown.min(count));
     let omitted = (count > shown).then(|| format!("{} more", count - shown));
     join_with("and", names.map(|it| it.to_string()).chain(omitted))
 }
 
 /// At most three parts, for the title of a finding: `a, b and c`, or `a, b and 7 more`.
-pub(crate) fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
+pub fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
     join_first(if count > 3 { 2 } else { 3 }, count, names)
 }
 

@@ -1,7 +1,7 @@
 //! Finds the known word that a misspelt one stands for.
 
 /// A known word that is similar to a misspelt one.
-pub(crate) struct NearestWord<'a> {
+pub struct NearestWord<'a> {
     /// The known word.
     pub word: &'a str,
     /// Whether no other known word is similar.
@@ -13,7 +13,7 @@ pub(crate) struct NearestWord<'a> {
 ///
 /// Words with one or two typing errors are similar, regardless of case. If there are none, a word
 /// that starts or ends with the misspelt one counts as similar.
-pub(crate) fn nearest<'a>(
+pub fn nearest<'a>(
     written: &str,
     known: impl IntoIterator<Item = &'a str>,
 ) -> Option<NearestWord<'a>> {

@@ -8,11 +8,11 @@ use regex::Regex;
 use super::split_words;
 
 /// Parts of names whose values are secrets.
-pub(crate) const SECRET_WORDS: &str = "secret|token|passw|passphrase|pwd|credential|\
+pub const SECRET_WORDS: &str = "secret|token|passw|passphrase|pwd|credential|\
                      (?:api|access|private|account|encryption)[_-]?key|conn_str";
 
 /// Whether the value of a name is a secret.
-pub(crate) fn is_secret_name(name: &str) -> bool {
+pub fn is_secret_name(name: &str) -> bool {
     static NAMES: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(&format!(r"(?i){SECRET_WORDS}|auth$|sas$")).expect("the pattern is valid")
     });
@@ -20,7 +20,7 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
 }
 
 /// The keys of objects that pair a name with a value, as in the environment of a container.
-pub(crate) const NAMED_VALUES: [(&str, &str); 5] = [
+pub const NAMED_VALUES: [(&str, &str); 5] = [
     ("name", "value"),
     ("key", "value"),
     ("Name", "Value"),
@@ -29,7 +29,7 @@ pub(crate) const NAMED_VALUES: [(&str, &str); 5] = [
 ];
 
 /// Whether a value below a name must be hidden.
-pub(crate) fn holds_secret(name: &str) -> bool {
+pub fn holds_secret(name: &str) -> bool {
     has_secret_word(name) || may_be_credential(name)
 }
 
@@ -55,12 +55,12 @@ fn may_be_credential(name: &str) -> bool {
 }
 
 /// Whether a text is an option of a command, such as `--password`, after which a secret follows.
-pub(crate) fn is_secret_option(text: &str) -> bool {
+pub fn is_secret_option(text: &str) -> bool {
     text.starts_with('-') && !text.contains(['=', ' ']) && holds_secret(text)
 }
 
 /// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
-pub(crate) fn has_secret_word(name: &str) -> bool {
+pub fn has_secret_word(name: &str) -> bool {
     let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
     let last_word = last_word.to_ascii_lowercase();
     let descriptions = [
@@ -84,7 +84,7 @@ pub(crate) fn has_secret_word(name: &str) -> bool {
 }
 
 /// Whether a value only turns something on or off, so that it is no secret under any name.
-pub(crate) fn is_switch(value: &str) -> bool {
+pub fn is_switch(value: &str) -> bool {
     const SWITCHES: [&str; 9] = [
         "true", "false", "null", "yes", "no", "on", "off", "enabled", "disabled",
     ];
@@ -92,7 +92,7 @@ pub(crate) fn is_switch(value: &str) -> bool {
 }
 
 /// Whether a text has a private key, a URL with a password, or a setting with a secret's name.
-pub(crate) fn contains_secret(text: &str) -> bool {
+pub fn contains_secret(text: &str) -> bool {
     /// If a pattern has a group, that name decides.
     static PATTERNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
         [

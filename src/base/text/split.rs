@@ -5,7 +5,7 @@ use wide::u8x16;
 
 /// Like [`str::split_once`] for an ASCII separator, and several times faster if it is near the start.
 #[inline]
-pub(crate) fn split_at_byte(text: &str, separator: u8) -> Option<(&str, &str)> {
+pub fn split_at_byte(text: &str, separator: u8) -> Option<(&str, &str)> {
     let end = find_byte(text.as_bytes(), separator)?;
     Some((&text[..end], &text[end + 1..]))
 }
@@ -24,7 +24,7 @@ fn find_byte(bytes: &[u8], wanted: u8) -> Option<usize> {
 
 /// Like [`str::find`], but faster for short texts, because it needs no preparation.
 #[inline]
-pub(crate) fn find_substring(text: &str, word: &str) -> Option<usize> {
+pub fn find_substring(text: &str, word: &str) -> Option<usize> {
     let (text, word) = (text.as_bytes(), word.as_bytes());
     let Some(&first) = word.first() else {
         return Some(0);
@@ -37,7 +37,7 @@ pub(crate) fn find_substring(text: &str, word: &str) -> Option<usize> {
 }
 
 /// Splits `snake_case`, `kebab-case` and `CamelCase` into words in lower case.
-pub(crate) fn split_words(key: &str) -> Vec<CompactString> {
+pub fn split_words(key: &str) -> Vec<CompactString> {
     let (mut words, mut previous) = (Vec::<CompactString>::new(), '_');
     for letter in key.chars() {
         let starts_word = !previous.is_ascii_alphanumeric()

@@ -3,12 +3,11 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::with_unix_line_ends;
+use gantrycd_checks::Finding;
+use gantrycd_claims::Harm;
 use sha2::{Digest, Sha256};
-
-use crate::base::text::with_unix_line_ends;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
 
 /// The ways in which a baseline can have hashed a finding.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,12 +20,12 @@ pub(super) enum FingerprintForm {
 }
 
 /// The fingerprint of each finding.
-pub(in crate::cli) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
+pub(crate) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
     FingerprintForm::Current.fingerprints(snapshot, findings)
 }
 
 /// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
-pub(in crate::cli) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
+pub(crate) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
     let harm = finding.harm().map_or("none", Harm::as_str);
     format!("{fingerprint}:{harm}")
 }

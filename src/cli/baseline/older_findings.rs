@@ -4,16 +4,16 @@
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-use crate::base::text::with_unix_line_ends;
-use crate::engine::analysis::{OlderSnapshot, Snapshot};
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{OlderSnapshot, Snapshot};
+use gantrycd_base::text::with_unix_line_ends;
+use gantrycd_checks::Finding;
+use gantrycd_claims::Harm;
+use gantrycd_inputs::project::StackId;
 
 use super::parties::{AcceptedParties, tracked_conflict};
 use super::{Baseline, fingerprints};
 
-pub(in crate::cli) struct OlderFindings<'a> {
+pub(crate) struct OlderFindings<'a> {
     snapshot: &'a Snapshot,
     findings: Vec<Finding>,
     /// The same findings, with today's names of their stacks.
@@ -82,7 +82,7 @@ impl UnlabelledDuplicate {
 }
 
 impl<'a> OlderFindings<'a> {
-    pub(in crate::cli) fn new(older: &'a OlderSnapshot, findings: Vec<Finding>) -> Self {
+    pub(crate) fn new(older: &'a OlderSnapshot, findings: Vec<Finding>) -> Self {
         let snapshot = &older.snapshot;
         let rename = |stack| older.revision.successor(stack).unwrap_or(stack);
         let mut parties = AcceptedParties::default();
@@ -95,11 +95,7 @@ impl<'a> OlderFindings<'a> {
     }
 
     /// Whether the older revision has each finding.
-    pub(in crate::cli) fn find_known(
-        &self,
-        snapshot: &Snapshot,
-        findings: &[Finding],
-    ) -> Vec<bool> {
+    pub(crate) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let mut is_known = self.baseline.find_known(snapshot, findings);
         let current: HashSet<_> = fingerprints(snapshot, findings).into_iter().collect();
         let older = self.findings.iter();

@@ -4,12 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Finding, Severity};
+use gantrycd_claims::{Conflict, Harm, RowOrStack, Victim};
+use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, Harm, RowOrStack, Victim};
-use crate::inputs::project::StackId;
 
 use super::fingerprint::hash_parts;
 

@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
-use crate::engine::plan::LazyStack;
-use crate::inputs::project::{StackId, list_all_files};
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::Finding;
+use gantrycd_claims::Harm;
+use gantrycd_inputs::project::{StackId, list_all_files};
+use gantrycd_plan::LazyStack;
 
 pub(super) struct PathSelection<'a> {
     snapshot: &'a Snapshot,
@@ -95,7 +95,7 @@ impl<'a> PathSelection<'a> {
     }
 }
 
-pub(in crate::cli) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
+pub(crate) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
     paths.iter().any(|part| path.starts_with(part))
 }
 

@@ -4,17 +4,18 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::base::files;
-use crate::base::text::{Source, count_noun};
-use crate::cli::messages::{print_message, print_rendered};
-use crate::cli::resolve;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::cache::GithubCache;
-use crate::inputs::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
-use crate::inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
-use crate::inputs::project::{WORKSPACE_FILE, find_root};
-use crate::network::fetch::write_private;
-use crate::network::github_sync::api::{GithubClient, GithubConnection};
+use gantrycd_base::files;
+use gantrycd_base::text::{Source, count_noun};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::cache::GithubCache;
+use gantrycd_inputs::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
+use gantrycd_inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
+use gantrycd_inputs::project::{WORKSPACE_FILE, find_root};
+use gantrycd_network::fetch::write_private;
+use gantrycd_network::github_sync::api::{GithubClient, GithubConnection};
+
+use crate::messages::{print_message, print_rendered};
+use crate::resolve;
 
 use super::output::problem_text;
 

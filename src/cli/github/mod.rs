@@ -6,11 +6,11 @@ mod output;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
-use crate::inputs::github::file::{SettingsFile, SettingsFormat};
-use crate::network::github_sync::api::GithubClient;
-use crate::network::github_sync::kinds::{KindId, Prune};
-use crate::network::github_sync::plan::{self, SettingsPlan};
-use crate::views::report::OutputSyntax;
+use gantrycd_inputs::github::file::{SettingsFile, SettingsFormat};
+use gantrycd_network::github_sync::api::GithubClient;
+use gantrycd_network::github_sync::kinds::{KindId, Prune};
+use gantrycd_network::github_sync::plan::{self, SettingsPlan};
+use gantrycd_views::report::OutputSyntax;
 
 use super::messages::{print_error, print_rendered};
 use super::{OutputFormat, print, print_json};

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
+use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_checks::format_age;
+use gantrycd_inputs::published::IndexRow;
+use gantrycd_network::organization_index::{IndexServer, ListedStack};
+use gantrycd_views::report::json::FORMAT_VERSION;
 use serde_json::{Value, json};
 
-use crate::base::text::{count_noun, escape_control_characters};
-use crate::cli::{OutputFormat, print, print_json};
-use crate::engine::checks::format_age;
-use crate::inputs::published::IndexRow;
-use crate::network::organization_index::{IndexServer, ListedStack};
-use crate::views::report::json::FORMAT_VERSION;
+use crate::{OutputFormat, print, print_json};
 
 use super::owners::describe_with_link;
 use super::{note_old_schema, with_connection};

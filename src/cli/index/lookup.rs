@@ -5,17 +5,17 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::try_join_all;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::StackInput;
+use gantrycd_network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use gantrycd_network::organization_index::{
+    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
+};
 use serde::Serialize;
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
-use crate::cli::{LoadedWorkspace, print_message};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackInput;
-use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
-use crate::network::organization_index::{
-    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
-};
+use crate::{LoadedWorkspace, print_message};
 
 use super::requirements::{OutdatedState, find_outdated_states, has_any_state};
 use super::{find_server, new_runtime, note_old_schema, require_server};
@@ -25,25 +25,25 @@ const MAX_CONNECTIONS: usize = 4;
 
 /// The use of the index by a command, as JSON output has it.
 #[derive(Clone, Copy, Serialize)]
-pub(in crate::cli) struct IndexSummary {
+pub(crate) struct IndexSummary {
     state: &'static str,
     /// In seconds since 1970.
     answered_at: Option<u64>,
 }
 
 impl IndexSummary {
-    pub(in crate::cli) const OFF: Self = Self {
+    pub(crate) const OFF: Self = Self {
         state: "off",
         answered_at: None,
     };
 
-    pub(in crate::cli) fn has_failed(self) -> bool {
+    pub(crate) fn has_failed(self) -> bool {
         self.state != Self::OFF.state && self.answered_at.is_none()
     }
 }
 
 /// A connection that opens while the command reads its files.
-pub(in crate::cli) struct IndexLookup {
+pub(crate) struct IndexLookup {
     server: IndexServer,
     is_required: bool,
     runtime: Runtime,
@@ -53,7 +53,7 @@ pub(in crate::cli) struct IndexLookup {
 
 impl IndexLookup {
     /// `None` if no index is configured. With `is_required`, a missing answer is an error.
-    pub(in crate::cli) fn start(is_required: bool) -> Result<Option<Self>, String> {
+    pub(crate) fn start(is_required: bool) -> Result<Option<Self>, String> {
         let server = if is_required {
             Some(require_server()?)
         } else {
@@ -74,7 +74,7 @@ impl IndexLookup {
     }
 
     /// Adds what the index knows about the selected stacks to the snapshot.
-    pub(in crate::cli) fn add_to(
+    pub(crate) fn add_to(
         mut self,
         loaded: &mut LoadedWorkspace,
         is_selected: impl Fn(&StackInput) -> bool,
@@ -220,7 +220,7 @@ impl IndexLookup {
 }
 
 /// Whether `check` can report a finding of a stack for these absolute paths.
-pub(in crate::cli) fn is_checked(stack: &StackInput, paths: &[PathBuf]) -> bool {
+pub(crate) fn is_checked(stack: &StackInput, paths: &[PathBuf]) -> bool {
     let is_touched = |directory: &Path| {
         let mut paths = paths.iter();
         paths.any(|path| directory.starts_with(path) || path.parent() == Some(directory))

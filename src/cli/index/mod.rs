@@ -11,9 +11,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Subcommand;
-
-use crate::network::elsewhere::normalize_repository_name;
-use crate::network::organization_index::{
+use gantrycd_network::elsewhere::normalize_repository_name;
+use gantrycd_network::organization_index::{
     IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, SERVER_VARIABLE, ServerUrlError,
     setup_script,
 };

@@ -3,21 +3,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_checks::{format_age, published_age};
+use gantrycd_claims::{IdRole, IndexSubject, ScopedId};
+use gantrycd_identity::{find_ids, normalize_azure_id};
+use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage};
+use gantrycd_inputs::state::merge_objects;
+use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_plan::known_resource_types;
+use gantrycd_views::report::{RelationElsewhere, RowRelation};
 use serde_json::{Value, json};
-
-use crate::engine::checks::{format_age, published_age};
-use crate::engine::claims::{IdRole, IndexSubject, ScopedId};
-use crate::engine::plan::known_resource_types;
-use crate::identity::{find_ids, normalize_azure_id};
-use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
-use crate::inputs::state::merge_objects;
-use crate::network::organization_index::IndexQuery;
-use crate::views::report::{RelationElsewhere, RowRelation};
 
 use super::lookup::IndexLookup;
 
 /// The stacks that manage, read or use an id without a realm, whatever its type is.
-pub(in crate::cli) fn find_users(
+pub(crate) fn find_users(
     lookup: Option<IndexLookup>,
     id: &str,
 ) -> Result<Vec<RelationElsewhere>, String> {
@@ -51,7 +50,7 @@ pub(in crate::cli) fn find_users(
 }
 
 /// Nothing if there are no relations.
-pub(in crate::cli) fn render_text(relations: &[RelationElsewhere]) -> String {
+pub(crate) fn render_text(relations: &[RelationElsewhere]) -> String {
     let lines = relations.iter().map(|related| {
         let (phrase, row) = (related.relation.phrase(), describe_with_link(&related.row));
         format!("  {phrase} {row}\n")
@@ -60,7 +59,7 @@ pub(in crate::cli) fn render_text(relations: &[RelationElsewhere]) -> String {
     title.into_iter().chain(lines).collect()
 }
 
-pub(in crate::cli) fn relations_json(relations: &[RelationElsewhere]) -> Value {
+pub(crate) fn relations_json(relations: &[RelationElsewhere]) -> Value {
     let relations = relations.iter().map(|related| {
         let relation = match related.relation {
             RowRelation::Claimant => "duplicate",

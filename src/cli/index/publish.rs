@@ -3,33 +3,33 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use rayon::prelude::*;
-
-use crate::base::text::{count_noun, escape_control_characters};
-use crate::cli::refresh::{DirectoryArgs, resolve_argument};
-use crate::cli::{
-    LoadedWorkspace, load_possibly_empty_workspace, load_workspace, print, print_message,
-    warn_unreadable_states,
-};
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
-use crate::inputs::project::{StackId, normalize};
-use crate::inputs::published::IndexKey;
-use crate::inputs::settings::compile_glob;
-use crate::inputs::state::InventoryFact;
-use crate::network::elsewhere::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_inputs::project::{StackId, normalize};
+use gantrycd_inputs::published::IndexKey;
+use gantrycd_inputs::settings::compile_glob;
+use gantrycd_inputs::state::InventoryFact;
+use gantrycd_network::elsewhere::{
     IndexedCheckout, KeptReaders, PruneRule, ReaderDoubts, UnpublishedReason, hide_sensitive_names,
     is_leftover, stack_to_publish,
 };
-use crate::network::organization_index::{
+use gantrycd_network::organization_index::{
     IndexConnection, IndexError, PrunableStack, PublishOutcome, PublishSource, StackToPublish,
+};
+use gantrycd_plan::Stack;
+use rayon::prelude::*;
+
+use crate::refresh::{DirectoryArgs, resolve_argument};
+use crate::{
+    LoadedWorkspace, load_possibly_empty_workspace, load_workspace, print, print_message,
+    warn_unreadable_states,
 };
 
 use super::{note_old_schema, require_server, with_connection};
 
 /// Arguments of `publish`.
 #[derive(clap::Args)]
-pub(in crate::cli) struct PublishArgs {
+pub(crate) struct PublishArgs {
     /// Names of stacks as `status` prints them, globs, or directories. Default: all stacks
     #[arg(value_name = "STACK|PATH")]
     stacks: Vec<String>,
@@ -71,7 +71,7 @@ impl PublishArgs {
 }
 
 /// The exit code is 1 if a stack is refused, or if a stack that an argument selects has no state.
-pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
+pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let server = require_server()?;
     let snapshot = &arguments.load_workspace()?.snapshot;
     warn_unreadable_states(snapshot);
@@ -179,7 +179,7 @@ fn find_publisher(
     instance: &str,
 ) -> Result<PublishSource, String> {
     // An ignored `hidden` or `exclude` would publish what the user wants to keep back.
-    if crate::engine::checks::has_settings_errors(snapshot) {
+    if gantrycd_checks::has_settings_errors(snapshot) {
         return Err(
             "gantrycd.hcl has errors, so nothing was published. `gantrycd-ls check` shows them"
                 .into(),

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::base::text::{escape_control_characters, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::network::elsewhere::{IndexedCheckout, OwnStackKeys};
-use crate::network::organization_index::{IndexConnection, IndexError};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{escape_control_characters, join_names};
+use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
+use gantrycd_network::organization_index::{IndexConnection, IndexError};
 
 /// A state on this disk that is older than its version in the index.
-pub(in crate::cli) struct OutdatedState {
+pub(crate) struct OutdatedState {
     stack: String,
     serial: u64,
     published_serial: u64,
@@ -70,7 +70,7 @@ pub(super) async fn find_outdated_states(
 
 /// # Errors
 /// There is an outdated state.
-pub(in crate::cli) fn require_published_serials(outdated: &[OutdatedState]) -> Result<(), String> {
+pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<(), String> {
     if outdated.is_empty() {
         return Ok(());
     }
@@ -89,7 +89,7 @@ pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
 
 /// # Errors
 /// No stack has a state or published rows, so no deletion can be found.
-pub(in crate::cli) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {
+pub(crate) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {
     if has_any_state(snapshot) {
         return Ok(());
     }

@@ -1,6 +1,6 @@
 //! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
 
-use crate::base::text::{Encoding, escape_control_characters};
+use gantrycd_base::text::{Encoding, escape_control_characters};
 
 use super::finding_group::{ProblemCounts, group_for_reading};
 use super::report::CheckReport;

@@ -3,13 +3,12 @@
 use std::path::Path;
 
 use compact_str::CompactString;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::is_variables_file;
+use gantrycd_language::eval::Location;
 use memchr::{memchr, memrchr};
-
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::is_variables_file;
-use crate::language::eval::Location;
 
 /// The bytes of a line that are shown on each side of a span. A generated file can be one line,
 /// and the renderer reads all text that it gets.

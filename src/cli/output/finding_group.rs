@@ -4,14 +4,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::hash::Hash;
 
+use gantrycd_base::text::{count_noun, join_names};
 use serde::Serialize;
 
-use crate::base::text::{count_noun, join_names};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, OutputBlockKey, Severity, group_by_key};
-use crate::engine::claims::{ConflictSubject, ObjectKey};
-use crate::inputs::project::StackId;
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Finding, OutputBlockKey, Severity, group_by_key};
+use gantrycd_claims::{ConflictSubject, ObjectKey};
+use gantrycd_inputs::project::StackId;
 
 /// One problem: all findings about one duplicate object, cycle, move, missing output or shared state, or
 /// any other finding alone.
@@ -143,19 +142,19 @@ fn group_by<'a, Key: Eq + Hash>(
 
 /// The number of problems of each severity.
 #[derive(Clone, Copy, Default, Serialize)]
-pub(in crate::cli) struct ProblemCounts {
+pub(crate) struct ProblemCounts {
     pub(super) errors: usize,
     notes: usize,
     pub(super) warnings: usize,
 }
 
 impl ProblemCounts {
-    pub(in crate::cli) fn new(findings: &[Finding]) -> Self {
+    pub(crate) fn new(findings: &[Finding]) -> Self {
         Self::from_groups(&group_findings(findings))
     }
 
     /// Leaves out the duplicates that `reported` has a finding for.
-    pub(in crate::cli) fn without_reported(
+    pub(crate) fn without_reported(
         snapshot: &Snapshot,
         mut findings: Vec<Finding>,
         reported: &[Finding],
@@ -179,7 +178,7 @@ impl ProblemCounts {
         self.total() == 0
     }
 
-    pub(in crate::cli) fn total(self) -> usize {
+    pub(crate) fn total(self) -> usize {
         self.errors + self.warnings + self.notes
     }
 }

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::engine::checks::Severity;
+use gantrycd_checks::Severity;
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

@@ -2,14 +2,13 @@
 //!
 //! The fields of each type are sorted, as in all other documents.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Finding, Fix};
+use gantrycd_claims::Harm;
+use gantrycd_views::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 use serde_json::{Value, json};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Fix};
-use crate::engine::claims::Harm;
-use crate::views::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 
 use super::json_list::write_document;
 use super::report::CheckReport;

@@ -7,9 +7,8 @@
 
 use std::collections::HashMap;
 
+use gantrycd_checks::{Finding, Severity};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
-
-use crate::engine::checks::{Finding, Severity};
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

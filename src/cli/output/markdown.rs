@@ -5,12 +5,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use crate::base::text::{MAX_NAMES, count_noun, join_names, shorten};
-use crate::cli::plans::{Redaction, find_notes};
-use crate::engine::analysis::TouchedObject;
-use crate::engine::checks::Finding;
-use crate::language::eval::Location;
-use crate::views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
+use gantrycd_analysis::TouchedObject;
+use gantrycd_base::text::{MAX_NAMES, count_noun, join_names, shorten};
+use gantrycd_checks::Finding;
+use gantrycd_language::eval::Location;
+use gantrycd_views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
+
+use crate::plans::{Redaction, find_notes};
 
 use super::finding_group::FindingGroup;
 use super::problem::Problem;

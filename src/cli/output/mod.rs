@@ -20,10 +20,9 @@ mod text;
 mod touched;
 
 use clap::ValueEnum;
-
-use crate::engine::checks::Severity;
-use crate::views::report::json::format_json;
-use crate::views::report::{OutputSyntax, escape_output};
+use gantrycd_checks::Severity;
+use gantrycd_views::report::json::format_json;
+use gantrycd_views::report::{OutputSyntax, escape_output};
 
 use super::plans::Redaction;
 

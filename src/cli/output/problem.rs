@@ -4,10 +4,9 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::HashMap;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Finding, tell_at_cause};
 use rayon::prelude::*;
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, tell_at_cause};
 
 use super::finding_group::{FindingGroup, ProblemCounts, group_for_reading};
 

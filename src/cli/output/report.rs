@@ -1,21 +1,21 @@
 //! The result of `check`, which every output format reads.
 
+use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::{Finding, Fix, list_fixes};
+use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation};
 use serde::Serialize;
 
-use crate::base::text::count_noun;
-use crate::cli::index::lookup::IndexSummary;
-use crate::cli::plans::remove_sensitive_fixes;
-use crate::cli::since::SinceSummary;
-use crate::cli::{LoadedWorkspace, print_message};
-use crate::engine::analysis::{ChangeReach, Snapshot, TouchedObject};
-use crate::engine::checks::{Finding, Fix, list_fixes};
-use crate::views::setup::{Advisor, CoverageReport, Recommendation};
+use crate::index::lookup::IndexSummary;
+use crate::plans::remove_sensitive_fixes;
+use crate::since::SinceSummary;
+use crate::{LoadedWorkspace, print_message};
 
 use super::finding_group::ProblemCounts;
 use super::problem::Problem;
 
 /// The result of a check.
-pub(in crate::cli) struct CheckReport<'a> {
+pub(crate) struct CheckReport<'a> {
     workspace: &'a LoadedWorkspace,
     pub(super) snapshot: &'a Snapshot,
     pub(super) findings: &'a [Finding],
@@ -32,7 +32,7 @@ pub(in crate::cli) struct CheckReport<'a> {
 }
 
 impl<'a> CheckReport<'a> {
-    pub(in crate::cli) fn new(
+    pub(crate) fn new(
         workspace: &'a LoadedWorkspace,
         findings: &'a [Finding],
         outside_paths: ProblemCounts,

@@ -8,7 +8,7 @@ use clap::ValueEnum;
 use super::{CheckFormat, CheckReport, OutputOptions};
 
 #[derive(Clone)]
-pub(in crate::cli) struct ReportFile {
+pub(crate) struct ReportFile {
     format: CheckFormat,
     path: PathBuf,
 }
@@ -35,7 +35,7 @@ impl FromStr for ReportFile {
 impl ReportFile {
     /// # Errors
     /// The file cannot be written. An old report then stays as it was.
-    pub(in crate::cli) fn write(
+    pub(crate) fn write(
         &self,
         report: &CheckReport,
         options: &OutputOptions,
@@ -51,7 +51,7 @@ impl ReportFile {
             text.push_str(piece);
             Ok(())
         })?;
-        crate::base::files::write(&self.path, text.as_bytes())
+        gantrycd_base::files::write(&self.path, text.as_bytes())
             .map_err(|error| format!("cannot write the report {}: {error}", self.path.display()))
     }
 }

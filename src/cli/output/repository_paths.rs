@@ -5,12 +5,12 @@
 
 use std::path::Path;
 
-use crate::base::text::{Encoding, Position};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::relative;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Encoding, Position};
+use gantrycd_checks::Finding;
+use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::project::relative;
+use gantrycd_language::eval::Location;
 
 /// Converts locations of a snapshot.
 pub(super) struct RepositoryPaths<'a> {

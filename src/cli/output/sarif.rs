@@ -5,13 +5,13 @@
 
 use std::path::{Component, Path};
 
+use gantrycd_checks::{self as checks, Check, Finding, Fix, Severity};
+use gantrycd_language::eval::Location;
+use gantrycd_views::report::json::format_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
 
-use crate::cli::baseline::{fingerprints, with_harm};
-use crate::engine::checks::{self, Check, Finding, Fix, Severity};
-use crate::language::eval::Location;
-use crate::views::report::json::format_json;
+use crate::baseline::{fingerprints, with_harm};
 
 use super::json_list::write_document;
 use super::report::CheckReport;

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::base::files::{GitDirectory, relative};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::is_editable;
-use crate::inputs::published::links;
-use crate::network::elsewhere::normalize_repository_name;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::{GitDirectory, relative};
+use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::project::is_editable;
+use gantrycd_inputs::published::links;
+use gantrycd_network::elsewhere::normalize_repository_name;
 
 pub(super) struct SourceLinks<'a> {
     snapshot: &'a Snapshot,

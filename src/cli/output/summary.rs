@@ -1,6 +1,6 @@
 //! The last lines of `check`: the numbers of problems, and what was not compared.
 
-use crate::base::text::{count_noun, escape_control_characters};
+use gantrycd_base::text::{count_noun, escape_control_characters};
 
 use super::finding_group::ProblemCounts;
 use super::report::CheckReport;

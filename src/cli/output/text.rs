@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
+use gantrycd_analysis::{Snapshot, TouchedObject};
+use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
+use gantrycd_checks::{Finding, Severity};
+use gantrycd_language::eval::Location;
 use rayon::prelude::*;
-
-use crate::base::text::{Encoding, count_noun, escape_control_characters, join_names};
-use crate::engine::analysis::{Snapshot, TouchedObject};
-use crate::engine::checks::{Finding, Severity};
-use crate::language::eval::Location;
 
 use super::excerpt::{Excerpt, find_variable_name, may_quote};
 use super::finding_group::FindingGroup;

@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use gantrycd_analysis::{Snapshot, TouchedObject};
+use gantrycd_base::text::{join_briefly, join_first};
+use gantrycd_checks::Severity;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
+use gantrycd_views::report::json::JsonLocation;
 use serde_json::{Value, json};
-
-use crate::base::text::{join_briefly, join_first};
-use crate::engine::analysis::{Snapshot, TouchedObject};
-use crate::engine::checks::Severity;
-use crate::engine::plan::Action;
-use crate::inputs::project::StackId;
-use crate::views::report::json::JsonLocation;
 
 use super::report::CheckReport;
 

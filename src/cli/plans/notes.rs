@@ -1,14 +1,14 @@
 //! Notes about a passed plan: its stack is new, or a part of it was not compared.
 
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{Action, IdentityAfter, ResolvedRow, Stack};
-use crate::identity::NoIdentity;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_identity::NoIdentity;
+use gantrycd_plan::{Action, IdentityAfter, ResolvedRow, Stack};
 
 /// A note names at most this many resources.
 const MAX_ADDRESSES: usize = 3;
 
-pub(in crate::cli) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
+pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::new();
     for stack in snapshot.stacks.iter_lazy() {
         if stack.plan.is_none() {

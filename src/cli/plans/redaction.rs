@@ -7,20 +7,19 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use aho_corasick::{AhoCorasick, BuildError, MatchKind};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_checks::{Finding, Fix};
+use gantrycd_identity::SENSITIVE;
+use gantrycd_plan::{LazyStack, Stack};
 use percent_encoding::percent_decode_str;
 use rayon::iter::ParallelIterator as _;
 
-use crate::base::text::escape_control_characters;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Fix};
-use crate::engine::plan::{LazyStack, Stack};
-use crate::identity::SENSITIVE;
-
 /// Finds the texts to hide. `None` if there are none.
-pub(in crate::cli) struct Redaction(Option<AhoCorasick>);
+pub(crate) struct Redaction(Option<AhoCorasick>);
 
 impl Redaction {
-    pub(in crate::cli) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
+    pub(crate) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
         let stacks = snapshot.stacks.iter_lazy();
         let names: Vec<_> = stacks.flat_map(|stack| sensitive_texts(stack)).collect();
         if names.is_empty() {
@@ -42,7 +41,7 @@ impl Redaction {
         Ok(Self(Some(finder)))
     }
 
-    pub(in crate::cli) fn apply(&self, output: String) -> String {
+    pub(crate) fn apply(&self, output: String) -> String {
         match &self.0 {
             Some(finder) => finder.replace_all(&output, &vec![SENSITIVE; finder.patterns_len()]),
             None => output,
@@ -51,7 +50,7 @@ impl Redaction {
 }
 
 /// Removes the fixes with a sensitive name. A fix can write the bare name of an object.
-pub(in crate::cli) fn remove_sensitive_fixes(
+pub(crate) fn remove_sensitive_fixes(
     snapshot: &Snapshot,
     findings: &[Finding],
     fixes: &mut [Vec<Fix>],

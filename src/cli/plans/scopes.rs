@@ -1,9 +1,9 @@
 //! The option `--scope PROVIDER=ID`, which belongs to `--plan`.
 
-use crate::base::text::join_with;
-use crate::engine::analysis::{Snapshot, find_scope_contradictions};
-use crate::identity::ProviderRules;
-use crate::inputs::settings::{ScopeSource, ScopeValues};
+use gantrycd_analysis::{Snapshot, find_scope_contradictions};
+use gantrycd_base::text::join_with;
+use gantrycd_identity::ProviderRules;
+use gantrycd_inputs::settings::{ScopeSource, ScopeValues};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ScopeOptionError {

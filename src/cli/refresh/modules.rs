@@ -1,14 +1,14 @@
 //! `refresh --modules`: downloads remote modules.
 
-use indicatif::ProgressBar;
-
-use crate::cli::{print, print_message, progress};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::settings::Settings;
-use crate::network::fetch::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_network::fetch::{
     CancelToken, PackageOutcome, PackageResult, PackageRun, StackFilter, find_package_requests,
     find_stacks,
 };
+use indicatif::ProgressBar;
+
+use crate::{print, print_message, progress};
 
 use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
 
@@ -18,7 +18,7 @@ pub(super) fn refresh_modules(
     snapshot: Snapshot,
     older: Option<Snapshot>,
 ) -> Result<RefreshEnd, String> {
-    let settings = Settings::merged(&snapshot, &Settings::default()).states;
+    let settings = snapshot.merged_settings(&Settings::default()).states;
     let stacks = select_stacks(arguments, &snapshot)?;
     let snapshots = std::iter::once(&snapshot).chain(&older);
     let requests = snapshots.flat_map(|it| find_package_requests(it, &settings, &stacks));

@@ -7,13 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::base::files::{FileVersion, normalize};
-use crate::base::text::join_briefly;
-use crate::cli::LoadedWorkspace;
-use crate::cli::git::GitError;
-use crate::engine::analysis::OlderSnapshot;
-use crate::engine::checks::Finding;
-use crate::inputs::project::{StackId, WORKSPACE_FILE, is_editable};
+use gantrycd_analysis::OlderSnapshot;
+use gantrycd_base::files::{FileVersion, normalize};
+use gantrycd_base::text::join_briefly;
+use gantrycd_checks::Finding;
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
+
+use crate::LoadedWorkspace;
+use crate::git::GitError;
 
 use super::ChangeSince;
 

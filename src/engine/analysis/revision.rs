@@ -15,19 +15,20 @@ mod orphans;
 mod pasted_blocks;
 mod readers;
 mod successors;
+pub(crate) mod touched;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::base::files::Overlay;
-use crate::engine::claims::RowRef;
-use crate::engine::plan::moves::MoveSign;
-use crate::engine::plan::{LazyStack, PendingImport};
-use crate::identity::Address;
-use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
+use gantrycd_base::files::Overlay;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{StackId, StackInput, StateAddress, Workspace};
+use gantrycd_plan::moves::MoveSign;
+use gantrycd_plan::{LazyStack, PendingImport};
 
-use super::outputs::{find_reviewed_reads, review_reads};
-use super::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
+use crate::harm::outputs::{find_reviewed_reads, review_reads};
+use crate::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
 
 use edited_text::EditedTexts;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
@@ -36,13 +37,13 @@ use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
-pub(crate) use edited_text::{locate_deletion, locate_edit};
-pub(crate) use merges::{MergedStack, find_merged_stacks};
+pub use edited_text::{locate_deletion, locate_edit};
+pub use merges::{MergedStack, find_merged_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
-pub(crate) struct Revision {
+pub struct Revision {
     /// The revision as the user has named it.
-    pub(crate) name: Box<str>,
+    pub name: Box<str>,
     /// Today's id of each older stack that may differ. `None` if it was deleted.
     successors: BTreeMap<StackId, Option<StackId>>,
     /// The older version of each stack whose configuration or variables have changed, by today's id.
@@ -56,23 +57,23 @@ pub(crate) struct Revision {
     pub(super) inherited_states: Vec<AbandonedState>,
     added: AddedSigns,
     pub(super) pasted: PastedBlocks,
-    pub(crate) orphaned_uses: Vec<OrphanedUse>,
+    pub orphaned_uses: Vec<OrphanedUse>,
     /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
     pub(super) deleted_without_ids: Vec<StackId>,
 }
 
 /// The workspace with the files of an older revision.
-pub(crate) struct OlderSnapshot {
-    pub(crate) snapshot: Snapshot,
-    pub(crate) diff: SnapshotDiff,
-    pub(crate) revision: Arc<Revision>,
+pub struct OlderSnapshot {
+    pub snapshot: Snapshot,
+    pub diff: SnapshotDiff,
+    pub revision: Arc<Revision>,
     current: Snapshot,
 }
 
 impl Analyzer {
     /// Analyses the workspace with the older versions of some files. The workspace keeps these until
     /// [`Self::assume_applied`].
-    pub(crate) fn analyse_revision(
+    pub fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
         name: &str,
@@ -98,7 +99,7 @@ impl Analyzer {
     }
 
     /// Returns to the files on disk, and assumes that the older revision was applied.
-    pub(crate) fn assume_applied(
+    pub fn assume_applied(
         &mut self,
         workspace: &mut Workspace,
         older: &OlderSnapshot,
@@ -167,23 +168,23 @@ impl Revision {
     }
 
     /// Today's id of an older stack. `None` if it was deleted.
-    pub(crate) fn successor(&self, older: StackId) -> Option<StackId> {
+    pub fn successor(&self, older: StackId) -> Option<StackId> {
         self.successors.get(&older).copied().unwrap_or(Some(older))
     }
 
     /// Whether the change edits the configuration or the variables of a stack, or adds it.
-    pub(crate) fn edits(&self, stack: StackId) -> bool {
+    pub fn edits(&self, stack: StackId) -> bool {
         self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
     }
 
     /// The older stacks that have no successor.
-    pub(crate) fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
+    pub fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
         let successors = self.successors.iter();
         successors.filter_map(|(id, successor)| successor.is_none().then_some(*id))
     }
 
     /// The stacks that have the configuration of an older stack now.
-    pub(crate) fn heirs(&self, older: StackId) -> Vec<StackId> {
+    pub fn heirs(&self, older: StackId) -> Vec<StackId> {
         match self.inherited_states.iter().find(|it| it.former == older) {
             Some(state) => state.heirs.clone(),
             None => Vec::from_iter(self.successor(older)),
@@ -191,7 +192,7 @@ impl Revision {
     }
 
     /// Today's id of a stack that had this name, if the change has touched it.
-    pub(crate) fn successor_by_name(&self, name: &str) -> Option<StackId> {
+    pub fn successor_by_name(&self, name: &str) -> Option<StackId> {
         *self.successors.get(&StackId::new(name))?
     }
 
@@ -201,19 +202,19 @@ impl Revision {
     }
 
     /// The older stack that had a state address, and has certainly given it up.
-    pub(crate) fn former_owner(&self, address: &StateAddress) -> Option<StackId> {
+    pub fn former_owner(&self, address: &StateAddress) -> Option<StackId> {
         self.abandoned_states.get(address).copied()
     }
 }
 
 impl Snapshot {
     /// The revision with which the workspace is compared, as the user has named it.
-    pub(crate) fn revision_name(&self) -> Option<&str> {
+    pub fn revision_name(&self) -> Option<&str> {
         Some(&self.revision.as_ref()?.name)
     }
 
     /// Whether the change since the revision adds an import or its resource.
-    pub(crate) fn is_import_added(
+    pub fn is_import_added(
         &self,
         stack: StackId,
         address: &Address,
@@ -228,7 +229,7 @@ impl Snapshot {
 
 impl OlderSnapshot {
     /// Today's workspace, which knows the differences but assumes no state.
-    pub(crate) fn compared_workspace(&self) -> Snapshot {
+    pub fn compared_workspace(&self) -> Snapshot {
         let mut snapshot = self.current.clone();
         snapshot.revision = Some(self.revision.clone());
         snapshot.overview = Arc::default();
@@ -237,7 +238,7 @@ impl OlderSnapshot {
 
     /// Whether the change adds the block of a recorded row. The user has then applied the change
     /// already, and the row does not belong to the older revision.
-    pub(crate) fn is_applied_later(&self, row: RowRef) -> bool {
+    pub fn is_applied_later(&self, row: RowRef) -> bool {
         let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
         let [Some(old), Some(new)] = stacks else {
             return false;

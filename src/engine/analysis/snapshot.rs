@@ -1,43 +1,60 @@
 //! The result of one analysis, and its queries.
 
+mod cached_queries;
+mod deleted_blocks;
+pub(crate) mod diff;
+mod file_entries;
+mod indexes;
+pub(crate) mod labels;
+mod module_nodes;
+mod overview;
+mod pinned_files;
+pub(crate) mod preview;
+pub(crate) mod skipped_files;
+mod stack_cache;
+pub(crate) mod tag_destination;
+mod units;
+mod unplanned;
+mod unread_paths;
+pub(crate) mod update;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_claims::{
+    ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
+};
+use gantrycd_identity::{Address, Identity, IdentityRegistry, Trace};
+use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
+use gantrycd_inputs::github::repository::GithubRepositories;
+use gantrycd_inputs::packages::PackageStore;
+use gantrycd_inputs::project::{
+    InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
+    UnreadPath, UnusedDirectory, is_editable, relative,
+};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::terragrunt::DeclaredDependency;
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_language::syntax::BlockId;
+use gantrycd_plan::predict::{declared_config, planned_outcome};
+use gantrycd_plan::{
+    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
+    argument_values, instance_count, rule_input,
+};
 use imbl::shared_ptr::DefaultSharedPtr;
 use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 
-use crate::base::text::{Source, Span};
-use crate::engine::claims::{
-    ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
-};
-use crate::engine::plan::predict::{declared_config, planned_outcome};
-use crate::engine::plan::{
-    DataFiles, NewRead, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks,
-    argument_values, instance_count, rule_input,
-};
-use crate::identity::{Address, Identity, IdentityRegistry, Trace};
-use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
-use crate::inputs::github::repository::GithubRepositories;
-use crate::inputs::packages::PackageStore;
-use crate::inputs::project::{
-    InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
-    UnreadPath, UnusedDirectory, is_editable, relative,
-};
-use crate::inputs::settings::Settings;
-use crate::inputs::terragrunt::DeclaredDependency;
-use crate::language::eval::{Location, Value};
-use crate::language::syntax::BlockId;
-
-use super::deleted_blocks::DeletedBlocks;
-use super::elsewhere::Elsewhere;
-use super::outputs::SharedOutputs;
-use super::overview::Overview;
-use super::revision::Revision;
-use super::skipped_files::is_skipped;
-use super::units::UnitIndex;
-use super::unplanned::{unplanned_address, unplanned_location};
+use crate::harm::elsewhere::Elsewhere;
+use crate::harm::outputs::SharedOutputs;
+use crate::revision::Revision;
+use crate::snapshot::deleted_blocks::DeletedBlocks;
+use crate::snapshot::overview::Overview;
+use crate::snapshot::skipped_files::is_skipped;
+use crate::snapshot::units::UnitIndex;
+use crate::snapshot::unplanned::{unplanned_address, unplanned_location};
 
 /// Cheap to clone. Paths are slow to compare, so it has no order.
 pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
@@ -59,35 +76,35 @@ pub struct Snapshot {
     pub registry: Arc<IdentityRegistry>,
     /// All stacks, sorted by name.
     pub stacks: Stacks,
-    pub(crate) claims: ClaimIndex,
+    pub claims: ClaimIndex,
     pub(super) elsewhere: Option<Arc<Elsewhere>>,
     /// The older revision that counts as applied.
-    pub(crate) revision: Option<Arc<Revision>>,
+    pub revision: Option<Arc<Revision>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) deleted_blocks: DeletedBlocks,
     /// The data files of all stacks.
     pub(super) data_files: Arc<DataFiles>,
     /// The targets of files that are symbolic links.
-    pub(crate) symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
+    pub symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
     /// The nodes of each module, by directory, sorted by stack.
     pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
     pub(super) outputs: SharedOutputs,
     pub(super) overview: Arc<Overview>,
     /// The files and directories that could not be read.
-    pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
-    pub(crate) missing_content: Arc<MissingContent>,
+    pub unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
+    pub missing_content: Arc<MissingContent>,
     /// Sorted by path.
-    pub(crate) unused_directories: Arc<[UnusedDirectory]>,
+    pub unused_directories: Arc<[UnusedDirectory]>,
     pub(super) units: Arc<UnitIndex>,
-    pub(crate) packages: Arc<PackageStore>,
+    pub packages: Arc<PackageStore>,
     /// See [`Self::is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }
 
 impl Snapshot {
     /// The files of the setting `provider_files` that could be read.
-    pub(crate) fn provider_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+    pub fn provider_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         self.sources
             .provider_files
             .iter()
@@ -95,18 +112,18 @@ impl Snapshot {
     }
 
     /// The other files of `provider_files`.
-    pub(crate) fn unreadable_provider_files(&self) -> impl Iterator<Item = &Path> {
+    pub fn unreadable_provider_files(&self) -> impl Iterator<Item = &Path> {
         let paths = self.sources.provider_files.iter().map(|it| &**it);
         paths.filter(|path| self.file(path).is_none() && !is_skipped(self, path))
     }
 
     /// The patterns of `provider_files` that match no file.
-    pub(crate) fn missing_provider_files(&self) -> &[String] {
+    pub fn missing_provider_files(&self) -> &[String] {
         &self.sources.missing_provider_files
     }
 
     /// Whether a provider with this source has identity rules.
-    pub(crate) fn supports(&self, source: Option<&str>) -> bool {
+    pub fn supports(&self, source: Option<&str>) -> bool {
         source.is_some_and(|it| self.registry.supports(it))
     }
 
@@ -115,11 +132,11 @@ impl Snapshot {
         self.claims.duplicates.values().map(|it| &**it)
     }
 
-    pub(crate) fn duplicate_count(&self) -> usize {
+    pub fn duplicate_count(&self) -> usize {
         self.claims.duplicates.len()
     }
 
-    pub(crate) fn duplicate(&self, key: &ObjectKey) -> Option<&Duplicate> {
+    pub fn duplicate(&self, key: &ObjectKey) -> Option<&Duplicate> {
         self.claims.duplicates.get(key).map(|it| &**it)
     }
 
@@ -129,7 +146,7 @@ impl Snapshot {
     }
 
     /// The dependencies of the data sources of one stack.
-    pub(crate) fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
+    pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.claims.dependencies_of(stack)
     }
 
@@ -139,7 +156,7 @@ impl Snapshot {
     }
 
     /// The dependencies of some data sources.
-    pub(crate) fn dependencies_of_rows(
+    pub fn dependencies_of_rows(
         &self,
         readers: &[RowRef],
     ) -> impl Iterator<Item = &StackDependency> {
@@ -150,16 +167,13 @@ impl Snapshot {
     }
 
     /// The dependencies on the objects and on the state of a stack, sorted by reader.
-    pub(crate) fn dependencies_on_stack(
-        &self,
-        stack: StackId,
-    ) -> impl Iterator<Item = &StackDependency> {
+    pub fn dependencies_on_stack(&self, stack: StackId) -> impl Iterator<Item = &StackDependency> {
         self.dependencies()
             .filter(move |dependency| dependency.owner.stack == stack)
     }
 
     /// The data source of a dependency, or the text in a unit that declares it.
-    pub(crate) fn reader_location(&self, dependency: &StackDependency) -> Option<Location> {
+    pub fn reader_location(&self, dependency: &StackDependency) -> Option<Location> {
         match self.find_declaration(dependency) {
             Some(declaration) => Some(declaration.location.clone()),
             None => self.target_location(dependency.reader),
@@ -167,7 +181,7 @@ impl Snapshot {
     }
 
     /// The address of the data source of a dependency, or the name of its Terragrunt block.
-    pub(crate) fn reader_name(&self, dependency: &StackDependency) -> String {
+    pub fn reader_name(&self, dependency: &StackDependency) -> String {
         let label = self
             .find_declaration(dependency)
             .and_then(|it| it.name.as_ref());
@@ -186,13 +200,13 @@ impl Snapshot {
     }
 
     /// The stacks that store their state at this address.
-    pub(crate) fn state_owners(&self, address: &StateAddress) -> &[StackId] {
+    pub fn state_owners(&self, address: &StateAddress) -> &[StackId] {
         self.claims.states.owners(address)
     }
 
     /// The identity that a dependency is about: the recorded one, or the planned one if the
     /// dependency does not exist yet. `None` if a whole state is read.
-    pub(crate) fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
+    pub fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
         let (owner, is_recorded) = (dependency.owner.row()?, dependency.timing.is_recorded());
         match (owner.stack.is_elsewhere(), is_recorded) {
             (false, true) => self.row(owner).recorded_claim(),
@@ -208,7 +222,7 @@ impl Snapshot {
     }
 
     /// `live/web/main.tf:12`, for the text that the user wrote.
-    pub(crate) fn describe_line(&self, location: &Location) -> String {
+    pub fn describe_line(&self, location: &Location) -> String {
         let Location { path, span } = self.written_location(location.clone());
         let position = self
             .source(&path)
@@ -228,7 +242,7 @@ impl Snapshot {
     }
 
     /// The path of an unreadable workspace file, and the reason.
-    pub(crate) fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
+    pub fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
         self.sources.workspace_file.problem.as_ref()
     }
 
@@ -237,12 +251,12 @@ impl Snapshot {
         &self.sources.github
     }
 
-    pub(crate) fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
+    pub fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
         self.sources.workspace_file.file.as_ref()
     }
 
     /// The settings of `gantrycd.hcl`.
-    pub(crate) fn settings(&self) -> &Settings {
+    pub fn settings(&self) -> &Settings {
         &self.sources.workspace_file.settings
     }
 
@@ -275,24 +289,24 @@ impl Snapshot {
         directory.map_or(&[], |it| self.nodes_of_directory(it))
     }
 
-    pub(crate) fn nodes_of_directory(&self, directory: &Path) -> &[ModuleNodeRef] {
+    pub fn nodes_of_directory(&self, directory: &Path) -> &[ModuleNodeRef] {
         self.module_nodes.get(directory).map_or(&[], |it| it)
     }
 
     /// The target of a symbolic link, or the path itself.
-    pub(crate) fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
+    pub fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.symlinks.get(path).map_or(path, |it| it)
     }
 
     /// The symbolic links to a file.
-    pub(crate) fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
+    pub fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
         let links = self.symlinks.iter().filter(move |(_, it)| ***it == *target);
         links.map(|(link, _)| link)
     }
 
     /// The links through which stacks use a shared file, sorted. Empty if a stack uses the file
     /// itself. Leaves out links that are open with another text.
-    pub(crate) fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
+    pub fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
         let Some(file) = self
             .file(path)
             .filter(|file| self.nodes_of_file(file).is_empty())
@@ -309,14 +323,14 @@ impl Snapshot {
     }
 
     /// The path through which stacks use a file: its first link, or else its own path.
-    pub(crate) fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
+    pub fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.links_to_shared_file(path)
             .first()
             .map_or(path, |link| link)
     }
 
     /// The nodes of all modules that have a file or a symbolic link to it. A node can occur twice.
-    pub(crate) fn nodes_of_linked_file<'a>(
+    pub fn nodes_of_linked_file<'a>(
         &'a self,
         file: &'a ConfigFile,
     ) -> impl Iterator<Item = &'a ModuleNodeRef> {
@@ -328,7 +342,7 @@ impl Snapshot {
     }
 
     /// The stacks that use the text of a file, also through symbolic links.
-    pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
+    pub fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
         let nodes = self.nodes_of_linked_file(file);
         let units = self.units_reading(&file.path).map(|(stack, _)| stack);
         nodes.map(|it| it.stack).chain(units).collect()
@@ -336,7 +350,7 @@ impl Snapshot {
 
     /// The stacks that a change of a file may affect: those that contain it or take values of
     /// variables from it.
-    pub(crate) fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
+    pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
         let is_for_all = self
             .workspace_file()
             .is_some_and(|file| *file.path == *path);
@@ -351,13 +365,13 @@ impl Snapshot {
     }
 
     /// The stacks that have a file among their `var_files` or backend files.
-    pub(crate) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
+    pub fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
         let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
         let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
         stacks.filter(|stack| stack.is_passed(path)).map(|it| it.id)
     }
 
-    pub(crate) fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
+    pub fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
         let tree = self.stacks.lazy(at.stack).tree.as_ref();
         &tree.expect("a module that is used is in a tree").nodes()[at.node]
     }
@@ -382,7 +396,7 @@ impl Snapshot {
     }
 
     /// Like [`Self::rows_of`], but plans only the wanted stacks, one after the other.
-    pub(crate) fn rows_in_stacks(
+    pub fn rows_in_stacks(
         &self,
         file: &ConfigFile,
         block: BlockId,
@@ -405,7 +419,7 @@ impl Snapshot {
     }
 
     /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
-    pub(crate) fn instance_count(&self, block: &BlockRef) -> Option<usize> {
+    pub fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let resource_id = self.resource_id(*at, &block.file, &block.block())?;
             instance_count(&self.stacks[at.stack], resource_id)
@@ -414,12 +428,12 @@ impl Snapshot {
     }
 
     /// Whether a file is a symbolic link or the target of one.
-    pub(crate) fn has_other_names(&self, path: &Path) -> bool {
+    pub fn has_other_names(&self, path: &Path) -> bool {
         self.symlinks.contains_key(path) || self.links_to(path).next().is_some()
     }
 
     /// The address of a row after `moved` blocks.
-    pub(crate) fn planned_address(&self, row: RowRef) -> &Address {
+    pub fn planned_address(&self, row: RowRef) -> &Address {
         self.row(row)
             .extras
             .moved_to
@@ -428,7 +442,7 @@ impl Snapshot {
     }
 
     /// The first stack with this name.
-    pub(crate) fn stack_id(&self, name: &str) -> Option<StackId> {
+    pub fn stack_id(&self, name: &str) -> Option<StackId> {
         let stacks = self.stacks.iter_lazy().as_slice();
         stacks
             .get(stacks.partition_point(|stack| stack.id.name() < name))
@@ -437,7 +451,7 @@ impl Snapshot {
     }
 
     /// A copy for work on all rows of one stack. It frees the rows that it unpacks there.
-    pub(crate) fn with_temporary(&self, stack: StackId) -> Self {
+    pub fn with_temporary(&self, stack: StackId) -> Self {
         Self {
             stacks: self.stacks.with_temporary(stack),
             ..self.clone()
@@ -489,12 +503,12 @@ impl Snapshot {
     }
 
     /// Whether a resource without a row certainly is not applied yet.
-    pub(crate) fn knows_all_rows(&self, stack: StackId) -> bool {
+    pub fn knows_all_rows(&self, stack: StackId) -> bool {
         self.stacks.lazy(stack).knows_all_rows()
     }
 
     /// Whether two stacks have the same state.
-    pub(crate) fn is_same_state(&self, a: StackId, b: StackId) -> bool {
+    pub fn is_same_state(&self, a: StackId, b: StackId) -> bool {
         self.claims
             .facts(a)
             .state
@@ -502,12 +516,12 @@ impl Snapshot {
     }
 
     /// All rows that claim or read an id, in any realm and of any type.
-    pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
+    pub fn identity_matches(&self, id: &str) -> IdentityMatches {
         self.claims.identity_matches(id)
     }
 
     /// Whether two rows have the same address in the same state.
-    pub(crate) fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
+    pub fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
         self.is_same_state(a.stack, b.stack) && self.address(a) == self.address(b)
     }
 
@@ -545,17 +559,13 @@ impl Snapshot {
     }
 
     /// The location to show for a resource block. See [`Self::location`].
-    pub(crate) fn resource_location(
-        &self,
-        stack: &Stack,
-        resource_id: ResourceId,
-    ) -> Option<Location> {
+    pub fn resource_location(&self, stack: &Stack, resource_id: ResourceId) -> Option<Location> {
         let location = stack.resource(resource_id).base().header_location();
         self.shown_location(stack, resource_id.module_node, location)
     }
 
     /// The argument that replaces the object of a row, according to the table of its provider.
-    pub(crate) fn replacing_argument_location(&self, at: RowRef) -> Option<Location> {
+    pub fn replacing_argument_location(&self, at: RowRef) -> Option<Location> {
         // Most findings must not plan their stack.
         let stack = self.stacks.get_lazy(at.stack);
         let stack = stack.filter(|it| it.outline.removes_objects)?.force();
@@ -566,7 +576,7 @@ impl Snapshot {
     }
 
     /// The same for the block of a new read.
-    pub(crate) fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
+    pub fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
         let stack = &self.stacks[stack];
         self.shown_location(
             stack,
@@ -584,7 +594,7 @@ impl Snapshot {
     }
 
     /// The location to open for a row or a stack: its block, or else its state file.
-    pub(crate) fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
+    pub fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
         let target = target.into();
         match target.row() {
             _ if target.stack.is_elsewhere() => None,
@@ -594,7 +604,7 @@ impl Snapshot {
     }
 
     /// The start of the state file that contains a row. A published or assumed state has no file.
-    pub(crate) fn state_location(&self, row: RowRef) -> Option<Location> {
+    pub fn state_location(&self, row: RowRef) -> Option<Location> {
         let stack = self.stack(row);
         if stack.published.is_some() && stack.plan.is_none() || stack.assumed.is_some() {
             return stack.backend_location();
@@ -603,5 +613,13 @@ impl Snapshot {
             &stack.state.as_ref()?.path,
             Span::empty_at(0),
         ))
+    }
+
+    /// The settings of `gantrycd.hcl`, with those of an editor on top.
+    pub fn merged_settings(&self, editor: &Settings) -> Settings {
+        match self.workspace_file() {
+            Some(_) => self.settings().clone().with_editor(editor),
+            None => editor.clone(),
+        }
     }
 }

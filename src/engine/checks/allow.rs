@@ -1,10 +1,10 @@
 //! Hides the findings that a `gantrycd-ls: allow` comment accepts, and writes such comments.
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::Harm;
-use crate::inputs::config::ALLOW;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_claims::Harm;
+use gantrycd_inputs::config::ALLOW;
+use gantrycd_language::eval::Location;
 
 use super::fixes::indent_before;
 
@@ -56,7 +56,7 @@ impl Finding {
     }
 
     /// Whether the location only stands in for a block that was deleted.
-    pub(crate) fn lacks_block(&self, snapshot: &Snapshot) -> bool {
+    pub fn lacks_block(&self, snapshot: &Snapshot) -> bool {
         let stack = self
             .stack()
             .and_then(|stack| snapshot.stacks.get_lazy(stack));

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Conflict, Harm, RowOrStack};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
 use super::rules::stacks::missing_stack;
 use super::{Finding, Severity};
@@ -15,7 +15,7 @@ pub(super) const ASSUMED_SCOPE: &str = "no other stack has an object with this n
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
     /// a report: assumed rows show harm between stacks, but nothing about tags.
-    pub(crate) fn limit_to_revision(&mut self, snapshot: &Snapshot) -> bool {
+    pub fn limit_to_revision(&mut self, snapshot: &Snapshot) -> bool {
         let parties = self.conflict.iter().flat_map(|conflict| conflict.parties());
         let stacks = parties.chain(self.parties.iter().copied());
         let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));

@@ -16,7 +16,7 @@ mod sites;
 mod story;
 
 pub(super) use chosen::Cause;
-pub(crate) use chosen::{choose_causes, tell_at_cause};
+pub use chosen::{choose_causes, tell_at_cause};
 pub(super) use impact::Impact;
-pub(crate) use joined::{OutputBlockKey, group_by_key, join_findings, joined_harms};
+pub use joined::{OutputBlockKey, group_by_key, join_findings, joined_harms};
 pub(super) use sites::{CauseSite, ChangingParty};

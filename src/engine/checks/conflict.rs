@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, unstable_output_owners};
-use crate::engine::claims::{
+use gantrycd_analysis::{Snapshot, unstable_output_owners};
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Uncertainty,
     Victim, Victims, WeakUse,
 };
-use crate::identity::overlap::{OverlapRelation, OverlapRole};
-use crate::inputs::project::StackId;
-use crate::inputs::published::IndexRow;
-use crate::language::eval::Location;
+use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::published::IndexRow;
+use gantrycd_language::eval::Location;
 
 use super::finding::Audience;
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
@@ -183,7 +183,7 @@ impl Finding {
 
     /// Its location, or the header of the block if it is at an argument that replaces the object.
     /// With a real plan, the same finding is at that header.
-    pub(crate) fn stable_location(&self, snapshot: &Snapshot) -> Location {
+    pub fn stable_location(&self, snapshot: &Snapshot) -> Location {
         let row = self.parties.first().and_then(|party| party.row());
         let row = row.filter(|row| {
             snapshot.replacing_argument_location(*row).as_ref() == Some(&self.location)
@@ -194,32 +194,32 @@ impl Finding {
 
     /// The result of the next apply for another stack. The reader of an output only gets a warning,
     /// and the finding of the owner has the harm.
-    pub(crate) fn harm(&self) -> Option<Harm> {
+    pub fn harm(&self) -> Option<Harm> {
         let conflict = self.conflict.as_ref()?;
         let is_warning = conflict.missing_output().is_some() && !self.is_cause();
         conflict.harm.filter(|_| !is_warning)
     }
 
     /// Whether [`Self::stack`] is to blame for the conflict.
-    pub(crate) fn is_cause(&self) -> bool {
+    pub fn is_cause(&self) -> bool {
         let conflict = self.conflict.as_ref();
         conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&self.parties[0]))
     }
 
     /// The harm that [`Self::stack`] is to blame for.
-    pub(crate) fn caused_harm(&self) -> Option<Harm> {
+    pub fn caused_harm(&self) -> Option<Harm> {
         self.harm().filter(|_| self.is_cause())
     }
 
     /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
-    pub(crate) fn headline(&self) -> Option<&str> {
+    pub fn headline(&self) -> Option<&str> {
         let is_harmful = self.is_cause() || self.harm() > Some(Harm::Overwrites);
         (is_harmful || self.is_data_loss()).then_some(&self.title)
     }
 
     /// The stacks that bring the problem about. A stack that adds an entry to another stack's list is
     /// among them, because it has no finding of its own.
-    pub(crate) fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
+    pub fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
         let list = self.conflict.iter();
         let list = list.filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
         let entries = list.flat_map(|conflict| conflict.victims.iter());
@@ -230,7 +230,7 @@ impl Finding {
     }
 
     /// The stacks of the workspace whose states prove the problem. A stack can occur twice.
-    pub(crate) fn source_stacks(&self) -> impl Iterator<Item = StackId> {
+    pub fn source_stacks(&self) -> impl Iterator<Item = StackId> {
         let parties = self.conflict.iter().flat_map(|conflict| {
             // The configuration of a reader proves that it needs an output.
             let count = conflict
@@ -244,7 +244,7 @@ impl Finding {
     }
 
     /// The victims, if they are the related locations.
-    pub(crate) fn listed_victims(&self) -> Option<&Victims> {
+    pub fn listed_victims(&self) -> Option<&Victims> {
         let conflict = self.conflict.as_ref()?;
         let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
         (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.victims)
@@ -256,7 +256,7 @@ impl Finding {
     }
 
     /// The link to the first resource of another repository that has one.
-    pub(crate) fn link_elsewhere(&self) -> Option<String> {
+    pub fn link_elsewhere(&self) -> Option<String> {
         self.elsewhere.iter().find_map(|row| row.url())
     }
 
@@ -290,7 +290,7 @@ fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<S
 }
 
 /// The time since a stack of another repository was published.
-pub(crate) fn published_age(row: &IndexRow) -> Duration {
+pub fn published_age(row: &IndexRow) -> Duration {
     let age = SystemTime::now().duration_since(row.stack.published_at);
     age.unwrap_or_default()
 }

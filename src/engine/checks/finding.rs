@@ -5,15 +5,14 @@ use std::iter::once;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{TextChange, end_sentence};
+use gantrycd_claims::{Conflict, RowOrStack, RowRef};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::published::IndexRow;
+use gantrycd_language::eval::Location;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
-
-use crate::base::text::{TextChange, end_sentence};
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Conflict, RowOrStack, RowRef};
-use crate::inputs::project::StackId;
-use crate::inputs::published::IndexRow;
-use crate::language::eval::Location;
 
 use super::causes::{Cause, CauseSite, ChangingParty, Impact};
 use super::{Check, Fix};
@@ -52,37 +51,37 @@ pub struct Finding {
     /// How serious it is.
     pub severity: Severity,
     /// The harm between stacks that it reports.
-    pub(crate) conflict: Option<Arc<Conflict>>,
+    pub conflict: Option<Arc<Conflict>>,
     /// The problem, with the harm and the other stack first. At most 60 characters without names.
     pub title: String,
     /// Describes the underlined text.
-    pub(crate) label: Option<String>,
+    pub label: Option<String>,
     /// Consequences and further facts.
-    pub(super) notes: Vec<FindingNote>,
+    pub notes: Vec<FindingNote>,
     /// Tells the user what to do.
-    pub(crate) help: Option<String>,
+    pub help: Option<String>,
     /// The text to underline.
     pub location: Location,
     /// The rows or stacks with the problem. Several stacks can share a block; the texts speak about
     /// the first.
-    pub(crate) parties: Vec<RowOrStack>,
+    pub parties: Vec<RowOrStack>,
     /// The address of the resource with the problem; of several, the first.
     pub address: Option<String>,
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
-    pub(crate) cycle: Option<Arc<[StackId]>>,
+    pub cycle: Option<Arc<[StackId]>>,
     /// Other locations that explain the problem.
-    pub(crate) related: Vec<RelatedLocation>,
+    pub related: Vec<RelatedLocation>,
     /// The resources of other repositories that explain the problem.
     #[serde(skip)]
-    pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
+    pub elsewhere: Box<[Arc<IndexRow>]>,
     /// The stacks whose states prove the problem, besides the parties of its conflict.
     pub(super) further_sources: Vec<StackId>,
     /// The stacks whose new state address or directory causes the problem.
-    pub(crate) moved_stacks: Vec<StackId>,
+    pub moved_stacks: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
-    pub(crate) is_unnecessary: bool,
+    pub is_unnecessary: bool,
     /// Whether the severity comes from the settings.
-    pub(crate) has_custom_severity: bool,
+    pub has_custom_severity: bool,
     pub(super) fix_data: FixData,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(super) link: Option<Arc<Path>>,
@@ -90,7 +89,7 @@ pub struct Finding {
     /// The changes of the first of these parties.
     pub(super) impact: Option<Arc<Impact>>,
     /// Whether it sums up the findings of one cause. Its notes then name the victims.
-    pub(crate) is_story: bool,
+    pub is_story: bool,
     /// The texts outside of its block that may cause the harm.
     pub(super) cause_sites: Vec<CauseSite>,
     /// The edit that a report blames. See [`choose_causes`](super::choose_causes).
@@ -130,8 +129,8 @@ pub(super) enum FixData {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(super) struct FindingNote {
-    pub(super) text: String,
+pub struct FindingNote {
+    pub text: String,
     pub(super) audience: Audience,
 }
 
@@ -172,7 +171,7 @@ pub(super) enum Audience {
 
 /// A location that explains a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct RelatedLocation {
+pub struct RelatedLocation {
     /// How the location is related to the finding.
     pub message: String,
     /// The location.
@@ -247,7 +246,7 @@ impl Finding {
     }
 
     /// The title, label, notes and help, each on its own line.
-    pub(crate) fn multiline_message(&self) -> String {
+    pub fn multiline_message(&self) -> String {
         let start = once(&self.title).chain(&self.label).cloned();
         let notes = self.notes().map(|note| format!("note: {note}"));
         let help = self.help.iter().map(|help| format!("help: {help}"));
@@ -256,7 +255,7 @@ impl Finding {
     }
 
     /// The title, the label, the notes that an editor needs, and the help.
-    pub(crate) fn editor_lines(&self) -> impl Iterator<Item = String> {
+    pub fn editor_lines(&self) -> impl Iterator<Item = String> {
         let label = self.label.as_deref().into_iter();
         let cause = label
             .chain(self.notes_for(Audience::Editors))
@@ -266,7 +265,7 @@ impl Finding {
     }
 
     /// The notes of a full report. It also shows the first related location, so none repeats that.
-    pub(crate) fn notes(&self) -> impl Iterator<Item = &str> {
+    pub fn notes(&self) -> impl Iterator<Item = &str> {
         let shown = self.related.first().map(|related| &*related.message);
         self.notes_for(Audience::Reports)
             .filter(move |note| Some(*note) != shown)
@@ -329,16 +328,16 @@ impl Finding {
     }
 
     /// The stack with the problem; of several, the first.
-    pub(crate) fn stack(&self) -> Option<StackId> {
+    pub fn stack(&self) -> Option<StackId> {
         Some(self.parties.first()?.stack)
     }
 
-    pub(crate) fn stack_name(&self) -> Option<&'static str> {
+    pub fn stack_name(&self) -> Option<&'static str> {
         self.stack().map(StackId::name)
     }
 
     /// Whether it repeats the finding of a symbolic link in the file behind it.
-    pub(crate) fn is_copy(&self) -> bool {
+    pub fn is_copy(&self) -> bool {
         self.link.is_some()
     }
 
@@ -406,7 +405,7 @@ impl Finding {
     }
 
     /// Adds a caveat after the check has run.
-    pub(crate) fn add_note(&mut self, text: String) {
+    pub fn add_note(&mut self, text: String) {
         let audience = Audience::Caveat;
         self.notes.push(FindingNote { text, audience });
     }

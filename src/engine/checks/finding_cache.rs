@@ -9,16 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::{Snapshot, output_owners_digest};
+use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
+use gantrycd_base::files::read_ignore_patterns;
+use gantrycd_claims::{Conflict, Harm, SharedKey};
+use gantrycd_inputs::project::{StackId, is_module_file};
+use gantrycd_inputs::settings::Settings;
 use rustc_hash::FxHashMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-
-use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::base::files::read_ignore_patterns;
-use crate::engine::analysis::{Snapshot, output_owners_digest};
-use crate::engine::claims::{Conflict, Harm, SharedKey};
-use crate::inputs::project::{StackId, is_module_file};
-use crate::inputs::settings::Settings;
 
 use super::findings::enabled_checks;
 use super::{Check, CheckScope, Finding, Fix, FixData};
@@ -27,7 +26,7 @@ use super::{Check, CheckScope, Finding, Fix, FixData};
 const MAX_OVERLAPS: usize = 64;
 
 /// The keys of findings and fixes in one snapshot. A key is `None` if its result cannot be cached.
-pub(crate) struct FindingCache<'a> {
+pub struct FindingCache<'a> {
     cache: &'a Cache,
     snapshot: &'a Snapshot,
     /// The enabled checks, the symbolic links, and the files that git ignores. No fix edits those.
@@ -42,11 +41,11 @@ pub(crate) struct FindingCache<'a> {
 
 impl<'a> FindingCache<'a> {
     /// `editor` are the settings of an editor. `None` if no finding can be cached.
-    pub(crate) fn new(cache: &'a Cache, snapshot: &'a Snapshot, editor: &Settings) -> Option<Self> {
+    pub fn new(cache: &'a Cache, snapshot: &'a Snapshot, editor: &Settings) -> Option<Self> {
         if snapshot.has_deleted_blocks() || snapshot.claims_elsewhere().is_some() {
             return None;
         }
-        let settings = Settings::merged(snapshot, editor);
+        let settings = snapshot.merged_settings(editor);
         let codes = Vec::from_iter(enabled_checks(&settings).map(|check| check.code));
         let mut parts: FxHashMap<StackId, Vec<Option<Digest>>> = FxHashMap::default();
         let mut shared = FxHashMap::default();

@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::SharedKey;
 use imbl::OrdMap;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::SharedKey;
 
 use super::Finding;
 use super::stack_findings::FindingKey;
@@ -38,7 +37,7 @@ pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
 impl FindingsByFile {
     /// The findings for which `is_wanted` is true.
-    pub(crate) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
+    pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
             (path.clone(), wanted.cloned().collect::<Arc<[_]>>())
@@ -47,12 +46,12 @@ impl FindingsByFile {
     }
 
     /// The findings of one file.
-    pub(crate) fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
+    pub fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
         self.with_relocated(path).filter(|it| !it.is_relocated())
     }
 
     /// The same, with the copies of the findings that this file causes elsewhere.
-    pub(crate) fn with_relocated<'a>(
+    pub fn with_relocated<'a>(
         &'a self,
         path: &Path,
     ) -> impl Iterator<Item = &'a Finding> + use<'a> {

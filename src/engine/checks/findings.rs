@@ -8,25 +8,25 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use rayon::prelude::*;
-use rustc_hash::FxHashSet;
-
-use crate::base::files::file_name;
-use crate::base::text::TextChange;
-use crate::engine::analysis::{
+use gantrycd_analysis::{
     MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
     find_conflicts, is_skipped, known_configured_losses, prepare_users,
 };
-use crate::engine::claims::{ClaimIndex, SharedKey};
-use crate::inputs::config::is_test_file;
-use crate::inputs::project::{StackId, is_editable};
-use crate::inputs::settings::Settings;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::TextChange;
+use gantrycd_claims::{ClaimIndex, SharedKey};
+use gantrycd_inputs::config::is_test_file;
+use gantrycd_inputs::project::{StackId, is_editable};
+use gantrycd_inputs::settings::Settings;
+use rayon::prelude::*;
+use rustc_hash::FxHashSet;
 
 use super::finding_cache::{FindingCache, PackedFindings, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};
 use super::rules::stacks::breaks_reader;
+use super::settings::{apply_severity, is_excluded, is_off};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
@@ -36,7 +36,7 @@ const MAX_STACKS_WHILE_TYPING: usize = 32;
 
 /// All findings of a workspace.
 #[derive(Clone)]
-pub(crate) struct Findings {
+pub struct Findings {
     settings: Settings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,
@@ -57,7 +57,7 @@ impl Findings {
     }
 
     /// Like [`Self::new`]. The cache must belong to the same snapshot and settings.
-    pub(crate) fn with_cache(
+    pub fn with_cache(
         snapshot: &Snapshot,
         editor: &Settings,
         cache: Option<&FindingCache>,
@@ -66,7 +66,7 @@ impl Findings {
     }
 
     /// Runs all checks for a command.
-    pub(crate) fn for_command(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
+    pub fn for_command(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
         Self::empty(snapshot, &Settings::default()).check_all(snapshot, cache)
     }
 
@@ -81,7 +81,7 @@ impl Findings {
     }
 
     /// Checks only the objects, keys, states and moves for which a stack is to blame.
-    pub(crate) fn for_caused_harm(snapshot: &Snapshot) -> Self {
+    pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut findings = Self::empty(snapshot, &Settings::default());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
@@ -109,7 +109,7 @@ impl Findings {
     }
 
     fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
-        let settings = Settings::merged(snapshot, editor);
+        let settings = snapshot.merged_settings(editor);
         Self {
             checks: enabled_checks(&settings).collect(),
             settings,
@@ -122,7 +122,7 @@ impl Findings {
     }
 
     /// All findings, sorted by file and location.
-    pub(crate) fn into_vec(self) -> Vec<Finding> {
+    pub fn into_vec(self) -> Vec<Finding> {
         let lists = self.store.by_file.files();
         let all = Vec::from_iter(
             lists
@@ -139,13 +139,13 @@ impl Findings {
     /// with every letter of an id, and wait for [`Self::update_cross_stack`]. Those
     /// already shown in an edited file are updated here, because the edit may have moved or fixed
     /// them.
-    pub(crate) fn update_single_stack(
+    pub fn update_single_stack(
         &mut self,
         snapshot: &Snapshot,
         diff: &SnapshotDiff,
         editor: &Settings,
     ) {
-        let settings = Settings::merged(snapshot, editor);
+        let settings = snapshot.merged_settings(editor);
         if !settings.has_same_checks(&self.settings, CHECK_CODES) {
             let empty = Self::empty(snapshot, editor);
             let before = std::mem::replace(self, empty.check_all(snapshot, None));
@@ -206,7 +206,7 @@ impl Findings {
     }
 
     /// Updates the findings that need several stacks.
-    pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
+    pub fn update_cross_stack(&mut self, snapshot: &Snapshot) {
         let mut keys = std::mem::take(&mut self.pending_keys);
         keys.extend(find_configured_losses(
             snapshot,
@@ -219,12 +219,12 @@ impl Findings {
     }
 
     /// The findings of each file.
-    pub(crate) fn by_file(&self) -> &FindingsByFile {
+    pub fn by_file(&self) -> &FindingsByFile {
         &self.store.by_file
     }
 
     /// The files whose findings changed or moved since the last call.
-    pub(crate) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
+    pub fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         self.store.take_changed()
     }
 
@@ -394,13 +394,13 @@ impl Findings {
         for finding in &mut findings {
             finding.move_to_written_text(snapshot);
         }
-        findings.retain(|it| !self.settings.excludes(snapshot, it));
+        findings.retain(|it| !is_excluded(&self.settings, snapshot, it));
         // The search for a cause evaluates the stack again.
         findings
             .par_iter_mut()
             .with_min_len(16)
             .for_each(|finding| {
-                self.settings.apply_severity(finding);
+                apply_severity(&self.settings, finding);
                 state_age::append_state_age(snapshot, &self.settings.states, finding);
                 state_age::append_published_age(&self.settings.states, finding);
                 append_outdated_copies(snapshot, finding);
@@ -443,5 +443,5 @@ fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
 }
 
 pub(super) fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
-    ALL.iter().filter(|it| !settings.is_off(it))
+    ALL.iter().filter(|it| !is_off(settings, it))
 }

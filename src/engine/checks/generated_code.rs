@@ -1,7 +1,7 @@
 //! Moves findings and fixes from code that Terragrunt generates to the text that a person wrote.
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::StackId;
 
 use super::{Finding, Fix, RelatedLocation};
 

@@ -5,16 +5,16 @@
 
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef};
-use crate::inputs::config::{BlockRef, ConfigFile};
-use crate::inputs::project::{StackId, is_editable, is_path};
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Conflict, Harm, RowOrStack, RowRef};
+use gantrycd_inputs::config::{BlockRef, ConfigFile};
+use gantrycd_inputs::project::{StackId, is_editable, is_path};
 
 use super::Finding;
 use super::rules::tags::{declaration_does_not_reach, emulator_without_realm};
 
 /// Whether a block is a `module` block with a remote source, or gives a unit such a source.
-pub(crate) fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
+pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
     let (file, header) = (&block.file, block.block());
     if snapshot.is_terragrunt_file(&file.path) {
         let is_source = header.keyword == "terraform" && block.body().attribute("source").is_some();

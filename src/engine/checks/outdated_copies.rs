@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::{Snapshot, UNFINISHED_MOVE};
-use crate::engine::claims::Harm;
-use crate::engine::plan::{Action, LazyStack};
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
+use gantrycd_claims::Harm;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{Action, LazyStack};
 
 use super::{Finding, UnsoundState};
 

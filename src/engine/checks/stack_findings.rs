@@ -7,14 +7,13 @@ use std::collections::hash_map::Entry;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_claims::RowOrStack;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
-
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowOrStack;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
 
 use super::finding::{CheckCode, deserialize_code};
 use super::{Finding, limit_related};

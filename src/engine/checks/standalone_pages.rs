@@ -29,40 +29,13 @@ static DESCRIPTIONS: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
 
 impl Check {
     /// The summary and the details of the help page, in Markdown, without the example between them.
-    pub(crate) fn description(&self) -> &'static str {
+    pub fn description(&self) -> &'static str {
         DESCRIPTIONS[self.code].as_str()
     }
 
     /// The help page for a terminal, an editor or a report. A relative link leads nowhere there, so
     /// the text names the page of the manual instead.
-    pub(crate) fn standalone_page(&self) -> &'static str {
+    pub fn standalone_page(&self) -> &'static str {
         PAGES[self.code].as_str()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{ALL, Check};
-
-    #[test]
-    fn the_description_leaves_out_the_example_and_the_severity() {
-        let check = Check::by_code("bare-null").unwrap();
-        let paragraphs = Vec::from_iter(check.description().split("\n\n"));
-        assert_eq!(paragraphs.len(), 2, "{paragraphs:?}");
-        assert_eq!(paragraphs[0], check.summary());
-        assert!(paragraphs[1].starts_with("Terraform ignores a tag"));
-    }
-
-    #[test]
-    fn each_link_becomes_the_name_of_its_page() {
-        for check in ALL {
-            let page = check.standalone_page();
-            assert!(!page.contains("]("), "{page}");
-            assert_eq!(
-                page.matches("(manual: `docs/").count(),
-                check.page.matches("](").count(),
-                "{page}"
-            );
-        }
     }
 }

@@ -2,10 +2,9 @@
 //!
 //! Their identity is that of the object, but they fail without the alias.
 
+use gantrycd_identity::ResourceType;
+use gantrycd_plan::LookupName;
 use rustc_hash::FxHashSet;
-
-use crate::engine::plan::LookupName;
-use crate::identity::ResourceType;
 
 use super::facts::{ObjectReader, ObjectUse, UseRole};
 use super::{ClaimIndex, ObjectKey, Reader, RowRef, SharedKey, StackFacts};

@@ -7,11 +7,10 @@
 use std::sync::Arc;
 
 use dashmap::DashMap;
+use gantrycd_identity::IdHash;
+use gantrycd_identity::mention::{Fit, TypeWords};
+use gantrycd_plan::uses::{ObjectName, RowMention};
 use rustc_hash::FxBuildHasher;
-
-use crate::engine::plan::uses::{ObjectName, RowMention};
-use crate::identity::IdHash;
-use crate::identity::mention::{Fit, TypeWords};
 
 use super::table::ClaimEntry;
 use super::{ClaimIndex, RowRef};

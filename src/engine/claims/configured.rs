@@ -4,14 +4,13 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::IdHash;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::uses::{ArgumentIds, DeclaredName, IdArgument};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::uses::{ArgumentIds, DeclaredName, IdArgument};
-use crate::identity::IdHash;
-use crate::inputs::project::StackId;
-
 #[derive(Default)]
-pub(crate) struct ConfiguredUses {
+pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
     names: HashIndex<DeclaredName>,
 }
@@ -62,7 +61,7 @@ impl<T> HashIndex<T> {
 }
 
 impl ConfiguredUses {
-    pub(crate) fn new<'a>(stacks: impl IntoIterator<Item = (StackId, &'a ArgumentIds)>) -> Self {
+    pub fn new<'a>(stacks: impl IntoIterator<Item = (StackId, &'a ArgumentIds)>) -> Self {
         let mut all = Self::default();
         for (stack, ids) in stacks {
             all.arguments.add(stack, &ids.known, |it| it.mention.id);
@@ -80,7 +79,7 @@ impl ConfiguredUses {
         self.arguments.with_hash(id)
     }
 
-    pub(crate) fn names_with(&self, id: IdHash) -> impl Iterator<Item = (StackId, &DeclaredName)> {
+    pub fn names_with(&self, id: IdHash) -> impl Iterator<Item = (StackId, &DeclaredName)> {
         self.names.with_hash(id)
     }
 

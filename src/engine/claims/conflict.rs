@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Doubt, OverlapUse};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{Doubt, OverlapUse};
-use crate::identity::overlap::OverlapRelation;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
 
 use super::{
     Grade, Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, Uncertainty, Victims,
@@ -17,21 +16,21 @@ use super::{
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct Conflict {
-    pub(crate) subject: ConflictSubject,
+pub struct Conflict {
+    pub subject: ConflictSubject,
     /// The rows or stacks whose apply does the harm. Never empty.
-    pub(crate) causes: Arc<[RowOrStack]>,
+    pub causes: Arc<[RowOrStack]>,
     /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or no
     /// victim [is harmed](Victim::is_harmed).
-    pub(crate) harm: Option<Harm>,
+    pub harm: Option<Harm>,
     /// All victims, never empty. Stacks that harm each other are both causes and victims.
-    pub(crate) victims: Victims,
-    pub(crate) timing: Timing,
+    pub victims: Victims,
+    pub timing: Timing,
 }
 
 /// The thing that the stacks of a conflict have in common.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum ConflictSubject {
+pub enum ConflictSubject {
     /// An object that the causes and the victims manage.
     Duplicate(ObjectKey),
     /// A slot, a list or a parent, as the cause uses it.
@@ -73,25 +72,25 @@ pub(crate) enum ConflictSubject {
 
 /// A row or a stack that suffers the harm of a conflict.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct Victim {
-    pub(crate) party: RowOrStack,
+pub struct Victim {
+    pub party: RowOrStack,
     /// The harmed argument of the row, or the harmed resource of the stack.
-    pub(crate) part: Option<ArcStr>,
+    pub part: Option<ArcStr>,
     /// Whether it starts to use the subject only with its own next apply.
-    pub(crate) is_new: bool,
+    pub is_new: bool,
     /// The evidence that it means the subject.
-    pub(crate) grade: Grade,
+    pub grade: Grade,
     /// Whether it is a data source or a backend without a row, which fails without the subject.
-    pub(crate) is_read: bool,
+    pub is_read: bool,
     /// The reason why its harm is not proven.
-    pub(crate) doubt: Option<HarmDoubt>,
+    pub doubt: Option<HarmDoubt>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
-    pub(crate) location: Option<Location>,
+    pub location: Option<Location>,
 }
 
 /// The reason why a victim may suffer no harm.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum HarmDoubt {
+pub enum HarmDoubt {
     /// The victim may no longer use the subject after its own next apply.
     Use(Doubt),
     /// The cause may create a successor that the victim finds.
@@ -104,7 +103,7 @@ pub(crate) enum HarmDoubt {
 
 /// The reason why a mention is only worth a note.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum WeakUse {
+pub enum WeakUse {
     /// The id is only the resource of a permission.
     Permission,
     /// The users of this type need the object only when they are created.
@@ -123,11 +122,11 @@ pub(crate) enum WeakUse {
 
 impl Victim {
     /// Whether its harm is worth a warning.
-    pub(crate) fn is_harmed(&self) -> bool {
+    pub fn is_harmed(&self) -> bool {
         !matches!(self.doubt, Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)))
     }
 
-    pub(crate) fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {
+    pub fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {
         Self {
             party: party.into(),
             part: None,
@@ -163,13 +162,13 @@ impl Conflict {
     }
 
     /// A conflict between an owner and the users of its ids. `None` without users.
-    pub(crate) fn with_users(owner: RowRef, users: Vec<Victim>) -> Option<Self> {
+    pub fn with_users(owner: RowRef, users: Vec<Victim>) -> Option<Self> {
         let subject = ConflictSubject::UsedObject;
         Self::with_readers(subject, owner.into(), Some(Harm::Breaks), users)
     }
 
     /// A conflict between the owners of some objects and the searches that have found only these.
-    pub(crate) fn with_searches(owners: &[RowRef], searches: Vec<Victim>) -> Option<Self> {
+    pub fn with_searches(owners: &[RowRef], searches: Vec<Victim>) -> Option<Self> {
         let (subject, harm) = (ConflictSubject::SearchedObjects, Some(Harm::Breaks));
         Some(Self {
             causes: owners.iter().map(|owner| (*owner).into()).collect(),
@@ -178,7 +177,7 @@ impl Conflict {
     }
 
     /// A conflict between a stack or a row and the parties that its apply breaks.
-    pub(crate) fn breaking(
+    pub fn breaking(
         subject: ConflictSubject,
         cause: impl Into<RowOrStack>,
         victims: Vec<Victim>,
@@ -187,7 +186,7 @@ impl Conflict {
     }
 
     /// Adds the users of an object to its readers.
-    pub(crate) fn add_users(&mut self, users: Vec<Victim>) {
+    pub fn add_users(&mut self, users: Vec<Victim>) {
         let subject = self.subject.clone();
         let victims = self.victims.iter().cloned().chain(users).collect();
         if let Some(all) = Self::with_readers(subject, self.causes[0], Some(Harm::Breaks), victims)
@@ -197,16 +196,16 @@ impl Conflict {
     }
 
     /// Whether no victim is certainly harmed.
-    pub(crate) fn is_doubtful(&self) -> bool {
+    pub fn is_doubtful(&self) -> bool {
         self.victims.iter().all(|victim| victim.doubt.is_some())
     }
 
     /// The first cause, if it is a row.
-    pub(crate) fn causing_row(&self) -> Option<RowRef> {
+    pub fn causing_row(&self) -> Option<RowRef> {
         self.causes[0].row()
     }
 
-    pub(crate) fn victim_rows(&self) -> impl Iterator<Item = RowRef> {
+    pub fn victim_rows(&self) -> impl Iterator<Item = RowRef> {
         self.victims.iter().filter_map(|victim| victim.party.row())
     }
 
@@ -216,7 +215,7 @@ impl Conflict {
     }
 
     /// The stacks of the victims, sorted, each once.
-    pub(crate) fn victim_stacks(&self) -> Vec<StackId> {
+    pub fn victim_stacks(&self) -> Vec<StackId> {
         let mut stacks = Vec::from_iter(self.victims.iter().map(|victim| victim.party.stack));
         stacks.sort_unstable();
         stacks.dedup();
@@ -224,32 +223,32 @@ impl Conflict {
     }
 
     /// The causes, then the victims.
-    pub(crate) fn parties(&self) -> impl Iterator<Item = RowOrStack> {
+    pub fn parties(&self) -> impl Iterator<Item = RowOrStack> {
         let victims = self.victims.iter().map(|victim| victim.party);
         self.causes.iter().copied().chain(victims)
     }
 
     /// Whether the stacks only overwrite each other, the next applies end the conflict, or a
     /// duplicate does no harm. In these cases, no single stack is to blame.
-    pub(crate) fn is_mutual(&self) -> bool {
+    pub fn is_mutual(&self) -> bool {
         self.harm == Some(Harm::Overwrites)
             || self.is_resolved()
             || self.harm.is_none() && self.duplicate_key().is_some()
     }
 
     /// Whether the next applies end the conflict, and no stack loses anything.
-    pub(crate) fn is_resolved(&self) -> bool {
+    pub fn is_resolved(&self) -> bool {
         self.harm.is_none() && self.timing == Timing::UntilApply
     }
 
-    pub(crate) fn overlap_use(&self) -> Option<&OverlapUse> {
+    pub fn overlap_use(&self) -> Option<&OverlapUse> {
         match &self.subject {
             ConflictSubject::Overlap(used) => Some(used),
             _ => None,
         }
     }
 
-    pub(crate) fn relation(&self) -> Option<OverlapRelation> {
+    pub fn relation(&self) -> Option<OverlapRelation> {
         let role = self.overlap_use()?.role();
         Some(if self.harm == Some(Harm::Breaks) {
             OverlapRelation::Read
@@ -258,14 +257,14 @@ impl Conflict {
         })
     }
 
-    pub(crate) fn duplicate_key(&self) -> Option<&ObjectKey> {
+    pub fn duplicate_key(&self) -> Option<&ObjectKey> {
         match &self.subject {
             ConflictSubject::Duplicate(key) => Some(key),
             _ => None,
         }
     }
 
-    pub(crate) fn missing_output(&self) -> Option<&MissingOutput> {
+    pub fn missing_output(&self) -> Option<&MissingOutput> {
         match &self.subject {
             ConflictSubject::Output(output) => Some(output),
             _ => None,
@@ -273,7 +272,7 @@ impl Conflict {
     }
 
     /// The output that the cause removes or changes.
-    pub(crate) fn output_name(&self) -> Option<&str> {
+    pub fn output_name(&self) -> Option<&str> {
         match &self.subject {
             ConflictSubject::Output(output) => Some(&output.name),
             ConflictSubject::OutputValue(name) => Some(name),
@@ -283,7 +282,7 @@ impl Conflict {
 
     /// Whether all parties manage one object. Until their states record its id, the conflict is
     /// found as an overlap in one slot.
-    pub(crate) fn is_about_managed_object(&self) -> bool {
+    pub fn is_about_managed_object(&self) -> bool {
         self.duplicate_key().is_some() || self.relation() == Some(OverlapRelation::Slot)
     }
 }

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::Action;
 use rayon::prelude::*;
-
-use crate::engine::plan::Action;
-use crate::identity::Address;
-use crate::inputs::project::{RowId, StackId};
 
 use super::facts::{ObjectReader, UseRole};
 use super::object_uses::Claimant;
@@ -26,17 +25,17 @@ pub struct StackDependency {
     pub(crate) reads_unfetched_workspace: bool,
     /// Whether the reader has found the object in a list. gantrycd knows no such
     /// dependency, and an empty list fails no plan, so it is not exported and proves no cycle.
-    pub(crate) is_in_list: bool,
+    pub is_in_list: bool,
 }
 
 impl StackDependency {
     /// Whether it comes from a Terragrunt block.
-    pub(crate) fn is_declared(&self) -> bool {
+    pub fn is_declared(&self) -> bool {
         self.reader.row().is_none()
     }
 
     /// Whether it can be part of a cycle.
-    pub(crate) fn forces_order(&self) -> bool {
+    pub fn forces_order(&self) -> bool {
         !self.reads_unfetched_workspace && !self.is_in_list
     }
 
@@ -52,17 +51,17 @@ impl StackDependency {
 
 impl ClaimIndex {
     /// All dependencies, sorted by reader.
-    pub(crate) fn dependencies(&self) -> impl Iterator<Item = &StackDependency> {
+    pub fn dependencies(&self) -> impl Iterator<Item = &StackDependency> {
         self.dependencies.values().flat_map(|it| &**it)
     }
 
     /// The dependencies of one stack, sorted by reader.
-    pub(crate) fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
+    pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.dependencies.get(&stack).map_or(&[], |it| it)
     }
 
     /// The dependencies on one resource.
-    pub(crate) fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
+    pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
         let readers = self
             .object_keys(owner)
             .flat_map(|key| self.object_uses(&key).readers);

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::cache::Digest;
-use crate::inputs::project::StackId;
+use gantrycd_base::cache::Digest;
+use gantrycd_inputs::project::StackId;
 
 use super::{ClaimIndex, SharedKey};
 
 impl ClaimIndex {
     /// Each duplicate and each key with overlaps: its digest, and the stacks that decide it.
-    pub(crate) fn digests(&self) -> impl Iterator<Item = (SharedKey, Digest, BTreeSet<StackId>)> {
+    pub fn digests(&self) -> impl Iterator<Item = (SharedKey, Digest, BTreeSet<StackId>)> {
         let duplicates = self.duplicates.iter().map(|(key, group)| {
             let stacks = group.all_rows().map(|row| row.stack).collect();
             (SharedKey::Object(key.clone()), Digest::new(group), stacks)

@@ -4,11 +4,10 @@ use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use gantrycd_identity::Server;
+use gantrycd_inputs::project::{OtherClaim, StateIdentity};
+use gantrycd_plan::Action;
 use rustc_hash::FxHashSet;
-
-use crate::engine::plan::Action;
-use crate::identity::Server;
-use crate::inputs::project::{OtherClaim, StateIdentity};
 
 use super::facts::StatePresence;
 use super::object_uses::Claimant;
@@ -27,9 +26,9 @@ pub struct Duplicate {
     /// The claims that are parties of the conflicts. Set only if the claims are on several servers.
     named: Option<Claimants>,
     /// The servers, if each claim has its own. Then the objects only have the same id.
-    pub(crate) separate_servers: Vec<Server>,
+    pub separate_servers: Vec<Server>,
     /// One for each harm and server, the worst first. Never empty.
-    pub(crate) conflicts: Vec<Conflict>,
+    pub conflicts: Vec<Conflict>,
 }
 
 /// The claims on one object at one time.
@@ -38,7 +37,7 @@ pub struct Claimants {
     /// One row for each address, sorted by stack and address.
     pub rows: Vec<RowRef>,
     /// Whether the rows belong to several stacks.
-    pub(crate) across_stacks: bool,
+    pub across_stacks: bool,
 }
 
 impl Duplicate {
@@ -145,38 +144,38 @@ impl Duplicate {
 
     /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, or if
     /// each claim has its own server.
-    pub(crate) fn harm(&self) -> Option<Harm> {
+    pub fn harm(&self) -> Option<Harm> {
         self.conflicts[0].harm
     }
 
     /// Whether some of the claims are certainly about different objects.
-    pub(crate) fn has_several_servers(&self) -> bool {
+    pub fn has_several_servers(&self) -> bool {
         self.named.is_some()
     }
 
     /// Whether an apply destroys or renames the object, although another row needs it.
-    pub(crate) fn is_loss(&self) -> bool {
+    pub fn is_loss(&self) -> bool {
         self.harm().is_some_and(Harm::is_loss)
     }
 
     /// Whether the next applies end the duplicate, and no stack loses the object.
-    pub(crate) fn is_resolved(&self) -> bool {
+    pub fn is_resolved(&self) -> bool {
         self.conflicts[0].is_resolved()
     }
 
     /// The conflicts in which a row does more than to overwrite settings.
-    pub(crate) fn one_sided_conflicts(&self) -> impl Iterator<Item = &Conflict> {
+    pub fn one_sided_conflicts(&self) -> impl Iterator<Item = &Conflict> {
         self.conflicts.iter().filter(|it| !it.is_mutual())
     }
 
     /// The one-sided conflict that a row causes.
-    pub(crate) fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
+    pub fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
         let mut conflicts = self.one_sided_conflicts();
         conflicts.find(|conflict| conflict.causes.contains(&row.into()))
     }
 
     /// The conflict that concerns a row most.
-    pub(crate) fn conflict_of(&self, row: RowRef) -> &Conflict {
+    pub fn conflict_of(&self, row: RowRef) -> &Conflict {
         if self.has_several_servers() {
             let mut conflicts = self.conflicts.iter();
             let own = conflicts.find(|it| it.parties().any(|party| party == row.into()));
@@ -188,17 +187,17 @@ impl Duplicate {
     }
 
     /// When the object has several claims. A destruction ends them too: see [`Self::is_resolved`].
-    pub(crate) fn timing(&self) -> Timing {
+    pub fn timing(&self) -> Timing {
         self.conflicts[0].timing
     }
 
     /// The timing for users, who would take "until the next apply" for the end of the problem.
-    pub(crate) fn shown_timing(&self) -> Timing {
+    pub fn shown_timing(&self) -> Timing {
         self.timing().unless_harmful(!self.is_resolved())
     }
 
     /// The claims that a finding names.
-    pub(crate) fn claimants(&self) -> &Claimants {
+    pub fn claimants(&self) -> &Claimants {
         if let Some(named) = &self.named {
             return named;
         }
@@ -296,7 +295,7 @@ impl Claimants {
         }
     }
 
-    pub(crate) fn are_several(&self) -> bool {
+    pub fn are_several(&self) -> bool {
         self.rows.len() > 1
     }
 }

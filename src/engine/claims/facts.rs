@@ -3,15 +3,14 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::uses::StackIds;
-use crate::engine::plan::{
+use gantrycd_identity::{Address, IdOrigin, Identity, Mode, Realm};
+use gantrycd_inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
+use gantrycd_plan::uses::StackIds;
+use gantrycd_plan::{
     Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
     RowServers, Stack, StackOutputs, Successors,
 };
-use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
-use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
+use serde::{Deserialize, Serialize};
 
 use super::outputs::{OutputUse, output_uses, possible_reads};
 use super::packed_uses::PackedUses;
@@ -22,18 +21,18 @@ use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct StackFacts {
-    pub(crate) id: StackId,
+pub struct StackFacts {
+    pub id: StackId,
     /// The state that the stack writes.
-    pub(crate) state: StateIdentity,
+    pub state: StateIdentity,
     /// Whether its state exists and is empty, as after `destroy`.
-    pub(crate) has_empty_state: bool,
+    pub has_empty_state: bool,
     pub(super) objects: PackedUses,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(super) unscoped_names: Box<[UnscopedName]>,
     pub(super) scoped_names: ScopedNames,
-    pub(crate) ids: StackIds,
+    pub ids: StackIds,
     pub(super) searches: SearchFacts,
     pub(super) short_ids: ShortIds,
     pub(super) successors: Successors,
@@ -42,7 +41,7 @@ pub(crate) struct StackFacts {
     pub(super) state_reads: Box<[StateRead]>,
     /// The units that a Terragrunt unit declares as dependencies.
     pub(super) declared_dependencies: Box<[StateAddress]>,
-    pub(crate) outputs: StackOutputs,
+    pub outputs: StackOutputs,
     pub(super) output_uses: Box<[OutputUse]>,
     pub(super) possible_reads: Box<[PossibleRead]>,
 }
@@ -66,7 +65,7 @@ pub(super) enum UseRole {
 
 /// A resource that manages the object, or that the next apply creates or imports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct Manager {
+pub struct Manager {
     /// The action on this object. For the successor of a replaced object, it is a creation.
     pub(super) action: Action,
     pub(super) on_conflict: Option<OnConflict>,
@@ -106,7 +105,7 @@ pub(super) struct StateRead {
 }
 
 impl StackFacts {
-    pub(crate) fn new(stack: &Stack) -> Self {
+    pub fn new(stack: &Stack) -> Self {
         let mut objects = Vec::with_capacity(stack.rows.len());
         for row in stack.rows.indices() {
             add_object_uses(stack, row, &mut objects);
@@ -144,7 +143,7 @@ impl StackFacts {
     }
 
     /// The reason why the stack may survive the removal of an object or an output that it reads.
-    pub(crate) fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
+    pub fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
         if self.has_empty_state {
             return Some(HarmDoubt::EmptyState);
         }
@@ -159,7 +158,7 @@ impl StackFacts {
     }
 
     /// The states that the stack reads.
-    pub(crate) fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
+    pub fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
         // A data source without a certain instance has no row, but its outputs can be referenced.
         let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
         let with_rows = self.state_reads.iter().map(|read| &read.state);

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_identity::ParentObject;
 use imbl::{OrdMap, OrdSet};
-
-use crate::identity::ParentObject;
 
 use super::{ClaimIndex, Duplicate, ObjectKey, RowRef};
 
@@ -51,7 +50,7 @@ impl ClaimIndex {
     }
 
     /// The settings that the finding of a duplicate lists.
-    pub(crate) fn listed_settings(&self, parent: &Duplicate) -> Vec<&Duplicate> {
+    pub fn listed_settings(&self, parent: &Duplicate) -> Vec<&Duplicate> {
         let family = self
             .family(parent)
             .filter(|family| family.parents.contains(&parent.key));
@@ -61,7 +60,7 @@ impl ClaimIndex {
     }
 
     /// Whether the finding of another duplicate lists this one as a setting.
-    pub(crate) fn is_listed_setting(&self, setting: &Duplicate) -> bool {
+    pub fn is_listed_setting(&self, setting: &Duplicate) -> bool {
         let family = self
             .family(setting)
             .filter(|family| family.settings.contains(&setting.key));

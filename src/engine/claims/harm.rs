@@ -1,13 +1,12 @@
 //! Decides the harm that a change of one stack does to another stack.
 
+use gantrycd_plan::{Action, OnConflict};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{Action, OnConflict};
 
 /// The result of one stack's apply for another stack. Ordered from the mildest to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Harm {
+pub enum Harm {
     /// Each apply overwrites the changes of the other stack.
     Overwrites,
     /// The apply fails, because the object of the other stack exists.
@@ -36,14 +35,14 @@ impl Harm {
     }
 
     /// Whether the other stack loses an object that it manages.
-    pub(crate) fn is_loss(self) -> bool {
+    pub fn is_loss(self) -> bool {
         matches!(self, Harm::Renames | Harm::Destroys)
     }
 }
 
 /// The way in which another stack uses the object or the output that an apply changes.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Usage {
+pub enum Usage {
     /// It manages or imports the object. `on_conflict` is the result of creating the object again.
     Manages { on_conflict: Option<OnConflict> },
     /// It reads the object or the output, and is not certain to find a successor.
@@ -52,7 +51,7 @@ pub(crate) enum Usage {
 
 /// The harm of one stack's action for another stack's use. Predictions and real plans both end here.
 #[deny(clippy::wildcard_enum_match_arm)]
-pub(crate) fn harm(action: Action, usage: Usage) -> Option<Harm> {
+pub fn harm(action: Action, usage: Usage) -> Option<Harm> {
     match usage {
         Usage::Manages { on_conflict } => match action {
             Action::Destroy | Action::Replace => Some(Harm::Destroys),

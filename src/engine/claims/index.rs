@@ -6,13 +6,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_inputs::project::StackId;
 use imbl::shared_ptr::DefaultSharedPtr;
 use imbl::{GenericHashMap, OrdMap, OrdSet};
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
-
-use crate::identity::overlap::OverlapKey;
-use crate::inputs::project::StackId;
 
 use super::common_names::PointingMentions;
 use super::facts::ObjectUse;
@@ -29,7 +28,7 @@ const OBJECTS_PER_TASK: usize = 64;
 
 /// The facts of all stacks, and the duplicates and dependencies between them.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct ClaimIndex {
+pub struct ClaimIndex {
     stacks: GenericHashMap<StackId, Arc<StackFacts>, FxBuildHasher, DefaultSharedPtr>,
     pub(super) entries: ClaimTable,
     /// Like `entries`, for the keys of slots, lists and parents.
@@ -47,12 +46,12 @@ pub(crate) struct ClaimIndex {
     pub(super) search_entries: ClaimTable,
     pub(super) searched_stacks: SearchedStacks,
     pub(super) stacks_with_short_ids: OrdSet<StackId>,
-    pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
-    pub(crate) states: StateUsers,
-    pub(crate) duplicates: OrdMap<ObjectKey, Arc<Duplicate>>,
+    pub overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
+    pub states: StateUsers,
+    pub duplicates: OrdMap<ObjectKey, Arc<Duplicate>>,
     pub(super) families: Families,
     /// The objects that an apply destroys, replaces or renames.
-    pub(crate) removed_objects: OrdSet<ObjectKey>,
+    pub removed_objects: OrdSet<ObjectKey>,
     /// The duplicates and the removed objects that each stack uses.
     pub(super) watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
     /// By the stack of the reader, sorted by address.
@@ -63,10 +62,10 @@ pub(crate) struct ClaimIndex {
 
 /// The changes of an index update.
 #[derive(Default)]
-pub(crate) struct ClaimIndexDiff {
+pub struct ClaimIndexDiff {
     /// The objects and states whose findings may have changed or moved.
-    pub(crate) shared: BTreeSet<SharedKey>,
-    pub(crate) dependencies_changed: bool,
+    pub shared: BTreeSet<SharedKey>,
+    pub dependencies_changed: bool,
 }
 
 /// The facts of one stack before and after an update. `None` if the stack is new or gone.
@@ -88,7 +87,7 @@ impl FactsChange {
 }
 
 impl ClaimIndex {
-    pub(crate) fn facts(&self, stack: StackId) -> &StackFacts {
+    pub fn facts(&self, stack: StackId) -> &StackFacts {
         &self.stacks[&stack]
     }
 
@@ -97,12 +96,12 @@ impl ClaimIndex {
         self.stacks.values().map(|facts| &**facts)
     }
 
-    pub(crate) fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
+    pub fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
         self.stacks.get(&stack).cloned()
     }
 
     /// A copy to which the stacks of other repositories can be added.
-    pub(crate) fn for_other_repositories(&self) -> Self {
+    pub fn for_other_repositories(&self) -> Self {
         Self {
             is_between_repositories: true,
             ..self.clone()
@@ -111,16 +110,16 @@ impl ClaimIndex {
 
     /// Whether this index reports the harm between two stacks. The index with other repositories
     /// leaves the harm within the workspace to the index without them.
-    pub(crate) fn compares(&self, a: StackId, b: StackId) -> bool {
+    pub fn compares(&self, a: StackId, b: StackId) -> bool {
         !self.is_between_repositories || a.is_elsewhere() != b.is_elsewhere()
     }
 
-    pub(crate) fn has_stack(&self, stack: StackId) -> bool {
+    pub fn has_stack(&self, stack: StackId) -> bool {
         self.stacks.contains_key(&stack)
     }
 
     /// All objects and states that can have a finding.
-    pub(crate) fn shared_keys(&self) -> impl Iterator<Item = SharedKey> {
+    pub fn shared_keys(&self) -> impl Iterator<Item = SharedKey> {
         let objects = self.duplicates.keys().chain(&self.removed_objects);
         let states = self.states.addresses().cloned().map(SharedKey::State);
         let overlaps = self.overlaps.keys().copied().map(SharedKey::Overlap);
@@ -134,10 +133,7 @@ impl ClaimIndex {
     }
 
     /// Sets the facts of some stacks. `None` removes a stack.
-    pub(crate) fn update(
-        &mut self,
-        stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
-    ) -> ClaimIndexDiff {
+    pub fn update(&mut self, stacks: Vec<(StackId, Option<Arc<StackFacts>>)>) -> ClaimIndexDiff {
         let mut diff = ClaimIndexDiff::default();
         let (mut changes, mut has_possible_reads) = (Vec::new(), false);
         diff.shared.extend(self.search_keys());
@@ -339,74 +335,4 @@ fn differing_keys<'a>(
     let is_same = move |row| other.is_some_and(|it| it.objects.has_same_uses(&facts.objects, row));
     let keys = facts.objects.keys().iter();
     keys.filter(move |key| !is_same(key.row))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::text::Source;
-    use crate::engine::analysis::Analyzer;
-    use crate::engine::claims::Harm;
-    use crate::fixture::Fixture;
-
-    /// `b` destroys a bucket that `c` manages and `d` reads.
-    const WORKSPACE: &str = r#"
-#- b/main.tf
-terraform {
-  backend "s3" { secret_key = "hunter2" }
-}
-#- b/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- c/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- d/main.tf
-data "aws_s3_bucket" "x" { bucket = "logs" }
-#- d/terraform.tfstate
-data.aws_s3_bucket.x arn=arn:aws:s3:::logs
-"#;
-
-    #[test]
-    fn stored_facts_give_the_same_harm_without_their_stacks() {
-        let snapshot = Fixture::new(WORKSPACE).snapshot();
-        let mut index = ClaimIndex::default();
-        for stack in snapshot.stacks.plan_all().rev() {
-            let stored = postcard::to_allocvec(snapshot.claims.facts(stack.id)).unwrap();
-            assert!(!String::from_utf8_lossy(&stored).contains("hunter2"));
-            index.update(vec![(
-                stack.id,
-                Some(postcard::from_bytes(&stored).unwrap()),
-            )]);
-        }
-        assert_eq!(index.duplicates, snapshot.claims.duplicates);
-        assert!(index.dependencies().eq(snapshot.dependencies()));
-        let (key, group) = index.duplicates.get_min().unwrap();
-        assert_eq!(group.harm(), Some(Harm::Destroys));
-        let owner = index.managers_of(key)[0].row();
-        let readers = index.readers_of(&index.object_of(owner), key);
-        assert_eq!(
-            index
-                .broken_readers(owner, &readers)
-                .unwrap()
-                .victim_stacks()[0]
-                .name(),
-            "d"
-        );
-
-        index.update(vec![(StackId::new("b"), None)]);
-        assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());
-        assert_eq!(index.dependencies().count(), 1);
-    }
-
-    #[test]
-    fn a_new_stack_and_a_comment_leave_other_results_alone() {
-        let fixture = Fixture::new(WORKSPACE);
-        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        let (before, _) = analyzer.update(&mut workspace);
-        let backend = Source::new("terraform {\n  backend \"s3\" {}\n}\n");
-        workspace.open_document(&fixture.path("a/main.tf"), backend);
-        workspace.open_document(&fixture.path("b/notes.tf"), Source::new("# a comment\n"));
-        let (after, diff) = analyzer.update(&mut workspace);
-        assert!(diff.stack_list_changed && !diff.dependencies_changed);
-        assert!(before.claims.duplicates.ptr_eq(&after.claims.duplicates));
-    }
 }

@@ -1,11 +1,10 @@
 //! The keys of rows, objects and states.
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_identity::{Address, Identity, Realm};
+use gantrycd_inputs::project::{RowId, StackId, StateAddress};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::overlap::OverlapKey;
-use crate::identity::{Address, Identity, Realm};
-use crate::inputs::project::{RowId, StackId, StateAddress};
 
 /// A row of a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -53,7 +52,7 @@ pub struct ObjectKey {
 
 impl ObjectKey {
     /// The object that the resource at an address claims.
-    pub(crate) fn new(address: &Address, claim: &Identity) -> Self {
+    pub fn new(address: &Address, claim: &Identity) -> Self {
         Self {
             id: claim.id.clone(),
             realm: claim.realm.clone(),
@@ -74,7 +73,7 @@ pub enum SharedKey {
 }
 
 impl SharedKey {
-    pub(crate) fn object(&self) -> Option<&ObjectKey> {
+    pub fn object(&self) -> Option<&ObjectKey> {
         match self {
             SharedKey::Object(key) => Some(key),
             SharedKey::Overlap(_) | SharedKey::State(_) | SharedKey::LostIds(_) => None,

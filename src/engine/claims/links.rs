@@ -5,12 +5,11 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{IdHash, MentionKind};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
+use gantrycd_plan::uses::{IdArgument, LinkedBlock, RowMention};
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::engine::plan::Action;
-use crate::engine::plan::uses::{IdArgument, LinkedBlock, RowMention};
-use crate::identity::{IdHash, MentionKind};
-use crate::inputs::project::StackId;
 
 use super::names::{NameOwner, NameUse};
 use super::users::{grade_id_argument, grade_id_mention};
@@ -18,30 +17,30 @@ use super::{ClaimIndex, ConfiguredUses, Grade, RowOrStack, RowRef, Timing, Uncer
 
 /// An attribute has an id or a name of another stack's object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Link {
-    pub(crate) user: LinkEnd,
+pub struct Link {
+    pub user: LinkEnd,
     /// The top-level attribute of the user.
-    pub(crate) attribute: ArcStr,
-    pub(crate) owner: LinkEnd,
-    pub(crate) grade: Grade,
-    pub(crate) kind: MentionKind,
-    pub(crate) timing: Timing,
+    pub attribute: ArcStr,
+    pub owner: LinkEnd,
+    pub grade: Grade,
+    pub kind: MentionKind,
+    pub timing: Timing,
     /// Whether the plan of the user fails without the object.
-    pub(crate) is_read: bool,
+    pub is_read: bool,
     /// Whether the state of the owner lacks the name, or is not known.
-    pub(crate) is_declared: bool,
+    pub is_declared: bool,
 }
 
 /// A row, or a block without one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct LinkEnd {
-    pub(crate) party: RowOrStack,
+pub struct LinkEnd {
+    pub party: RowOrStack,
     /// `None` for a row.
-    pub(crate) block: Option<Arc<LinkedBlock>>,
+    pub block: Option<Arc<LinkedBlock>>,
 }
 
 impl LinkEnd {
-    pub(crate) fn new(party: RowOrStack, block: Option<&Arc<LinkedBlock>>) -> Self {
+    pub fn new(party: RowOrStack, block: Option<&Arc<LinkedBlock>>) -> Self {
         let block = match party.row {
             Some(_) => None,
             None => block.cloned(),
@@ -49,11 +48,11 @@ impl LinkEnd {
         Self { party, block }
     }
 
-    pub(crate) fn stack(&self) -> StackId {
+    pub fn stack(&self) -> StackId {
         self.party.stack
     }
 
-    pub(crate) fn row(&self) -> Option<RowRef> {
+    pub fn row(&self) -> Option<RowRef> {
         self.party.row()
     }
 }
@@ -73,7 +72,7 @@ enum Source<'a> {
 
 impl ClaimIndex {
     /// The links to the object of a row, sorted by user.
-    pub(crate) fn links_to_row(&self, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
+    pub fn links_to_row(&self, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
         let users = self.users_of(&self.object_of(owner), configured);
         let mut links = self.to_links(users, &owner.into(), false);
         let declared = configured.names_of(owner.stack).iter();
@@ -87,7 +86,7 @@ impl ClaimIndex {
     }
 
     /// The links to all objects of a stack, sorted by user.
-    pub(crate) fn links_to_stack(&self, stack: StackId, configured: &ConfiguredUses) -> Vec<Link> {
+    pub fn links_to_stack(&self, stack: StackId, configured: &ConfiguredUses) -> Vec<Link> {
         let facts = self.facts(stack);
         let ids = facts.ids.owned.ids.iter().map(|(row, _)| *row);
         let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
@@ -107,7 +106,7 @@ impl ClaimIndex {
     }
 
     /// The links to the blocks of a stack that have no row, and that `is_wanted` accepts.
-    pub(crate) fn links_to_blocks(
+    pub fn links_to_blocks(
         &self,
         stack: StackId,
         configured: &ConfiguredUses,
@@ -144,7 +143,7 @@ impl ClaimIndex {
     }
 
     /// All links of the workspace, sorted by user.
-    pub(crate) fn all_links(&self, configured: &ConfiguredUses) -> Vec<Link> {
+    pub fn all_links(&self, configured: &ConfiguredUses) -> Vec<Link> {
         self.links_from(
             &Vec::from_iter(self.all_facts().map(|it| it.id)),
             configured,
@@ -152,13 +151,13 @@ impl ClaimIndex {
     }
 
     /// The links from some stacks to others, sorted by user. It visits all owned ids.
-    pub(crate) fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
+    pub fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
         self.merge(self.links_by_ids(stacks, configured, |_| true))
     }
 
     /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order. They
     /// can repeat each other, or a dependency.
-    pub(crate) fn links_by_ids(
+    pub fn links_by_ids(
         &self,
         stacks: &[StackId],
         configured: &ConfiguredUses,

@@ -1,14 +1,14 @@
 //! Lists the ids and the rows of all stacks, for the comparison with an older revision.
 
-use crate::engine::plan::{NewRead, ScopeKey, UniqueName};
-use crate::identity::Address;
-use crate::identity::overlap::OverlapKey;
-use crate::inputs::project::StackId;
+use gantrycd_identity::Address;
+use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{NewRead, ScopeKey, UniqueName};
 
 use super::{ClaimIndex, ObjectKey, RowRef, StackFacts};
 
 /// The id of an object that a stack manages, now or after its next apply.
-pub(crate) struct ManagedId<'a> {
+pub struct ManagedId<'a> {
     pub stack: StackId,
     pub address: &'a Address,
     pub id: &'a str,
@@ -17,7 +17,7 @@ pub(crate) struct ManagedId<'a> {
 }
 
 impl StackFacts {
-    pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
+    pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
         let objects = self.objects.select(|key| !key.is_reader);
         let known = objects.map(|object| (&object.address, &object.id, None));
         let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
@@ -34,12 +34,12 @@ impl StackFacts {
 }
 
 impl ClaimIndex {
-    pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
+    pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
         self.all_facts().flat_map(StackFacts::managed_ids)
     }
 
     /// The rows that manage or read an object.
-    pub(crate) fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
+    pub fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
         let uses = self.object_uses(key);
         let managers = uses.managers.iter().map(|manager| manager.row());
         let readers = uses.readers.iter().map(|reader| reader.row());
@@ -47,12 +47,12 @@ impl ClaimIndex {
     }
 
     /// The rows that have a role in a slot, a list or a parent.
-    pub(crate) fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
+    pub fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
         self.key_users(key).map(|user| user.row())
     }
 
     /// The data sources that ask for an object which they have not read before.
-    pub(crate) fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
+    pub fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
         self.all_facts()
             .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))
     }

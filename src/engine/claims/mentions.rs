@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::uses::{LostIds, RowMention, StackIds};
+use gantrycd_plan::{Action, LookupName};
 use rustc_hash::FxHashSet;
-
-use crate::engine::plan::uses::{LostIds, RowMention, StackIds};
-use crate::engine::plan::{Action, LookupName};
-use crate::identity::{IdHash, MentionKind, Realm, ResourceType, find_ids};
-use crate::inputs::project::{RowId, StackId};
 
 use super::index::FactsChange;
 use super::readers::Succession;
@@ -59,10 +58,7 @@ impl ClaimIndex {
     }
 
     /// The rows of all stacks that have an id or a name.
-    pub(crate) fn rows_mentioning(
-        &self,
-        id: IdHash,
-    ) -> impl Iterator<Item = (RowRef, &RowMention)> {
+    pub fn rows_mentioning(&self, id: IdHash) -> impl Iterator<Item = (RowRef, &RowMention)> {
         let entries = self.mention_entries(id).iter();
         entries.map(|entry| self.mention_at(entry))
     }
@@ -79,7 +75,7 @@ impl ClaimIndex {
     }
 
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
-    pub(crate) fn can_use(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
+    pub fn can_use(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
         self.can_use_id(user, self.facts(owner.stack), owner.row, id)
     }
 
@@ -108,7 +104,7 @@ impl ClaimIndex {
     }
 
     /// Whether the state of another stack has found or mentions one of its objects.
-    pub(crate) fn is_linked_by_state(&self, stack: StackId) -> bool {
+    pub fn is_linked_by_state(&self, stack: StackId) -> bool {
         let owned = &self.facts(stack).ids.owned;
         let mut ids = (owned.ids.iter().map(|(_, id)| *id))
             .chain(owned.names.iter().map(|(_, name)| name.id));
@@ -120,20 +116,20 @@ impl ClaimIndex {
     }
 
     /// All rows that lose ids.
-    pub(crate) fn losses(&self) -> impl Iterator<Item = (RowRef, &LostIds)> {
+    pub fn losses(&self) -> impl Iterator<Item = (RowRef, &LostIds)> {
         let stacks = self.losing_stacks.iter().map(|stack| self.facts(*stack));
         stacks.flat_map(|facts| facts.ids.lost.iter().map(|it| (facts.row(it.row), it)))
     }
 
     /// The key under which the harm of a row's lost ids is found. A removed object with an identity
     /// has one key for its readers and its users.
-    pub(crate) fn loss_key(&self, owner: RowRef) -> SharedKey {
+    pub fn loss_key(&self, owner: RowRef) -> SharedKey {
         let key = self.removed_object(owner);
         key.map_or(SharedKey::LostIds(owner), SharedKey::Object)
     }
 
     /// The rows whose loss is found under a key.
-    pub(crate) fn losing_rows(&self, key: &SharedKey) -> Vec<RowRef> {
+    pub fn losing_rows(&self, key: &SharedKey) -> Vec<RowRef> {
         match key {
             SharedKey::Object(key) if self.removed_objects.contains(key) => {
                 let managers = self.managers_of(key).into_iter();
@@ -167,18 +163,18 @@ impl ClaimIndex {
     }
 
     /// The keys of the rows that lose an id.
-    pub(crate) fn loss_keys_of_id(&self, id: IdHash) -> impl Iterator<Item = SharedKey> {
+    pub fn loss_keys_of_id(&self, id: IdHash) -> impl Iterator<Item = SharedKey> {
         self.rows_losing(id).map(|owner| self.loss_key(owner))
     }
 
-    pub(crate) fn rows_losing(&self, id: IdHash) -> impl Iterator<Item = RowRef> {
+    pub fn rows_losing(&self, id: IdHash) -> impl Iterator<Item = RowRef> {
         let entries = self.id_entries.with_hash(id.into()).iter();
         let owners = entries.take_while(|entry| !entry.is_reader);
         owners.map(|entry| self.facts(entry.stack).row(entry.row))
     }
 
     /// The ids that a row loses. `None` if an equal new object gets them, and serves all users.
-    pub(crate) fn lost_ids(&self, owner: RowRef) -> Option<&LostIds> {
+    pub fn lost_ids(&self, owner: RowRef) -> Option<&LostIds> {
         let lost = self.facts(owner.stack).ids.lost_by_row(owner.row)?;
         let Some(key) = self.removed_object(owner) else {
             return Some(lost);
@@ -200,7 +196,7 @@ impl ClaimIndex {
     }
 
     /// Whether the cloud refuses to delete the object of a row while this user has its id.
-    pub(crate) fn is_held_by(&self, owner: RowRef, user: &Victim) -> bool {
+    pub fn is_held_by(&self, owner: RowRef, user: &Victim) -> bool {
         let (Some(key), Some(attribute)) = (self.removed_object(owner), &user.part) else {
             return false;
         };
@@ -209,7 +205,7 @@ impl ClaimIndex {
     }
 
     /// Whether a user makes the cloud refuse to delete the object of a row.
-    pub(crate) fn holds_object(&self, owner: RowRef, used: &RowMention) -> bool {
+    pub fn holds_object(&self, owner: RowRef, used: &RowMention) -> bool {
         let Some(key) = self.removed_object(owner) else {
             return false;
         };
@@ -220,7 +216,7 @@ impl ClaimIndex {
     }
 
     /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
-    pub(crate) fn is_bound_to(&self, owner: RowRef, user: &Victim) -> bool {
+    pub fn is_bound_to(&self, owner: RowRef, user: &Victim) -> bool {
         let mut mentions = self.lost_mentions(owner, user);
         mentions.any(|it| it.action != Action::Create && it.mention.kind == MentionKind::Binding)
     }
@@ -248,7 +244,7 @@ impl ClaimIndex {
     }
 
     /// Whether a new object certainly gets the id of a row's object, and needs no data of it.
-    pub(crate) fn has_successor(&self, owner: RowRef) -> bool {
+    pub fn has_successor(&self, owner: RowRef) -> bool {
         self.succession(owner) == Succession::Certain
     }
 
@@ -270,7 +266,7 @@ impl ClaimIndex {
 
     /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
     /// doubts that the facts show.
-    pub(crate) fn harmed_users(&self, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
+    pub fn harmed_users(&self, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
         let overlaps = self.overlaps_caused_by(owner);
         let mut named = BTreeSet::from_iter(overlaps.flat_map(|it| it.victim_stacks()));
         let key = self.removed_object(owner);
@@ -294,7 +290,7 @@ impl ClaimIndex {
         users
     }
 
-    pub(crate) fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
+    pub fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
         let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
         uses.find(|used| used.removes_object()).map(|it| it.key())
     }

@@ -5,13 +5,12 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::mention::{Fit, Guess, NameForm};
+use gantrycd_identity::{IdHash, Mention};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
+use gantrycd_plan::{Action, Place, PlaceMatch};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
-use crate::engine::plan::{Action, Place, PlaceMatch};
-use crate::identity::mention::{Fit, Guess, NameForm};
-use crate::identity::{IdHash, Mention};
-use crate::inputs::project::{RowId, StackId};
 
 use super::facts::ObjectUse;
 use super::index::FactsChange;
@@ -25,7 +24,7 @@ const MAX_NAMESAKES: usize = 64;
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
-pub(crate) enum Grade {
+pub enum Grade {
     /// It has the id of the object, or a rule shows the use.
     #[default]
     Proven,
@@ -36,7 +35,7 @@ pub(crate) enum Grade {
 
 /// The reason why an equal name may mean another object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum Uncertainty {
+pub enum Uncertainty {
     UnknownScope,
     /// The name is unique only within a parent, which the user does not name.
     OtherParent,
@@ -49,7 +48,7 @@ pub(crate) enum Uncertainty {
 
 impl Grade {
     /// The stable name in JSON output.
-    pub(crate) fn as_str(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Proven => "proven",
             Self::Named => "named",
@@ -57,7 +56,7 @@ impl Grade {
         }
     }
 
-    pub(crate) fn is_possible(self) -> bool {
+    pub fn is_possible(self) -> bool {
         matches!(self, Self::Possible(_))
     }
 
@@ -67,6 +66,22 @@ impl Grade {
             self,
             Self::Possible(Uncertainty::OnlyText | Uncertainty::OtherParent)
         )
+    }
+
+    pub fn verb(self) -> &'static str {
+        if self.is_possible() {
+            "may use"
+        } else {
+            "uses"
+        }
+    }
+
+    /// The words before an attribute.
+    pub fn preposition(self) -> &'static str {
+        match self {
+            Self::Named => "by name in",
+            Self::Proven | Self::Possible(_) => "in",
+        }
     }
 }
 
@@ -114,7 +129,7 @@ impl<'a> NameUse<'a> {
 
 /// An object has a name.
 #[derive(Clone, Copy)]
-pub(crate) struct NameOwner<'a> {
+pub struct NameOwner<'a> {
     /// They can belong to an older revision.
     pub(super) facts: &'a StackFacts,
     pub(super) row: Option<RowId>,
@@ -124,7 +139,7 @@ pub(crate) struct NameOwner<'a> {
 }
 
 impl<'a> NameOwner<'a> {
-    pub(crate) fn declared(facts: &'a StackFacts, declared: &'a DeclaredName) -> Self {
+    pub fn declared(facts: &'a StackFacts, declared: &'a DeclaredName) -> Self {
         Self {
             facts,
             row: declared.row,

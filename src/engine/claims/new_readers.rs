@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::plan::{LookupName, NewRead};
-use crate::identity::ResourceType;
-use crate::inputs::project::{RowId, StackId};
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{LookupName, NewRead};
 
 use super::facts::ObjectReader;
 use super::index::FactsChange;
@@ -63,7 +63,7 @@ impl ClaimIndex {
     }
 
     /// The read behind a victim of [`Self::new_readers`].
-    pub(crate) fn find_new_read(&self, victim: &Victim) -> Option<&NewRead> {
+    pub fn find_new_read(&self, victim: &Victim) -> Option<&NewRead> {
         let (None, Some(part), true) = (
             victim.party.row,
             &victim.part,

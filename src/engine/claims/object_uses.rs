@@ -1,6 +1,6 @@
 //! Collects the uses of one object from the facts of all stacks.
 
-use crate::identity::{Address, Server};
+use gantrycd_identity::{Address, Server};
 
 use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
 use super::table::{ClaimEntry, object_hash};
@@ -16,7 +16,7 @@ pub(super) struct ObjectUses<'a> {
 
 /// One use of an object, with its stack.
 #[derive(Clone, Copy)]
-pub(super) struct ObjectUser<'a, Role> {
+pub struct ObjectUser<'a, Role> {
     pub(super) stack: &'a StackFacts,
     pub(super) object: &'a ObjectUse,
     pub(super) role: Role,
@@ -25,7 +25,7 @@ pub(super) struct ObjectUser<'a, Role> {
 pub(super) type Claimant<'a> = ObjectUser<'a, &'a Manager>;
 
 impl<Role> ObjectUser<'_, Role> {
-    pub(super) fn row(&self) -> RowRef {
+    pub fn row(&self) -> RowRef {
         RowRef {
             stack: self.stack.id,
             row: self.object.row,
@@ -52,7 +52,7 @@ impl<'a> Claimant<'a> {
 
 /// All rows that claim or read an id, in any realm and of any type. Sorted by stack and row.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct IdentityMatches {
+pub struct IdentityMatches {
     /// Rows that claim it now.
     pub recorded: Vec<RowRef>,
     /// Rows that claim it only after the next apply.
@@ -84,7 +84,7 @@ impl ClaimIndex {
     }
 
     /// The managers of [`Self::object_uses`]. The time does not depend on the number of readers.
-    pub(super) fn managers_of(&self, key: &ObjectKey) -> Vec<Claimant<'_>> {
+    pub fn managers_of(&self, key: &ObjectKey) -> Vec<Claimant<'_>> {
         let entries = self.entries_of(key);
         let managers = &entries[..entries.partition_point(|entry| !entry.is_reader)];
         self.collect_uses(key, managers).managers
@@ -118,7 +118,7 @@ impl ClaimIndex {
     }
 
     /// Finds the rows that claim or read an id.
-    pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
+    pub fn identity_matches(&self, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let mut previous = None;
         let mut entries = self.entries.with_id(id).to_vec();
@@ -143,15 +143,12 @@ impl ClaimIndex {
     }
 
     /// The address of a row. `None` if the row uses no object.
-    pub(crate) fn address(&self, row: RowRef) -> Option<&Address> {
+    pub fn address(&self, row: RowRef) -> Option<&Address> {
         Some(&self.facts(row.stack).uses_of_row(row.row).first()?.address)
     }
 
     /// The duplicates of the objects that a row manages, each with the time at which it does.
-    pub(crate) fn duplicates_of_row(
-        &self,
-        row: RowRef,
-    ) -> impl Iterator<Item = (&Duplicate, Timing)> {
+    pub fn duplicates_of_row(&self, row: RowRef) -> impl Iterator<Item = (&Duplicate, Timing)> {
         let objects = &self.facts(row.stack).objects;
         let claims = objects.keys_of(row.row).iter().filter(|key| !key.is_reader);
         claims.filter_map(|key| {
@@ -163,7 +160,7 @@ impl ClaimIndex {
     }
 
     /// The objects that a row uses, recorded and planned.
-    pub(crate) fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
+    pub fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
         let objects = &self.facts(row.stack).objects;
         (objects.keys_of(row.row).iter()).map(|key| objects.unpack(key).key())
     }

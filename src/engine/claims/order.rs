@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
-use crate::identity::overlap::{OverlapKey, OverlapRole};
-use crate::inputs::project::{StackId, StateAddress};
 
 use super::facts::UseRole;
 use super::object_uses::Claimant;
@@ -22,7 +21,7 @@ use super::{
 
 /// The reason why the cause of a conflict must wait.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum WaitReason {
+pub enum WaitReason {
     /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or it
     /// reads a slot that they are about to fill, or goes into a parent that they are about to create.
     Overlap(OverlapUse),
@@ -44,13 +43,13 @@ pub(crate) enum WaitReason {
 
 impl Conflict {
     /// The stack of the first cause, with the stack of each victim.
-    pub(crate) fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
+    pub fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
         let victims = self.victims.iter();
         victims.map(|victim| (self.causes[0].stack, victim.party.stack))
     }
 
     /// `None` without victims.
-    pub(crate) fn waiting(
+    pub fn waiting(
         reason: WaitReason,
         cause: RowOrStack,
         victims: Vec<RowOrStack>,
@@ -68,7 +67,7 @@ impl Conflict {
 impl ClaimIndex {
     /// The resources that must wait until other stacks have left a parent, a list, a slot or a name,
     /// or have created a slot or a parent.
-    pub(crate) fn waiting_resources(&self) -> Vec<Conflict> {
+    pub fn waiting_resources(&self) -> Vec<Conflict> {
         let mut keys = BTreeSet::new();
         for facts in self.all_facts() {
             let uses = facts.overlap_uses.iter().filter(|used| match used.role() {
@@ -139,11 +138,7 @@ impl ClaimIndex {
 
     /// The stacks that need an output which the state of `owner` lacks until its next apply.
     /// `is_never_applied` proves that for a stack without a state.
-    pub(crate) fn waiting_for_outputs(
-        &self,
-        owner: StackId,
-        is_never_applied: bool,
-    ) -> Vec<Conflict> {
+    pub fn waiting_for_outputs(&self, owner: StackId, is_never_applied: bool) -> Vec<Conflict> {
         let StackFacts { outputs, state, .. } = self.facts(owner);
         let is_new = |name: &ArcStr| match outputs.actions.get(name) {
             Some(action) => is_never_applied || outputs.are_recorded && *action == Action::Create,
@@ -174,7 +169,7 @@ impl ClaimIndex {
     }
 
     /// The data sources of a stack that ask for an object which only another stack's apply creates.
-    pub(crate) fn waiting_for_objects(&self, reader: StackId) -> impl Iterator<Item = Conflict> {
+    pub fn waiting_for_objects(&self, reader: StackId) -> impl Iterator<Item = Conflict> {
         let reader = self.facts(reader);
         // A block that may have no instance proves no order.
         let reads = reader.new_reads.iter().filter(|read| read.doubt.is_none());
@@ -189,12 +184,7 @@ impl ClaimIndex {
     }
 
     /// The row that creates an object which no state has yet, unless it is in the stack of `user`.
-    pub(crate) fn find_creator(
-        &self,
-        user: StackId,
-        id: &str,
-        resource_type: &str,
-    ) -> Option<RowRef> {
+    pub fn find_creator(&self, user: StackId, id: &str, resource_type: &str) -> Option<RowRef> {
         let matches = self.identity_matches(id);
         let ([], [creator]) = (&matches.recorded[..], &matches.planned[..]) else {
             return None;
@@ -234,7 +224,7 @@ impl ClaimIndex {
 
     /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask for
     /// it. No plan fails then, in either order.
-    pub(crate) fn is_given_up(&self, dependency: &StackDependency) -> bool {
+    pub fn is_given_up(&self, dependency: &StackDependency) -> bool {
         let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
             return false;
         };

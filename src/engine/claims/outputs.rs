@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
-use crate::inputs::project::{StackId, StateAddress};
 
 use super::{
     ClaimIndex, Conflict, ConflictSubject, HarmDoubt, SharedKey, StackFacts, Usage, Victim, harm,
@@ -21,13 +20,13 @@ pub(super) struct OutputUse {
     /// Whether the stack's plan certainly fails without the output.
     pub is_required: bool,
     pub is_mocked_without_outputs: bool,
-    /// See [`OutputRead::doubt`](crate::engine::plan::OutputRead::doubt).
+    /// See [`OutputRead::doubt`](gantrycd_plan::OutputRead::doubt).
     pub doubt: Option<Doubt>,
 }
 
 /// An output, or a part of it, that other stacks need and that its state lacks after the owner's next apply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct MissingOutput {
+pub struct MissingOutput {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
     pub owner: StackId,
@@ -39,7 +38,7 @@ pub(crate) struct MissingOutput {
 
 impl MissingOutput {
     /// The command that certainly fails for the readers. A unit may have a mock for `plan` alone.
-    pub(crate) fn failing_command(&self) -> &'static str {
+    pub fn failing_command(&self) -> &'static str {
         match *self.state {
             StateAddress::Unit(_) => "apply",
             _ => "plan",
@@ -68,7 +67,7 @@ pub(super) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
 }
 
 impl StackFacts {
-    pub(crate) fn reads_same_outputs(&self, other: &Self) -> bool {
+    pub fn reads_same_outputs(&self, other: &Self) -> bool {
         self.output_uses == other.output_uses
     }
 
@@ -79,7 +78,7 @@ impl StackFacts {
     }
 
     /// Whether the stack may use a changed output, and no reference decides by its name alone.
-    pub(crate) fn needs_rehearsal(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
+    pub fn needs_rehearsal(&self, owner: &Self, state: &StateAddress, name: &str) -> bool {
         let mut uses = self
             .uses_of_state(state)
             .iter()
@@ -95,7 +94,7 @@ impl StackFacts {
         !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 
-    pub(crate) fn may_use_output(&self, state: &StateAddress, name: &str) -> bool {
+    pub fn may_use_output(&self, state: &StateAddress, name: &str) -> bool {
         self.uses_of_state(state)
             .iter()
             .any(|used| used.name == name)
@@ -103,7 +102,7 @@ impl StackFacts {
     }
 
     /// Whether the stack refers to an output that the state does not have yet, or will never have.
-    pub(crate) fn uses_unrecorded_output(&self, owner: &Self, state: &StateAddress) -> bool {
+    pub fn uses_unrecorded_output(&self, owner: &Self, state: &StateAddress) -> bool {
         let is_unrecorded = |used: &OutputUse| {
             matches!(
                 owner.outputs.actions.get(&used.name),
@@ -154,7 +153,7 @@ impl ClaimIndex {
     }
 
     /// The missing outputs of each owner of a state, sorted by owner and name.
-    pub(crate) fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
+    pub fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
         let owners = self.states.owners(state).iter();
         let conflicts = owners.flat_map(|owner| self.missing_outputs_of(*owner, state));
         conflicts.collect()
@@ -207,7 +206,7 @@ impl ClaimIndex {
     }
 
     /// The conflict about an output whose change makes some expressions of its readers fail.
-    pub(crate) fn changed_output(
+    pub fn changed_output(
         &self,
         output: MissingOutput,
         mut readers: Vec<Victim>,
@@ -224,11 +223,7 @@ impl ClaimIndex {
     }
 
     /// The conflict about readers that fail with the recorded outputs of `owner`, and with its next ones.
-    pub(crate) fn unfit_outputs(
-        &self,
-        owner: StackId,
-        mut readers: Vec<Victim>,
-    ) -> Option<Conflict> {
+    pub fn unfit_outputs(&self, owner: StackId, mut readers: Vec<Victim>) -> Option<Conflict> {
         self.doubt_empty_states(&mut readers, &HarmDoubt::EmptyState);
         Conflict::with_readers(ConflictSubject::UnfitOutputs, owner.into(), None, readers)
     }
@@ -243,7 +238,7 @@ impl ClaimIndex {
 
     /// The keys of the conflicts in which a reader of one of the `owners` takes part. Their severity
     /// can depend on the outputs after an owner's next apply.
-    pub(crate) fn keys_of_readers(&self, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
+    pub fn keys_of_readers(&self, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
         let existing = owners.iter().filter(|owner| self.has_stack(**owner));
         let states = existing.flat_map(|owner| self.facts(*owner).state.addresses());
         let mut readers = BTreeSet::from_iter(states.flat_map(|it| self.states.readers(it)));
@@ -269,7 +264,7 @@ impl ClaimIndex {
     }
 
     /// The stacks that read each output of a state, also with a fallback.
-    pub(crate) fn output_readers(&self, state: &StateAddress) -> BTreeMap<&str, BTreeSet<StackId>> {
+    pub fn output_readers(&self, state: &StateAddress) -> BTreeMap<&str, BTreeSet<StackId>> {
         let mut readers: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
         for (reader, used) in self.uses_of_outputs(state) {
             readers.entry(&used.name).or_default().insert(reader);

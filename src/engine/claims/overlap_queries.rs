@@ -2,19 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_identity::ResourceType;
+use gantrycd_identity::overlap::{CLOUD_SCOPE, OverlapKey, OverlapRelation, OverlapRole, RuleId};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{Action, OverlapUse, overlap_uses_of_row};
 use rustc_hash::FxHashSet;
-
-use crate::engine::plan::{Action, OverlapUse, overlap_uses_of_row};
-use crate::identity::ResourceType;
-use crate::identity::overlap::{CLOUD_SCOPE, OverlapKey, OverlapRelation, OverlapRole, RuleId};
-use crate::inputs::project::StackId;
 
 use super::overlaps::KeyUser;
 use super::{ClaimIndex, Conflict, Harm, RowRef};
 
 impl ClaimIndex {
     /// The overlaps that have a finding of their own.
-    pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Conflict> {
+    pub fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Conflict> {
         let unlisted = self.distinct_overlaps(key).filter(|it| !self.is_listed(it));
         unlisted.cloned().filter_map(|mut overlap| {
             if !self.is_between_repositories {
@@ -28,14 +27,14 @@ impl ClaimIndex {
     }
 
     /// All overlaps, in no useful order.
-    pub(crate) fn all_overlaps(&self) -> impl Iterator<Item = &Conflict> {
+    pub fn all_overlaps(&self) -> impl Iterator<Item = &Conflict> {
         self.overlaps
             .keys()
             .flat_map(|key| self.distinct_overlaps(*key))
     }
 
     /// The rows that a row harms, and those that harm it. A row can occur twice.
-    pub(crate) fn overlapping_rows(&self, row: RowRef) -> Vec<RowRef> {
+    pub fn overlapping_rows(&self, row: RowRef) -> Vec<RowRef> {
         let mut rows = Vec::new();
         for overlap in self.overlaps_with_keys_of(row) {
             if overlap.causing_row() == Some(row) {
@@ -48,7 +47,7 @@ impl ClaimIndex {
     }
 
     /// The rows of the same stack that are inside of the object of a row, such as its settings.
-    pub(crate) fn own_contents(&self, parent: RowRef) -> BTreeSet<RowRef> {
+    pub fn own_contents(&self, parent: RowRef) -> BTreeSet<RowRef> {
         let keys = self.uses_with_role(parent, OverlapRole::Parent);
         let users = keys.flat_map(|used| self.key_users_in(used.key, parent.stack));
         users
@@ -70,7 +69,7 @@ impl ClaimIndex {
     }
 
     /// The rules of the parents that each stack removes.
-    pub(crate) fn removed_parents(&self) -> Vec<(StackId, RuleId)> {
+    pub fn removed_parents(&self) -> Vec<(StackId, RuleId)> {
         let mut removed = FxHashSet::default();
         for facts in self.all_facts() {
             let uses = facts.overlap_uses.iter();
@@ -81,14 +80,14 @@ impl ClaimIndex {
     }
 
     /// The slots that a row harms.
-    pub(crate) fn slot_overlaps(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
+    pub fn slot_overlaps(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         let overlaps = self.overlaps_caused_by(row);
         overlaps.filter(|overlap| overlap.relation() == Some(OverlapRelation::Slot))
     }
 
     /// Whether the finding of a duplicate lists this overlap as one of its settings: all its stacks
     /// also manage the parent. A setting that the apply destroys needs its own error.
-    pub(crate) fn is_listed(&self, overlap: &Conflict) -> bool {
+    pub fn is_listed(&self, overlap: &Conflict) -> bool {
         let Some(cause) = overlap.causing_row() else {
             return false;
         };
@@ -131,7 +130,7 @@ impl ClaimIndex {
     }
 
     /// The overlaps of all keys that a row uses, also those between other rows.
-    pub(crate) fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
+    pub fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         let uses = self.overlap_uses(row).iter();
         uses.flat_map(|used| self.overlaps_of_key(used.key))
     }

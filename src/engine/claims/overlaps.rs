@@ -4,11 +4,10 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
+use gantrycd_inputs::project::{OtherClaim, StackId, StateIdentity};
+use gantrycd_plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use rayon::prelude::*;
-
-use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
-use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
-use crate::inputs::project::{OtherClaim, StackId, StateIdentity};
 
 use super::facts::{ObjectUse, UseRole};
 use super::index::{FactsChange, OptionalFacts};
@@ -154,7 +153,7 @@ impl ClaimIndex {
         entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
     }
 
-    pub(crate) fn overlaps_of_key(&self, key: OverlapKey) -> &[Conflict] {
+    pub fn overlaps_of_key(&self, key: OverlapKey) -> &[Conflict] {
         self.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
     }
 

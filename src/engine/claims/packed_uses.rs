@@ -5,12 +5,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
+use gantrycd_base::lazy_list::LazyList;
+use gantrycd_identity::{Realm, ResourceType};
+use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
-
-use crate::base::lazy_list::LazyList;
-use crate::identity::{Realm, ResourceType};
-use crate::inputs::project::RowId;
 
 use super::Timing;
 use super::facts::{ObjectUse, UseRole};

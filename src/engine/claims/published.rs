@@ -6,26 +6,25 @@ mod other_stack;
 use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
-
-use crate::engine::plan::OverlapUse;
-use crate::identity::ProviderRules;
-use crate::identity::naming::{hash_name, id_has_name};
-use crate::identity::overlap::{OverlapKey, OverlapRole};
-use crate::identity::stand_in::has_stand_in;
-use crate::inputs::project::{RowId, StateAddress};
-use crate::inputs::published::{
+use gantrycd_identity::ProviderRules;
+use gantrycd_identity::naming::{hash_name, id_has_name};
+use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_inputs::project::{RowId, StateAddress};
+use gantrycd_inputs::published::{
     IndexKey, IndexUsage, PublishedObject, PublishedOverlap, ReadBy, STATE_TYPE,
 };
+use gantrycd_plan::OverlapUse;
 
 use super::facts::{ObjectUse, UseRole};
 use super::{ObjectKey, StackFacts};
 
-pub(crate) use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
-pub(crate) use other_stack::{OtherStack, OtherStacks, OtherUse};
+pub use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
+pub use other_stack::{OtherStack, OtherStacks, OtherUse};
 
 /// The thing behind a key of the index.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum IndexSubject {
+pub enum IndexSubject {
     Object(ObjectKey),
     /// Each role has its own key. So one content does not fetch the thousands of others in its parent.
     Overlap(OverlapKey, OverlapRole),
@@ -36,7 +35,7 @@ pub(crate) enum IndexSubject {
 }
 
 /// A use that the state of a stack has now.
-pub(crate) struct RecordedUse {
+pub struct RecordedUse {
     pub subject: IndexSubject,
     pub usage: IndexUsage,
     /// `None` for a state that the stack writes, and for outputs.
@@ -44,15 +43,15 @@ pub(crate) struct RecordedUse {
 }
 
 impl IndexSubject {
-    pub(crate) fn state(address: &StateAddress) -> Option<Self> {
+    pub fn state(address: &StateAddress) -> Option<Self> {
         remote_values(address).map(Self::State)
     }
 
-    pub(crate) fn output(address: &StateAddress, name: &str) -> Option<Self> {
+    pub fn output(address: &StateAddress, name: &str) -> Option<Self> {
         Some(Self::Output(remote_values(address)?, name.into()))
     }
 
-    pub(crate) fn key(&self) -> IndexKey {
+    pub fn key(&self) -> IndexKey {
         match self {
             Self::Object(object) => object_key(object),
             Self::Overlap(key, role) => {
@@ -66,7 +65,7 @@ impl IndexSubject {
     }
 
     /// The type and the identity, if its rows have these columns.
-    pub(crate) fn published_object(&self) -> Option<PublishedObject> {
+    pub fn published_object(&self) -> Option<PublishedObject> {
         match self {
             Self::Object(object) => Some(PublishedObject {
                 id: object.id.as_str().into(),
@@ -116,7 +115,7 @@ fn counterparts(used: &OverlapUse) -> &'static [OverlapRole] {
 
 impl StackFacts {
     /// Everything that the stack may share with another one, now or after its next apply.
-    pub(crate) fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
+    pub fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
         let objects = self.objects.unpack_all();
         let objects = objects.filter(|it| it.timing.is_recorded() || !has_stand_in(&it.id));
         let objects = objects.map(|it| IndexSubject::Object(it.key()));
@@ -134,7 +133,7 @@ impl StackFacts {
     }
 
     /// The uses to publish, beside [`Self::recorded_ids`]. They say nothing about the next apply.
-    pub(crate) fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
+    pub fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
         let objects = self.objects.select(|key| key.timing.is_recorded());
         // A list that the next apply removes has no known entries.
         let overlaps = self

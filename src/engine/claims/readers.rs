@@ -1,8 +1,8 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
-use crate::engine::plan::{Action, LookupName, NewRead, Successor};
-use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{Action, LookupName, NewRead, Successor};
 
 use super::facts::{ObjectUse, UseRole};
 use super::object_uses::Claimant;
@@ -12,10 +12,10 @@ use super::{
 };
 
 /// A `data` or `ephemeral` block that has read an object, or that asks for it.
-pub(crate) struct Reader<'a> {
+pub struct Reader<'a> {
     /// The stack, if no row has the object.
     pub party: RowOrStack,
-    pub is_new: bool,
+    pub(crate) is_new: bool,
     /// Set if no row has the object.
     pub new_read: Option<&'a NewRead>,
     /// `None` if it no longer asks for the object by name after its next apply.
@@ -41,7 +41,7 @@ impl Succession {
 
 impl ClaimIndex {
     /// The readers of one identity of an object in other stacks.
-    pub(super) fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
+    pub fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
         let rows = self.object_uses(key).readers;
         let mut readers = Vec::from_iter(rows.iter().map(|reader| Reader {
             party: reader.row().into(),
@@ -56,7 +56,7 @@ impl ClaimIndex {
     }
 
     /// The conflict of a row whose next apply takes its object away from its `readers`.
-    pub(crate) fn broken_readers(&self, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
+    pub fn broken_readers(&self, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
         let key = self.removed_object(owner)?;
         let managers = self.managers_of(&key);
         let claimant = managers.iter().find(|manager| manager.row() == owner)?;
@@ -75,7 +75,7 @@ impl ClaimIndex {
     }
 
     /// The data sources of a stack whose dependency [is broken](Self::is_broken).
-    pub(crate) fn broken_reads_of(&self, stack: StackId) -> impl Iterator<Item = RowOrStack> {
+    pub fn broken_reads_of(&self, stack: StackId) -> impl Iterator<Item = RowOrStack> {
         let dependencies = self
             .dependencies
             .get(&stack)
@@ -87,7 +87,7 @@ impl ClaimIndex {
     }
 
     /// Whether the next apply of the owner ends a dependency by removing the object.
-    pub(crate) fn is_broken(&self, dependency: &StackDependency) -> bool {
+    pub fn is_broken(&self, dependency: &StackDependency) -> bool {
         let owner = dependency.owner.row();
         let Some(owner) = owner.filter(|_| dependency.timing == Timing::UntilApply) else {
             return false;
@@ -100,7 +100,7 @@ impl ClaimIndex {
     }
 
     /// Whether a row destroys an object that holds data, and a new object certainly gets its id.
-    pub(crate) fn empties_object(&self, owner: RowRef) -> bool {
+    pub fn empties_object(&self, owner: RowRef) -> bool {
         let Some(key) = self.removed_object(owner) else {
             return false;
         };

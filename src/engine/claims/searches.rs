@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Address, IdHash, Mode};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{IdentityAfter, Stack};
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{IdentityAfter, Stack};
-use crate::identity::search::SearchType;
-use crate::identity::{Address, IdHash, Mode};
-use crate::inputs::project::{RowId, StackId};
 
 use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries};
@@ -129,12 +128,12 @@ impl ClaimIndex {
     }
 
     /// Whether a search of another stack may have found one of its objects.
-    pub(crate) fn is_searched(&self, stack: StackId) -> bool {
+    pub fn is_searched(&self, stack: StackId) -> bool {
         self.searched_stacks.all.contains(&stack)
     }
 
     /// The stacks with a recorded search for one object, each with the type of that object.
-    pub(crate) fn single_searches(&self) -> impl Iterator<Item = (StackId, &'static str)> {
+    pub fn single_searches(&self) -> impl Iterator<Item = (StackId, &'static str)> {
         self.all_facts().flat_map(|facts| {
             let results = facts.searches.results.iter().filter(|it| !it.is_gone);
             let types = results.filter_map(|it| SearchType::find(&it.address.resource_type));
@@ -145,7 +144,7 @@ impl ClaimIndex {
     }
 
     /// The rows of other stacks whose object a data source has found.
-    pub(crate) fn owners_found_by(&self, reader: RowRef) -> BTreeSet<RowRef> {
+    pub fn owners_found_by(&self, reader: RowRef) -> BTreeSet<RowRef> {
         let mut results = self.facts(reader.stack).searches.results.iter();
         let result = results.find(|result| result.row == reader.row);
         result
@@ -153,13 +152,13 @@ impl ClaimIndex {
             .unwrap_or_default()
     }
 
-    pub(crate) fn unexamined_searched_stacks(&self) -> Vec<StackId> {
+    pub fn unexamined_searched_stacks(&self) -> Vec<StackId> {
         self.searched_stacks.unexamined.iter().copied().collect()
     }
 
     /// Sets the changed rows of the [unexamined stacks](Self::unexamined_searched_stacks). Returns all
     /// [search keys](Self::search_keys).
-    pub(crate) fn examine_searched_stacks(
+    pub fn examine_searched_stacks(
         &mut self,
         stacks: Vec<(StackId, Arc<[RowId]>)>,
     ) -> Vec<SharedKey> {
@@ -214,7 +213,7 @@ impl ClaimIndex {
 
     /// Those `readers` of an owner whose found objects all change, with the sorted rows of these
     /// objects. A reader is returned only for the first of these rows, so that a list has one finding.
-    pub(crate) fn endangered_searches(
+    pub fn endangered_searches(
         &self,
         owner: RowRef,
         readers: BTreeSet<RowRef>,

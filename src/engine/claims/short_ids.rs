@@ -5,11 +5,10 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::{IdHash, Mode};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{Action, LookupName, Stack};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{Action, LookupName, Stack};
-use crate::identity::{IdHash, Mode};
-use crate::inputs::project::{RowId, StackId};
 
 use super::facts::{Manager, ObjectReader, ObjectUse, StatePresence, UseRole};
 use super::index::FactsChange;
@@ -44,7 +43,7 @@ impl ClaimIndex {
     }
 
     /// Builds new facts for each stack in which a short id now names another object.
-    pub(crate) fn resolve_short_ids<'a>(
+    pub fn resolve_short_ids<'a>(
         &self,
         plan_stack: impl Fn(StackId) -> &'a Stack,
     ) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
@@ -108,174 +107,5 @@ fn new_role(mode: Mode, object: &ObjectKey) -> UseRole {
             needs_object: true,
             changes_identity: false,
         }),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::base::text::Source;
-    use crate::engine::analysis::Analyzer;
-    use crate::engine::checks;
-    use crate::engine::claims::Harm;
-    use crate::fixture::Fixture;
-
-    const SUBNET: &str = "subnet-0123456789abcdef0";
-    const SUBNET_ARN: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
-    const KEY: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
-    const ACCOUNT: &str = "allowed_account_ids = [\"111122223333\"]";
-
-    /// `b` was never applied. `a` has the object, and the configuration `owner`.
-    fn workspace(
-        (resource_type, arn): (&str, &str),
-        owner: &str,
-        provider: &str,
-        user: &str,
-    ) -> String {
-        format!(
-            "#- a/main.tf\n{owner}\n#- a/terraform.tfstate\nTYPE.x arn={arn}\n\
-             #- m/main.tf\nvariable \"ids\" {{}}\nresource \"TYPE\" \"x\" {{\nfor_each = var.ids\n}}\n\
-             #- b/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\n\
-             provider \"aws\" {{\nregion = \"eu-west-1\"\n{provider}\n}}\n{user}\n"
-        )
-        .replace("TYPE", resource_type)
-    }
-
-    /// The worst harm if `a` keeps, destroys or forgets the object.
-    fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] {
-        let removed = "removed {\nfrom = TYPE.x\nlifecycle {\ndestroy = false\n}\n}";
-        ["resource \"TYPE\" \"x\" {}", "locals {}", removed].map(|owner| {
-            let snapshot = Fixture::new(&workspace(object, owner, provider, user)).snapshot();
-            let findings = checks::run(&snapshot, &Default::default());
-            findings.iter().for_each(|it| _ = it.fixes(&snapshot));
-            assert_eq!(
-                findings
-                    .iter()
-                    .all(|it| it.severity < checks::Severity::Warning),
-                findings.iter().all(|it| it.harm().is_none())
-            );
-            findings.iter().filter_map(|it| it.harm()).max()
-        })
-    }
-
-    fn import(id: &str, source: &str) -> String {
-        format!(
-            "locals {{ ids = {{ one = \"{id}\" }} }}\nmodule \"m\" {{\nsource = \"{source}\"\nids = local.ids\n}}\n\
-             import {{\nfor_each = local.ids\nto = module.m.TYPE.x[each.key]\nid = each.value\n}}"
-        )
-    }
-
-    #[test]
-    fn an_import_meets_its_owner_by_each_form_of_id() {
-        let key = format!("arn:aws:kms:eu-west-1:111122223333:key/{KEY}");
-        for (object, id, provider) in [
-            (("aws_subnet", SUBNET_ARN), SUBNET, ""),
-            (("aws_s3_bucket", "arn:aws:s3:::logs"), "logs", ""),
-            (
-                ("aws_iam_role", "arn:aws:iam::111122223333:role/run"),
-                "run",
-                ACCOUNT,
-            ),
-            (
-                ("aws_route53_zone", "arn:aws:route53:::hostedzone/Z1"),
-                "Z1",
-                "",
-            ),
-            (("aws_kms_key", &key), KEY, ACCOUNT),
-            (("aws_kms_key", &key), &key, ""),
-        ] {
-            for source in ["../m", "acme/net/aws"] {
-                assert_eq!(
-                    harms(object, provider, &import(id, source)),
-                    [Some(Harm::TakesOver), Some(Harm::Destroys), None],
-                    "{id} {source}"
-                );
-            }
-        }
-    }
-
-    #[test]
-    fn an_import_of_another_object_is_quiet() {
-        let (subnet, role) = (
-            ("aws_subnet", SUBNET_ARN),
-            ("aws_iam_role", "arn:aws:iam::111122223333:role/run"),
-        );
-        let in_root = |body| {
-            format!(
-                "resource \"TYPE\" \"y\" {{\n{body}\n}}\nimport {{\nto = TYPE.y\nid = \"{SUBNET}\"\n}}"
-            )
-        };
-        let with_providers = import("run", "acme/net/aws")
-            .replace("ids = local.ids\n}", "providers = { aws = aws.other }\n}");
-        for (object, provider, user) in [
-            (subnet, "", import("subnet-0000000000000000f", "../m")),
-            (
-                subnet,
-                "",
-                import(SUBNET, "../m").replace("module.m.", "module.other."),
-            ),
-            (
-                subnet,
-                "",
-                in_root("# gantrycd:resource-identity: ignore=true"),
-            ),
-            (
-                subnet,
-                "",
-                in_root("tags = { \"gantrycd:resource-identity\" = \"null\" }"),
-            ),
-            (role, "", import("run", "../m")),
-            (
-                role,
-                "allowed_account_ids = [\"444455556666\"]",
-                import("run", "../m"),
-            ),
-            (role, ACCOUNT, with_providers),
-        ] {
-            assert_eq!(
-                harms(object, provider, &user),
-                [None; 3],
-                "{provider} {user}"
-            );
-        }
-    }
-
-    #[test]
-    fn a_new_data_source_meets_the_owner_of_its_short_id() {
-        let subnet = ("aws_subnet", SUBNET_ARN);
-        let data = |body: &str| format!("data \"TYPE\" \"x\" {{\nid = \"{SUBNET}\"\n{body}\n}}");
-        assert_eq!(
-            harms(subnet, "", &data("")),
-            [None, Some(Harm::Breaks), None]
-        );
-        assert_eq!(harms(subnet, "", &data("count = 0")), [None; 3]);
-        let edited = data("")
-            + "\n#- b/terraform.tfstate\ndata.TYPE.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f";
-        assert_eq!(harms(subnet, "", &edited), [None, Some(Harm::Breaks), None]);
-    }
-
-    #[test]
-    fn an_edit_of_either_stack_updates_the_result() {
-        let (owner, user) = ("resource \"TYPE\" \"x\" {}", import(SUBNET, "../m"));
-        let fixture = Fixture::new(&workspace(("aws_subnet", SUBNET_ARN), owner, "", &user));
-        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        let mut harm_after = |path: &str, text: &str| {
-            workspace.open_document(&fixture.path(path), Source::new(text));
-            let (snapshot, _) = analyzer.update(&mut workspace);
-            let duplicate = snapshot.duplicates().next();
-            duplicate.and_then(|it| it.harm())
-        };
-        assert_eq!(
-            harm_after("b/notes.tf", "# a comment\n"),
-            Some(Harm::TakesOver)
-        );
-        assert_eq!(harm_after("a/main.tf", "locals {}\n"), Some(Harm::Destroys));
-        assert_eq!(
-            harm_after("b/notes.tf", "locals {}\n"),
-            Some(Harm::Destroys)
-        );
-        assert_eq!(
-            harm_after("b/main.tf", "terraform {\nbackend \"s3\" {}\n}\n"),
-            None
-        );
     }
 }

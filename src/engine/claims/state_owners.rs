@@ -1,8 +1,7 @@
 //! Finds the stacks that write or read a state.
 
+use gantrycd_inputs::project::{StackId, StateAddress};
 use imbl::HashMap;
-
-use crate::inputs::project::{StackId, StateAddress};
 
 use super::index::FactsChange;
 
@@ -11,7 +10,7 @@ type StacksByState = HashMap<StateAddress, Vec<StackId>>;
 
 /// The owners and the readers of each state. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct StateUsers {
+pub struct StateUsers {
     owners: StacksByState,
     readers: StacksByState,
     /// Owners and readers by pattern. A pattern matches all Terraform workspaces of a stack.
@@ -21,13 +20,13 @@ pub(crate) struct StateUsers {
 
 impl StateUsers {
     /// The stacks that write this state. There are several if they share it.
-    pub(crate) fn owners(&self, address: &StateAddress) -> &[StackId] {
+    pub fn owners(&self, address: &StateAddress) -> &[StackId] {
         self.owners.get(address).map_or(&[], Vec::as_slice)
     }
 
     /// The only stack whose backend has this state in another Terraform workspace. That workspace is
     /// no stack before its state is fetched.
-    pub(crate) fn workspace_owner(&self, address: &StateAddress) -> Option<StackId> {
+    pub fn workspace_owner(&self, address: &StateAddress) -> Option<StackId> {
         if self.owners.contains_key(address) {
             return None;
         }
@@ -39,7 +38,7 @@ impl StateUsers {
         owners.next().filter(|_| owners.next().is_none()).copied()
     }
 
-    pub(crate) fn readers(&self, address: &StateAddress) -> &[StackId] {
+    pub fn readers(&self, address: &StateAddress) -> &[StackId] {
         self.readers.get(address).map_or(&[], Vec::as_slice)
     }
 
@@ -49,13 +48,13 @@ impl StateUsers {
     }
 
     /// The states that have a reader and no owner.
-    pub(crate) fn addresses_without_owner(&self) -> impl Iterator<Item = &StateAddress> {
+    pub fn addresses_without_owner(&self) -> impl Iterator<Item = &StateAddress> {
         let states = self.readers.keys();
         states.filter(|address| !self.owners.contains_key(*address))
     }
 
     /// The states that have several owners.
-    pub(crate) fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
+    pub fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
         let states = self.owners.iter();
         states.filter_map(|(address, owners)| (owners.len() > 1).then_some(address))
     }
@@ -130,6 +129,3 @@ fn remove(states: &mut StacksByState, address: &StateAddress, stack: StackId) {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -5,12 +5,11 @@
 use std::hash::BuildHasher;
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_identity::{IdHash, Realm};
+use gantrycd_inputs::project::{RowId, StackId};
 use imbl::Vector;
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
-
-use crate::identity::{IdHash, Realm};
-use crate::inputs::project::{RowId, StackId};
 
 /// The number of leading bits of a hash that choose the shard.
 const SHARD_BITS: u32 = 12;
@@ -19,12 +18,12 @@ const SHARDS_PER_TASK: usize = 256;
 
 /// One row's use of an object or a key. Different objects or keys can have the same hash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct ClaimEntry {
-    pub(super) hash: u64,
+pub struct ClaimEntry {
+    pub hash: u64,
     /// Sorts managers before readers, so that a search for managers skips the readers.
-    pub(super) is_reader: bool,
-    pub(super) stack: StackId,
-    pub(super) row: RowId,
+    pub is_reader: bool,
+    pub stack: StackId,
+    pub row: RowId,
 }
 
 impl ClaimEntry {
@@ -45,10 +44,10 @@ pub(super) fn object_hash(id: &str, realm: Option<&Realm>, resource_type: &str) 
 }
 
 /// Entries in the order of a table, each once.
-pub(super) struct SortedEntries(Vec<ClaimEntry>);
+pub struct SortedEntries(Vec<ClaimEntry>);
 
 impl SortedEntries {
-    pub(super) fn new(mut entries: Vec<ClaimEntry>) -> Self {
+    pub fn new(mut entries: Vec<ClaimEntry>) -> Self {
         entries.par_sort_unstable();
         entries.dedup();
         Self(entries)
@@ -64,7 +63,7 @@ impl SortedEntries {
 
 /// Sorted by hash, role, stack and row.
 #[derive(Clone, Debug)]
-pub(super) struct ClaimTable(Vector<Arc<[ClaimEntry]>>);
+pub struct ClaimTable(pub Vector<Arc<[ClaimEntry]>>);
 
 impl Default for ClaimTable {
     fn default() -> Self {
@@ -80,7 +79,7 @@ fn shard_index(hash: u64) -> usize {
 }
 
 impl ClaimTable {
-    pub(super) fn with_hash(&self, hash: u64) -> &[ClaimEntry] {
+    pub fn with_hash(&self, hash: u64) -> &[ClaimEntry] {
         self.in_range(hash, hash)
     }
 
@@ -109,7 +108,7 @@ impl ClaimTable {
     }
 
     /// Those of the entries whose hash occurs several times in the table. These are few.
-    pub(super) fn filter_shared(&self, entries: &SortedEntries) -> Vec<ClaimEntry> {
+    pub fn filter_shared(&self, entries: &SortedEntries) -> Vec<ClaimEntry> {
         let mut shared = Vec::new();
         for (shard, wanted) in entries.by_shard() {
             let groups = self.0[shard].chunk_by(|a, b| a.hash == b.hash);
@@ -123,7 +122,7 @@ impl ClaimTable {
     }
 
     /// Removes `old` and inserts `new`.
-    pub(super) fn replace(&mut self, old: &SortedEntries, new: &SortedEntries) {
+    pub fn replace(&mut self, old: &SortedEntries, new: &SortedEntries) {
         let mut changes =
             Vec::from_iter(old.by_shard().map(|(shard, part)| (shard, (part, &[][..]))));
         let old_count = changes.len();
@@ -149,57 +148,5 @@ impl ClaimTable {
         for (shard, entries) in shards.collect::<Vec<_>>() {
             self.0[shard] = entries;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn entry(hash: u64, row: u64) -> ClaimEntry {
-        ClaimEntry {
-            hash: hash << 50,
-            is_reader: false,
-            stack: StackId::new("a"),
-            row: RowId::new(row as usize),
-        }
-    }
-
-    fn sorted(entries: &[ClaimEntry]) -> SortedEntries {
-        SortedEntries::new(entries.to_vec())
-    }
-
-    fn table(entries: &[ClaimEntry]) -> ClaimTable {
-        let mut table = ClaimTable::default();
-        table.replace(&sorted(&[]), &sorted(entries));
-        table
-    }
-
-    #[test]
-    fn replaced_entries_leave_no_trace() {
-        let all: Vec<_> = (0..500).map(|row| entry(row % 40, row)).collect();
-        let (old, kept) = all.split_at(200);
-        let new: Vec<_> = (0..30).map(|row| entry(row * 3, 1000 + row)).collect();
-        let mut shards = table(&all);
-        let before = shards.clone();
-        shards.replace(&sorted(old), &sorted(&new));
-        assert_eq!(shards.0, table(&[kept, &new].concat()).0);
-        assert_eq!(before.0, table(&all).0, "a clone is left alone");
-        let same_hash = shards.with_hash(3 << 50);
-        assert!(same_hash.iter().all(|entry| entry.hash == 3 << 50) && same_hash.contains(&new[1]));
-        assert_eq!(Vec::from_iter(shards.0).concat().len(), 330);
-    }
-
-    #[test]
-    fn only_entries_with_a_repeated_hash_are_shared() {
-        let table = table(&[
-            entry(1, 0),
-            entry(2, 1),
-            entry(2, 2),
-            entry(9, 3),
-            entry(9, 4),
-        ]);
-        let asked = sorted(&[entry(1, 0), entry(2, 2), entry(3, 5), entry(9, 6)]);
-        assert_eq!(table.filter_shared(&asked), [entry(2, 2), entry(9, 6)]);
     }
 }

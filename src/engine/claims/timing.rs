@@ -24,7 +24,7 @@ impl Timing {
     }
 
     /// The union of two timings.
-    pub(crate) fn or(self, other: Self) -> Self {
+    pub fn or(self, other: Self) -> Self {
         Self::new(
             self.is_recorded() || other.is_recorded(),
             self.is_planned() || other.is_planned(),
@@ -32,18 +32,18 @@ impl Timing {
     }
 
     /// A relation that ends with harm is not resolved, so users see it as lasting.
-    pub(crate) fn unless_harmful(self, is_harmful: bool) -> Self {
+    pub fn unless_harmful(self, is_harmful: bool) -> Self {
         match self {
             Timing::UntilApply if is_harmful => Timing::Always,
             timing => timing,
         }
     }
 
-    pub(crate) fn is_recorded(self) -> bool {
+    pub fn is_recorded(self) -> bool {
         self != Timing::AfterApply
     }
 
-    pub(crate) fn is_planned(self) -> bool {
+    pub fn is_planned(self) -> bool {
         self != Timing::UntilApply
     }
 }

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash};
 
+use gantrycd_identity::Address;
+use gantrycd_identity::stand_in::{find_unknown_part, last_name};
+use gantrycd_inputs::project::{OtherClaim, StackId};
+use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
 use rayon::prelude::*;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::{OverlapUse, ScopeKey, Stack, UniqueName};
-use crate::identity::Address;
-use crate::identity::stand_in::{find_unknown_part, last_name};
-use crate::inputs::project::{OtherClaim, StackId};
 
 use super::facts::{ObjectUse, UseRole};
 use super::{ClaimIndex, StackFacts};
@@ -28,7 +27,7 @@ pub(super) struct UnscopedName {
 
 /// The scope of the other stack in a possible collision.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum OtherScope<'a> {
+pub enum OtherScope<'a> {
     /// Has the setting that it lacks.
     Unknown(&'a ScopeKey),
     /// An id, or the stand-in for a label.
@@ -36,7 +35,7 @@ pub(crate) enum OtherScope<'a> {
 }
 
 /// The resources of one provider configuration that may collide with another stack.
-pub(crate) struct PossibleCollision<'a> {
+pub struct PossibleCollision<'a> {
     pub stack: StackId,
     pub key: &'a ScopeKey,
     pub other: StackId,
@@ -95,7 +94,7 @@ impl UnscopedName {
 
 impl StackFacts {
     /// Whether an identity or a key of the stack contains the id of a scope.
-    pub(crate) fn may_use_scope(&self, id: &str) -> bool {
+    pub fn may_use_scope(&self, id: &str) -> bool {
         let id = id.to_ascii_lowercase();
         let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
         let mut ids = self.objects.keys().iter().map(|key| self.objects.id(key));
@@ -106,7 +105,7 @@ impl StackFacts {
 impl ClaimIndex {
     /// The largest possible collision of each stack. `may_share` decides whether a provider
     /// configuration of a stack may have the scope of another stack.
-    pub(crate) fn possible_collisions(
+    pub fn possible_collisions(
         &self,
         may_share: impl Fn((StackId, &ScopeKey), (StackId, OtherScope)) -> bool + Sync,
     ) -> Vec<PossibleCollision<'_>> {

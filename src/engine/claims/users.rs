@@ -3,11 +3,11 @@
 //! [`ClaimIndex::users_of`] is the only list of the kinds of users. A caller that treats them
 //! differently must `match` them without a wildcard, so that a new kind is a compile error there.
 
-use crate::engine::plan::uses::{IdArgument, RowMention};
-use crate::engine::plan::{OverlapUse, overlap_uses_of_row};
-use crate::identity::overlap::OverlapRole;
-use crate::identity::{IdHash, find_ids};
-use crate::inputs::project::{RowId, StackId};
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::{IdHash, find_ids};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::uses::{IdArgument, RowMention};
+use gantrycd_plan::{OverlapUse, overlap_uses_of_row};
 
 use super::names::{NameOwner, NameUse};
 use super::readers::Reader;
@@ -16,7 +16,7 @@ use super::{
 };
 
 /// A part of another stack that needs an object.
-pub(crate) enum User<'a> {
+pub enum User<'a> {
     /// A resource that manages the same object, now or after its next apply.
     Manager(RowRef),
     /// A block that has read the object, or that asks for its name, id or alias.
@@ -32,7 +32,7 @@ pub(crate) enum User<'a> {
 }
 
 /// The object of one row, with the names by which other stacks may know it.
-pub(crate) struct OwnedObject<'a> {
+pub struct OwnedObject<'a> {
     /// They can belong to an older revision.
     pub(super) owner: &'a StackFacts,
     pub(super) row: RowId,
@@ -43,13 +43,13 @@ pub(crate) struct OwnedObject<'a> {
 
 impl<'a> OwnedObject<'a> {
     /// Keeps only one identity. A replaced row has two objects.
-    pub(crate) fn with_key(mut self, key: Option<ObjectKey>) -> Self {
+    pub fn with_key(mut self, key: Option<ObjectKey>) -> Self {
         self.keys = Vec::from_iter(key);
         self
     }
 
     /// Adds the ids and names that its block gives it. Without a state, its row has no others.
-    pub(crate) fn with_declared_names(mut self, configured: &'a ConfiguredUses) -> Self {
+    pub fn with_declared_names(mut self, configured: &'a ConfiguredUses) -> Self {
         let declared = configured.names_of(self.owner.id).iter();
         let own = declared.filter(|name| name.row == Some(self.row));
         self.names
@@ -65,13 +65,13 @@ impl<'a> OwnedObject<'a> {
 
 impl User<'_> {
     /// Whether only an equal text suggests that it needs the object.
-    pub(crate) fn is_only_possible(&self) -> bool {
+    pub fn is_only_possible(&self) -> bool {
         matches!(self, Self::Mention(.., grade) | Self::Argument(.., grade) if grade.is_possible())
     }
 }
 
 impl ClaimIndex {
-    pub(crate) fn object_of(&self, owner: RowRef) -> OwnedObject<'_> {
+    pub fn object_of(&self, owner: RowRef) -> OwnedObject<'_> {
         let facts = self.facts(owner.stack);
         OwnedObject {
             owner: facts,
@@ -83,7 +83,7 @@ impl ClaimIndex {
     }
 
     /// All users of an object in other stacks. One block can be several kinds of user.
-    pub(crate) fn users_of<'a>(
+    pub fn users_of<'a>(
         &'a self,
         object: &OwnedObject,
         configured: &'a ConfiguredUses,
@@ -132,7 +132,7 @@ impl ClaimIndex {
     }
 
     /// The part of [`Self::users_of`] for one name.
-    pub(crate) fn users_of_name<'a>(
+    pub fn users_of_name<'a>(
         &'a self,
         owner: NameOwner,
         configured: &'a ConfiguredUses,
@@ -160,7 +160,7 @@ impl ClaimIndex {
     }
 
     /// Whether two stacks have different states and a common realm.
-    pub(crate) fn may_share_objects(&self, owner: StackId, user: StackId) -> bool {
+    pub fn may_share_objects(&self, owner: StackId, user: StackId) -> bool {
         let (owner, user) = (self.facts(owner), self.facts(user));
         owner.id != user.id
             && !user.state.is_same(&owner.state)

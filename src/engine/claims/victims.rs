@@ -18,7 +18,7 @@ const MIN_SHARED: usize = 32;
 
 /// A list of victims that is cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Victims {
+pub struct Victims {
     list: Arc<[Victim]>,
     /// The selected positions of `list`, in order.
     ranges: SmallVec<[Range<usize>; 2]>,
@@ -41,12 +41,12 @@ impl Victims {
         self.ranges.iter().map(|range| &self.list[range.clone()])
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Victim> + Clone {
+    pub fn iter(&self) -> impl Iterator<Item = &Victim> + Clone {
         self.slices().flatten()
     }
 
     /// Copies the victims if they are shared.
-    pub(crate) fn to_mut(&mut self) -> &mut [Victim] {
+    pub fn to_mut(&mut self) -> &mut [Victim] {
         if self.len() < self.list.len() {
             *self = self.iter().cloned().collect();
         }
@@ -54,10 +54,7 @@ impl Victims {
     }
 
     /// Changes the victims of several conflicts. A shared list is changed once, and stays shared.
-    pub(crate) fn update_all<'a>(
-        all: impl Iterator<Item = &'a mut Self>,
-        update: impl Fn(&mut Victim),
-    ) {
+    pub fn update_all<'a>(all: impl Iterator<Item = &'a mut Self>, update: impl Fn(&mut Victim)) {
         // Each entry keeps the old list alive, so that no other list gets its address.
         let mut updated = FxHashMap::default();
         for victims in all {
@@ -70,17 +67,17 @@ impl Victims {
         }
     }
 
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.ranges.iter().map(Range::len).sum()
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
     /// # Panics
     /// If the list is empty. That of a conflict never is.
-    pub(crate) fn first(&self) -> &Victim {
+    pub fn first(&self) -> &Victim {
         &self.list[self.ranges[0].start]
     }
 
@@ -91,7 +88,7 @@ impl Victims {
     }
 
     /// The parties that `other` lacks. Only for sorted victims.
-    pub(crate) fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = RowOrStack> {
+    pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = RowOrStack> {
         let is_shared = Arc::ptr_eq(&self.list, &other.list);
         let is_common =
             move |at: &usize| is_shared && other.ranges.iter().any(|it| it.contains(at));

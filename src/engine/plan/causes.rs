@@ -10,10 +10,10 @@ mod source_locator;
 mod stack_edits;
 mod suspects;
 
-pub(crate) use block_sources::find_change_sources;
-pub(crate) use change_sources::{changes_object, edited_arguments, locate_replacing_argument};
-pub(crate) use leaders::find_leader;
-pub(crate) use literals::{LiteralEdit, literal_edits};
-pub(crate) use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
-pub(crate) use source_locator::{ChangeSource, Likelihood};
-pub(crate) use stack_edits::{ResourceEdit, StackEdits, find_output_resources};
+pub use block_sources::find_change_sources;
+pub use change_sources::{changes_object, edited_arguments, locate_replacing_argument};
+pub use leaders::find_leader;
+pub use literals::{LiteralEdit, literal_edits};
+pub use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
+pub use source_locator::{ChangeSource, Likelihood};
+pub use stack_edits::{ResourceEdit, StackEdits, find_output_resources};

@@ -37,7 +37,7 @@ mod recorded_locations;
 mod recorded_references;
 mod references;
 mod remote_outputs;
-mod scope;
+pub(crate) mod scope;
 mod scopes;
 mod secret_sources;
 mod servers;
@@ -57,16 +57,15 @@ use std::hash::Hash;
 use std::rc::Rc;
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
+use gantrycd_identity::ModulePath;
+use gantrycd_identity::mention::Guess;
+use gantrycd_inputs::config::{Argument, ConfigFile, MergedBlock};
+use gantrycd_inputs::project::{InputVariables, ModuleTree, NodeId};
+use gantrycd_language::eval::{Marks, Value, ValueEntry, evaluate};
+use gantrycd_language::syntax::{BlockId, Expression};
 use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
-
-use crate::base::text::Span;
-use crate::identity::ModulePath;
-use crate::identity::mention::Guess;
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
-use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
-use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
-use crate::language::syntax::{BlockId, Expression};
 
 use super::model::{DataFiles, StackContext, UnknownReference};
 
@@ -85,13 +84,13 @@ pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
 pub(super) use guesses::{ANY_ACCOUNT, Guesses};
 pub(super) use ignored_removals::find_ignored_removal;
-pub(crate) use inspection::{InspectedExpression, InspectedValue};
+pub use inspection::{InspectedExpression, InspectedValue};
 pub(super) use instance_lists::Instance;
-pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
+pub use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
 pub(super) use object_references::LastingObjects;
-pub(crate) use output_sources::OutputSource;
+pub use output_sources::OutputSource;
 pub(super) use patterns::named_symbol;
 pub(super) use placement::PlacedProvider;
 pub(super) use planned_object::PlannedObject;
@@ -99,12 +98,10 @@ pub(super) use read_files::find_read_files;
 pub(super) use recorded_references::RecordedReferences;
 pub(super) use scope::EvaluationScope;
 pub(super) use servers::find_servers;
-pub(crate) use stack_values::{argument_or_blocks_value, argument_values, instance_count};
+pub use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
 pub(super) use tag_support::shows_tags;
-pub(crate) use tag_support::{
-    Evidence, find_support, known_resource_types, missing_support, takes_tags,
-};
+pub use tag_support::{Evidence, find_support, known_resource_types, missing_support, takes_tags};
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_sources::SourceAttribute;
 
@@ -118,7 +115,7 @@ fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
 }
 
 /// The evaluator of one stack.
-pub(crate) struct Evaluation<'a> {
+pub struct Evaluation<'a> {
     pub(super) tree: &'a ModuleTree,
     /// The values of the root module's variables.
     pub(super) inputs: &'a InputVariables,
@@ -154,7 +151,7 @@ pub(crate) struct Evaluation<'a> {
     /// Shared by all blocks with neither `count` nor `for_each`.
     single_instance: BlockInstances,
     block_instances: RefCell<FxHashMap<BlockKey, BlockInstances>>,
-    /// The instances that count for [`Limit::Instances`](crate::base::limits::Limit::Instances).
+    /// The instances that count for [`Limit::Instances`](gantrycd_base::limits::Limit::Instances).
     instance_count: Cell<usize>,
     /// The values of resources and module calls with `count` or `for_each`.
     repeated_values: RefCell<FxHashMap<BlockKey, Value>>,
@@ -187,18 +184,14 @@ pub(crate) struct Evaluation<'a> {
 
 /// A name that is defined in a module.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(in crate::engine::plan) enum ModuleSymbol {
+pub(crate) enum ModuleSymbol {
     Variable(CompactString),
     Local(CompactString),
     Output(CompactString),
 }
 
 impl<'a> Evaluation<'a> {
-    pub(crate) fn new(
-        tree: &'a ModuleTree,
-        inputs: &'a InputVariables,
-        stack: &'a StackContext,
-    ) -> Self {
+    pub fn new(tree: &'a ModuleTree, inputs: &'a InputVariables, stack: &'a StackContext) -> Self {
         let root = ModuleInstance {
             module_node: NodeId::ROOT,
             parent: None,
@@ -263,7 +256,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Evaluates an argument of a block.
-    pub(crate) fn evaluate(
+    pub fn evaluate(
         &self,
         instance: InstanceId,
         repetition: &Repetition,
@@ -426,74 +419,5 @@ impl<'a> Evaluation<'a> {
     pub(super) fn has_read_variable(&self, name: &str) -> bool {
         let key = (InstanceId::ROOT, ModuleSymbol::Variable(name.into()));
         self.symbol_values.borrow().contains_key(&key)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-    use crate::identity::Address;
-
-    /// The value of an argument in the only stack. `None` if a part of it is unknown.
-    pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {
-        let fixture = Fixture::new(fixture);
-        let snapshot = fixture.snapshot();
-        let address = Address::parse(address).unwrap();
-        let value = snapshot.argument_value(snapshot.stacks[0].id, &address, argument)?;
-        value.as_text().map(str::to_owned)
-    }
-
-    #[test]
-    fn cycles_and_long_chains_terminate() {
-        let mut chain = String::new();
-        for at in 0..10_000 {
-            chain += &format!("locals {{\n  l{at} = local.l{}\n}}\n", at + 1);
-        }
-        let circles = format!(
-            r#"
-#- main.tf
-locals {{
-  a = local.b
-  b = "${{local.a}}"
-  self = {{ x = local.self }}
-}}
-variable "v" {{
-  default = "v"
-}}
-module "m" {{
-  source = "./m"
-  count  = length(module.m)
-  in     = module.m[0].out
-}}
-module "n" {{
-  source = "./m"
-  in     = module.n.out
-}}
-resource "aws_x" "r" {{
-  for_each = aws_x.r
-  name     = aws_x.r["a"].name
-}}
-resource "aws_x" "t" {{
-  name  = aws_x.t.name
-  a     = local.a
-  self  = local.self.x
-  m     = module.m[0].out
-  n     = module.n.out
-  chain = local.l0
-  fine  = var.v
-}}
-{chain}
-#- m/main.tf
-variable "in" {{}}
-output "out" {{
-  value = var.in
-}}
-"#
-        );
-        for argument in ["name", "a", "self", "m", "n", "chain"] {
-            assert_eq!(text(&circles, "aws_x.t", argument), None, "{argument}");
-        }
-        assert_eq!(text(&circles, r#"aws_x.r["a"]"#, "name"), None);
-        assert_eq!(text(&circles, "aws_x.t", "fine").as_deref(), Some("v"));
     }
 }

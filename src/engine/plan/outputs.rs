@@ -15,13 +15,11 @@ mod remote_states;
 mod trace;
 mod tracer;
 
-pub(crate) use addresses::with_address_outputs;
-pub(crate) use blocks::find_output_reads_in_block;
-pub(crate) use changes::{OutputChanges, ShapeChange};
+pub use addresses::with_address_outputs;
+pub use blocks::find_output_reads_in_block;
+pub use changes::{OutputChanges, ShapeChange};
 pub(super) use changes::{ShapeDifference, compare_with_recorded_shape};
-pub(crate) use passed_values::{PassedValues, find_value_failure};
-pub(crate) use read_targets::read_targets;
-pub(crate) use rehearsal::{
-    NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
-};
+pub use passed_values::{PassedValues, find_value_failure};
+pub use read_targets::read_targets;
+pub use rehearsal::{NextOutputs, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes};
 pub(super) use remote_states::plan_remote_states;

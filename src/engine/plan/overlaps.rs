@@ -7,8 +7,8 @@ mod recorded_names;
 mod row_uses;
 mod values;
 
-use crate::identity::overlap::OverlapRole;
-use crate::inputs::project::RowId;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_inputs::project::RowId;
 
 use super::model::{OverlapUse, Stack, overlap_uses_of_row};
 
@@ -18,7 +18,7 @@ pub(super) use row_uses::{OverlapFinder, OverlapRow, PlannedChange};
 
 impl Stack {
     /// The attributes that make the key of a use, with their values. It can be empty.
-    pub(crate) fn describe_overlap_use(&self, used: &OverlapUse) -> String {
+    pub fn describe_overlap_use(&self, used: &OverlapUse) -> String {
         let row = used.row;
         match (self.record(row), &used.details) {
             (Some(record), _) if !used.is_new() => {
@@ -32,7 +32,7 @@ impl Stack {
     }
 
     /// Whether a slot lets other stacks find a second resource for the object of a row.
-    pub(crate) fn has_slot(&self, row: RowId) -> bool {
+    pub fn has_slot(&self, row: RowId) -> bool {
         let mut uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
         uses.any(|used| used.role() == OverlapRole::Slot && !used.is_further_key())
     }

@@ -24,18 +24,19 @@ mod replacements;
 mod short_ids;
 mod successors;
 
-use crate::engine::plan::evaluation::{
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::ModuleTree;
+
+use crate::evaluation::{
     Evaluation, Evaluations, StackConfigReader, find_servers, find_tag_mention,
 };
-use crate::engine::plan::model::{ProviderConfig, StackContext, StackPlan, TagMention};
-use crate::engine::plan::real_plan::inputs_of_plan;
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::ModuleTree;
+use crate::model::{ProviderConfig, StackContext, StackPlan, TagMention};
+use crate::real_plan::inputs_of_plan;
 
-pub(crate) use assumptions::{
+pub use assumptions::{
     assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id,
 };
-pub(crate) use explanations::{declared_config, find_endpoint, planned_outcome};
+pub use explanations::{declared_config, find_endpoint, planned_outcome};
 pub(super) use ids::{NameProof, compare_id, has_predictable_id, on_conflict, own_placement};
 pub(super) use import_risks::find_import_risks;
 pub(super) use imported_objects::{
@@ -135,6 +136,3 @@ impl<'a> Planner<'a> {
         plan
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -8,48 +8,37 @@ mod overlap_uses;
 mod placement;
 mod successors;
 
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{InputVariables, ResourceId, RowId};
+use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange, SavedPlan};
+use gantrycd_language::eval::json_to_value;
 use index_vec::IndexVec;
 
-use crate::engine::plan::evaluation::{find_ignored_removal, find_servers};
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{InputVariables, ResourceId, RowId};
-use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
-use crate::language::eval::{Type, Value, json_to_value};
+use crate::evaluation::{find_ignored_removal, find_servers};
 
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
     Action, Change, ChangeEvidence, Doubt, IdentityAfter, PendingImport, PlanEvidence, ResolvedRow,
-    StackContext, StackOutputs, StackPlan,
+    StackContext, StackOutputs, StackPlan, planned_argument,
 };
 
 use new_objects::ObjectResolver;
 
 /// The `resource` block of an address, or else its `removed` or `import` block.
-pub(in crate::engine::plan) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
+pub(crate) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
 
 /// Whether the reader of plans must keep an argument.
-pub(crate) fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
+pub fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
     let behavior = ProviderRules::for_type(resource_type).behavior;
     behavior.used_arguments(resource_type).contains(&argument)
         || OverlapType::find(resource_type).is_some_and(|it| it.reads_argument(argument))
         || successors::is_successor_name(resource_type, argument)
 }
 
-impl ChangedObject {
-    /// An argument as the hooks of providers take it.
-    pub(super) fn argument(&self, name: &str) -> Value {
-        match self.arguments.get(name) {
-            Some(Some(value)) => json_to_value(value),
-            Some(None) => Value::unknown(),
-            None => Value::null(Type::Any),
-        }
-    }
-}
-
 /// All rows of a stack, their overlaps, and the successors of removed objects.
-pub(in crate::engine::plan) fn resolve_rows(
+pub(crate) fn resolve_rows(
     stack: &StackContext,
     registry: &IdentityRegistry,
     plan: &SavedPlan,
@@ -135,10 +124,7 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
     }
 }
 
-pub(in crate::engine::plan) fn inputs_of_plan(
-    stack: &StackContext,
-    plan: &SavedPlan,
-) -> InputVariables {
+pub(crate) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {
     let mut inputs = (*stack.input_variables).clone();
     inputs.values.extend(
         plan.variables
@@ -149,10 +135,7 @@ pub(in crate::engine::plan) fn inputs_of_plan(
 }
 
 /// Replaces the predicted actions on outputs.
-pub(in crate::engine::plan) fn resolve_outputs(
-    stack: &StackContext,
-    plan: &SavedPlan,
-) -> StackOutputs {
+pub(crate) fn resolve_outputs(stack: &StackContext, plan: &SavedPlan) -> StackOutputs {
     let mut outputs = StackOutputs::predict(stack);
     // The prior state lacks an output whose block is gone, even if the plan leaves it alone.
     let stored = stack
@@ -221,7 +204,10 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     };
     let mut action = Action::Update;
     for &name in &ResourceType::find(&entry.address.resource_type).renames {
-        let (old, new) = (before.argument(name), after.argument(name));
+        let (old, new) = (
+            planned_argument(before, name),
+            planned_argument(after, name),
+        );
         if !new.is_known() {
             action = Action::Unknown;
         } else if old

@@ -11,9 +11,9 @@ mod sensitive_ids;
 mod stack_list;
 mod used_paths;
 
-pub(crate) use coverage::{GapExtent, ResourceCoverage};
-pub(crate) use lazy_stack::{LazyStack, PinnedFiles};
-pub(crate) use outline::StackOutline;
-pub(crate) use planning::plan_stack;
-pub(crate) use possible_states::PossibleState;
-pub(crate) use stack_list::Stacks;
+pub use coverage::{GapExtent, ResourceCoverage};
+pub use lazy_stack::{LazyStack, PinnedFiles};
+pub use outline::StackOutline;
+pub use planning::plan_stack;
+pub use possible_states::PossibleState;
+pub use stack_list::Stacks;

@@ -49,7 +49,7 @@ fn split_key(text: &str) -> Option<(Option<InstanceKey>, &str)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::identity::address::AddressParts;
+    use crate::address::AddressParts;
 
     #[test]
     fn it_agrees_with_the_parser_for_hcl() {

@@ -1,22 +1,23 @@
 //! Decides whether an ARN identifies one object in one account. An ARN without an account is
 //! refused, unless AWS never writes one for this kind of resource.
 
-use crate::base::text::split_at_byte;
-use crate::identity::stand_in::is_stand_in;
+use gantrycd_base::text::split_at_byte;
+
+use crate::stand_in::is_stand_in;
 
 /// The fields of an ARN that identifies one object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Arn<'a> {
+pub struct Arn<'a> {
     /// `aws`, `aws-cn`, …
-    pub partition: &'a str,
+    pub(crate) partition: &'a str,
     /// `s3`, `iam`, …
-    pub service: &'a str,
+    pub(crate) service: &'a str,
     /// May be empty.
-    pub region: &'a str,
+    pub(crate) region: &'a str,
     /// Twelve digits, or a stand-in. Empty only if the ARN is unique without an account.
     pub account: &'a str,
     /// Never empty. May contain `:` and `/`.
-    pub resource: &'a str,
+    pub(crate) resource: &'a str,
 }
 
 impl<'a> Arn<'a> {
@@ -40,7 +41,7 @@ impl<'a> Arn<'a> {
     /// # Errors
     /// The reason why it is refused.
     pub fn parse(text: &'a str) -> Result<Self, &'static str> {
-        crate::identity::shared_rules::check_literal(text)?;
+        crate::shared_rules::check_literal(text)?;
         let arn = Self::split(text).ok_or("it does not have the six fields of an ARN")?;
         let Arn {
             partition,

@@ -1,8 +1,8 @@
 //! The behavior of hashicorp/aws in an apply.
 
-use crate::identity::behavior::PlacementLookup;
-use crate::identity::endpoint::is_in_domain;
-use crate::identity::{
+use crate::behavior::PlacementLookup;
+use crate::endpoint::is_in_domain;
+use crate::{
     ArgumentLookup, EndpointRules, Mode, Placement, PlacementPart, ProviderBehavior, ResourceType,
     RowAttributes, StateRow,
 };

@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use rustc_hash::FxHashSet;
 
 use super::Arn;
-use crate::identity::mention::{IdRules, NormalId};
-use crate::identity::tables::TABLES;
+use crate::mention::{IdRules, NormalId};
+use crate::tables::TABLES;
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| normalize_arn(text).or_else(|| normalize_short_id(text)),

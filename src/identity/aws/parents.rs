@@ -8,9 +8,9 @@ use std::sync::LazyLock;
 use percent_encoding::percent_decode_str;
 use rustc_hash::FxHashMap;
 
-use crate::identity::overlap::OverlapRole;
-use crate::identity::tables::TABLES;
-use crate::identity::{Arn, IdSource, Mode, PlacementPart, ResourceType};
+use crate::overlap::OverlapRole;
+use crate::tables::TABLES;
+use crate::{Arn, IdSource, Mode, PlacementPart, ResourceType};
 
 use super::parse_queue_url;
 
@@ -46,7 +46,7 @@ fn has_key(row: &'static ResourceType, key: &str) -> bool {
 
 /// An object that can have settings. It has the name by which its settings refer to it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct ParentObject {
+pub struct ParentObject {
     /// The type of the object itself.
     pub resource_type: &'static str,
     /// Empty if the name is unique without it, like `region`.
@@ -57,7 +57,7 @@ pub(crate) struct ParentObject {
 
 impl ParentObject {
     /// The parent of a claimed setting, or the claimed object itself if it is a parent.
-    pub(crate) fn for_claim(resource_type: &str, id: &str) -> Option<Self> {
+    pub fn for_claim(resource_type: &str, id: &str) -> Option<Self> {
         let &(parent, key) = PARENTS.get(resource_type)?;
         let from_arn = |arn: Arn| Self::new(parent, arn.account, arn.region, object_name(&arn));
         let Some((account, region, name)) = find_key(id, key) else {

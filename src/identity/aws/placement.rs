@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::identity::{ArgumentLookup, Mode, Placement, PlacementPart, ResourceType, StateRow};
+use crate::{ArgumentLookup, Mode, Placement, PlacementPart, ResourceType, StateRow};
 
 use super::arn::{Arn, is_account, partition_of_region};
 use super::terraform_identity::{ACCOUNT, REGION};

@@ -4,7 +4,7 @@
 use percent_encoding::percent_encode_byte;
 
 use super::arn::{is_account, partition_of_region};
-use crate::identity::{IdentityKeys, NamedTexts, NoIdentity, SENSITIVE};
+use crate::{IdentityKeys, NamedTexts, NoIdentity, SENSITIVE};
 
 pub(super) const ACCOUNT: &str = "account_id";
 pub(super) const REGION: &str = "region";

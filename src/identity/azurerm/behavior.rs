@@ -1,8 +1,8 @@
 //! The behavior of hashicorp/azurerm in an apply.
 
-use crate::identity::behavior::PlacementLookup;
-use crate::identity::stand_in::is_stand_in;
-use crate::identity::{
+use crate::behavior::PlacementLookup;
+use crate::stand_in::is_stand_in;
+use crate::{
     ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes, StateRow,
 };
 

@@ -1,7 +1,7 @@
 //! The forms in which a resource mentions an object of Azure. The normal form is in lower case.
 
 use super::PREFIX;
-use crate::identity::mention::{IdRules, NormalId};
+use crate::mention::{IdRules, NormalId};
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| {

@@ -3,9 +3,9 @@
 //! A recorded row alone does not show the project of a provider configuration, because most
 //! resources set their own.
 
-use crate::identity::behavior::PlacementLookup;
-use crate::identity::stand_in::{has_stand_in, is_stand_in};
-use crate::identity::{
+use crate::behavior::PlacementLookup;
+use crate::stand_in::{has_stand_in, is_stand_in};
+use crate::{
     ArgumentLookup, EndpointRules, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
     StateRow,
 };

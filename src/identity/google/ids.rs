@@ -1,7 +1,7 @@
 //! The forms in which a resource mentions an object of Google Cloud. The normal form is the path.
 
 use super::{is_google, is_number, is_project_id};
-use crate::identity::mention::{IdRules, NormalId};
+use crate::mention::{IdRules, NormalId};
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize,

@@ -9,24 +9,24 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use crate::identity::line_table::CloudTables;
-use crate::identity::replacement::ValueDigest;
-use crate::identity::template::split_path;
-use crate::identity::{ResourceType, StateRow};
+use crate::line_table::CloudTables;
+use crate::replacement::ValueDigest;
+use crate::template::split_path;
+use crate::{ResourceType, StateRow};
 
 static TABLES: CloudTables<ImportEffects> = CloudTables::new(|cloud| (cloud.imports)());
 
 /// One line of `imports.json`, or `effects` in the import rule of a type without that table.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct ImportEffects {
+pub struct ImportEffects {
     /// By a path such as `access_config.bootstrap_cluster_creator_admin_permissions`.
     unread: BTreeMap<&'static str, UnreadRule>,
     /// The further optional arguments that would do harm if an import did not read them. No real
     /// import has shown that it does.
     pub unconfirmed: Vec<&'static str>,
     /// Whether the real provider has imported the type with its optional arguments.
-    pub run: bool,
+    pub(crate) run: bool,
     /// The first version of the provider that takes the import id of the template.
     pub since: Option<&'static str>,
     /// Whether each new object gets other credentials.
@@ -36,7 +36,7 @@ pub(crate) struct ImportEffects {
 /// The action of the apply, if a block sets an argument that the import has not read.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum ImportEffect {
+pub enum ImportEffect {
     /// The apply writes a secret or a content again, which a person or a rotation may have changed since.
     Overwrites,
     Replaces,
@@ -44,7 +44,7 @@ pub(crate) enum ImportEffect {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct UnreadRule {
+pub struct UnreadRule {
     pub effect: ImportEffect,
     /// The values that do no harm, beside null and empty ones. A last `*` stands for any text.
     #[serde(default)]
@@ -63,14 +63,14 @@ pub(crate) struct UnreadRule {
 
 /// An argument that an import does not read.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct UnreadArgument {
+pub struct UnreadArgument {
     pub path: &'static str,
     pub rule: &'static UnreadRule,
 }
 
 impl ImportEffects {
     /// `None` if nothing is known about the type.
-    pub(crate) fn find(resource_type: &str) -> Option<&'static Self> {
+    pub fn find(resource_type: &str) -> Option<&'static Self> {
         match TABLES.for_type(resource_type) {
             Some(table) => table.find(resource_type),
             None => Some(&ResourceType::find(resource_type).import.as_ref()?.effects),
@@ -80,12 +80,12 @@ impl ImportEffects {
     /// The types that have a line in a table.
     #[cfg(test)]
     pub(crate) fn generated_types<'a>() -> impl Iterator<Item = &'a str> {
-        let clouds = crate::identity::CLOUDS.iter();
+        let clouds = crate::CLOUDS.iter();
         let tables = clouds.filter_map(|cloud| TABLES.for_type(cloud.name));
         tables.flat_map(|table| table.types().map(|name| -> &'a str { name }))
     }
 
-    pub(crate) fn unread(&'static self) -> impl Iterator<Item = UnreadArgument> {
+    pub fn unread(&'static self) -> impl Iterator<Item = UnreadArgument> {
         let rules = self.unread.iter();
         rules.map(|(path, rule)| UnreadArgument { path, rule })
     }
@@ -93,14 +93,14 @@ impl ImportEffects {
 
 impl UnreadArgument {
     /// The entries of `ignore_changes` that keep the object.
-    pub(crate) fn ignore_entries(self) -> impl Iterator<Item = &'static str> {
+    pub fn ignore_entries(self) -> impl Iterator<Item = &'static str> {
         let entries = self.rule.ignore.unwrap_or(split_path(self.path).0);
         entries.split(", ")
     }
 
     /// The paths that `ignore_changes` must cover. An import can put the value into another argument,
     /// as it puts `user_data_base64` into `user_data`.
-    pub(crate) fn ignored_paths(self) -> impl Iterator<Item = &'static str> {
+    pub fn ignored_paths(self) -> impl Iterator<Item = &'static str> {
         let own = split_path(self.path).0;
         let others = self
             .ignore_entries()
@@ -108,12 +108,12 @@ impl UnreadArgument {
         others.chain([self.path])
     }
 
-    pub(crate) fn has_harmless_values(self) -> bool {
+    pub fn has_harmless_values(self) -> bool {
         !self.rule.imported.is_empty()
     }
 
     /// Whether a block can set this value, because the import records it.
-    pub(crate) fn is_imported(self, text: &str) -> bool {
+    pub fn is_imported(self, text: &str) -> bool {
         self.rule.imported.iter().any(|value| match value {
             Json::String(imported) => match imported.strip_suffix('*') {
                 Some(start) => text.starts_with(start),
@@ -124,7 +124,7 @@ impl UnreadArgument {
     }
 
     /// Whether the block of a row had a harmful value. `None` if the state does not show it.
-    pub(crate) fn is_harmful_in(self, row: &StateRow) -> Option<bool> {
+    pub fn is_harmful_in(self, row: &StateRow) -> Option<bool> {
         let mut compared = row.compared_arguments();
         let (_, digests) = compared.find(|(argument, _)| argument.path == self.path)?;
         if digests.contains(&ValueDigest::Unknown) {

@@ -8,8 +8,8 @@ use compact_str::format_compact;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Deserializer};
 
-use crate::identity::provider::is_type_without_objects;
-use crate::identity::{CLOUDS, ProviderRules, ResourceType};
+use crate::provider::is_type_without_objects;
+use crate::{CLOUDS, ProviderRules, ResourceType};
 
 use super::KeyMeaning;
 
@@ -46,7 +46,7 @@ pub(super) fn is_computed(resource_type: &str, name: &str) -> bool {
 }
 
 /// Whether the provider keeps or chooses the value of an argument that the configuration leaves out.
-pub(crate) fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
+pub fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
     let types = find_table(resource_type).and_then(|table| table.kept.get(argument));
     types.is_some_and(|types| types.contains(&resource_type))
 }
@@ -61,7 +61,7 @@ pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
 
 /// Whether an attribute only hints at a use: the trigger of a script or a timer, or the network that
 /// the provider derives from the subnets of a resource.
-pub(crate) fn is_hint(resource_type: &str, path: &str) -> bool {
+pub fn is_hint(resource_type: &str, path: &str) -> bool {
     match path {
         "keepers" | "triggers" | "triggers_replace" => !has_objects(resource_type),
         _ => path.rsplit('.').next() == Some("vpc_id") && is_computed(resource_type, path),
@@ -69,7 +69,7 @@ pub(crate) fn is_hint(resource_type: &str, path: &str) -> bool {
 }
 
 /// Whether a type belongs to a provider with real objects, unlike `random_id` or `terraform_data`.
-pub(crate) fn has_objects(resource_type: &str) -> bool {
+pub fn has_objects(resource_type: &str) -> bool {
     ProviderRules::for_type(resource_type).has_identities()
         || !is_type_without_objects(resource_type)
 }

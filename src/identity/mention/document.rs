@@ -5,15 +5,15 @@ use std::fmt;
 use std::ops::Range;
 
 use compact_str::{CompactString, ToCompactString as _, format_compact};
+use gantrycd_base::text::secrets::NAMED_VALUES;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use smallvec::SmallVec;
 
 use super::names::{KindByKey, Name};
 use super::plain_name::is_address;
 use super::{IdHash, KeyMeaning, MentionKind, NameShape, PlainName, hash_mentioned_id};
-use crate::base::text::secrets::NAMED_VALUES;
-use crate::identity::ResourceType;
-use crate::identity::search::TextHash;
+use crate::ResourceType;
+use crate::search::TextHash;
 
 /// Deeper values are skipped, because `serde_json` refuses to read deep ones.
 const MAX_DEPTH: usize = 48;
@@ -25,7 +25,7 @@ const MIN_LENGTH: usize = 10;
 const MIN_NUMBER: u64 = 100_000;
 
 /// An id or a plain name in a value.
-pub(crate) struct FoundId {
+pub struct FoundId {
     pub id: IdHash,
     kind: KindByKey,
     /// The innermost key above it. Empty if it is in no object. For an id, the keys inside of a text
@@ -34,7 +34,7 @@ pub(crate) struct FoundId {
     /// The start of the innermost key in `key`.
     last_key_start: u16,
     /// Whether it is below the name of a secret.
-    pub(crate) is_secret: bool,
+    pub is_secret: bool,
     /// Whether it is a plain name with the form of an IP address or a host name.
     pub(super) is_address: bool,
     /// All keys between its top-level attribute and itself.
@@ -54,7 +54,7 @@ impl FoundId {
         }
     }
 
-    pub(crate) fn is_id(&self) -> bool {
+    pub fn is_id(&self) -> bool {
         self.name_shape().is_none()
     }
 
@@ -93,7 +93,7 @@ impl FoundId {
     }
 
     /// The kind of its mention by a top-level attribute of a type. `None` if it is no id there.
-    pub(crate) fn kind_in(&self, resource_type: &str, attribute: &str) -> Option<MentionKind> {
+    pub fn kind_in(&self, resource_type: &str, attribute: &str) -> Option<MentionKind> {
         let binds = ResourceType::find(resource_type).binds.as_ref();
         Some(match self.kind_below(attribute)? {
             MentionKind::Use if binds.is_some_and(|it| it.contains(attribute)) => {
@@ -113,7 +113,7 @@ impl FoundId {
 }
 
 /// Reads any value, and keeps only its ids and names. The result says whether the value was null.
-pub(crate) struct IdFinder<'a> {
+pub struct IdFinder<'a> {
     found: &'a mut Vec<FoundId>,
     depth: usize,
     /// Gets the value, if that is a text.
@@ -121,7 +121,7 @@ pub(crate) struct IdFinder<'a> {
 }
 
 impl<'a> IdFinder<'a> {
-    pub(crate) fn new(found: &'a mut Vec<FoundId>) -> Self {
+    pub fn new(found: &'a mut Vec<FoundId>) -> Self {
         Self {
             found,
             depth: 0,
@@ -129,7 +129,7 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    pub(crate) fn search_text(text: &str) -> Vec<FoundId> {
+    pub fn search_text(text: &str) -> Vec<FoundId> {
         let mut found = Vec::new();
         IdFinder::new(&mut found).add_text(text);
         found
@@ -196,7 +196,7 @@ impl<'a> IdFinder<'a> {
     /// Applies the key of a member to the ids of its value, which begin at `start`. The caller does
     /// not know the other members, so a `value` may be that of a secret.
     #[inline]
-    pub(crate) fn finish_member(&mut self, key: &str, start: usize) {
+    pub fn finish_member(&mut self, key: &str, start: usize) {
         self.apply_key(key, start);
         if is_value_key(key) {
             (self.found[start..].iter_mut()).for_each(|found| found.is_secret = true);
@@ -282,7 +282,7 @@ impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
 /// number. Such a value is no id, and must not make its state unreadable. Only the message of the
 /// error shows this case.
 #[cold]
-pub(crate) fn is_unrepresentable(error: &impl fmt::Display) -> bool {
+pub fn is_unrepresentable(error: &impl fmt::Display) -> bool {
     let message = error.to_string();
     message.starts_with("invalid unicode code point") || message.starts_with("number out of range")
 }

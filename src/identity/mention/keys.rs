@@ -5,12 +5,12 @@ use std::rc::Rc;
 use std::sync::LazyLock;
 
 use compact_str::CompactString;
+use gantrycd_base::text::secrets::{has_secret_word, holds_secret};
+use gantrycd_base::text::split_words;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
 
-use crate::base::text::secrets::{has_secret_word, holds_secret};
-use crate::base::text::split_words;
-use crate::identity::search::TextHash;
+use crate::search::TextHash;
 
 /// A key that ends with one of these words only describes its resource.
 const DESCRIBING_WORDS: [&str; 8] = [
@@ -69,23 +69,23 @@ pub(super) struct WordLists {
 }
 
 /// The meaning of a key, an argument or a type.
-pub(crate) struct KeyMeaning {
+pub struct KeyMeaning {
     /// In lower case and in the singular, without fillers: `security_group` for `SecurityGroupIds`.
     pub(super) words: CompactString,
     /// The positions of its [nouns](Self::nouns) in `words`.
     noun_starts: [usize; 2],
     /// Whether the ids and names at any depth below it are no mentions.
-    pub is_ignored: bool,
+    pub(crate) is_ignored: bool,
     /// Whether the texts at any depth below it are secrets.
     pub is_secret: bool,
     /// Whether its own text can be a secret. As a type or a block, `signing_key` has ordinary names.
     pub may_be_secret: bool,
     pub(super) hash: TextHash,
-    pub is_setting: bool,
+    pub(crate) is_setting: bool,
     /// False for a setting with a fixed set of values.
     pub may_hold_id: bool,
     /// Whether it says that its value is a name or an id.
-    pub takes_name: bool,
+    pub(crate) takes_name: bool,
     /// Whether it takes a value or a URL, which can have a token.
     pub(super) takes_any_text: bool,
     /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
@@ -94,7 +94,7 @@ pub(crate) struct KeyMeaning {
 
 impl KeyMeaning {
     /// States repeat few keys very often, so each thread remembers them.
-    pub(crate) fn find(key: &str) -> Rc<Self> {
+    pub fn find(key: &str) -> Rc<Self> {
         thread_local! {
             static KNOWN: RefCell<FxHashMap<CompactString, Rc<KeyMeaning>>> = RefCell::default();
         }

@@ -126,13 +126,13 @@ impl Name {
 }
 
 /// Whether a text before a name leaves it the same name.
-pub(crate) fn is_ignored_start(text: &str) -> bool {
+pub fn is_ignored_start(text: &str) -> bool {
     FORMS.ignored_starts.contains(&text)
 }
 
 /// Writes one account in place of each account and each wildcard for it in the ids of a text. `None` if
 /// the text has none.
-pub(crate) fn replace_accounts(text: &str, account: &str) -> Option<String> {
+pub fn replace_accounts(text: &str, account: &str) -> Option<String> {
     static ACCOUNTS: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(
             r"(arn:[a-z-]+:[a-z0-9-]+:[a-z0-9-]*:)(?:[0-9]{12}|\*)(:)|(?-u:\b)[0-9]{12}(\.dkr\.)",
@@ -150,7 +150,7 @@ pub(crate) fn replace_accounts(text: &str, account: &str) -> Option<String> {
 }
 
 /// The names of the objects in the ids of a text: `logs` of `arn:aws:s3:::logs/2024` and of `s3://logs`.
-pub(crate) fn find_names_in_ids(text: &str) -> impl Iterator<Item = PlainName> {
+pub fn find_names_in_ids(text: &str) -> impl Iterator<Item = PlainName> {
     static NAMES: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"(?:s3:::|s3://|gs://|arn:[a-z-]+:[a-z0-9-]+:[a-z0-9*-]*:[0-9*]+:(?:[A-Za-z-]+[:/])?)([A-Za-z0-9._-]+)")
             .expect("the pattern is valid")

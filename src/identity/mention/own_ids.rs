@@ -1,21 +1,21 @@
 //! Finds the ids by which other resources can mention the object of a row.
 
+use gantrycd_language::eval::{Type, Value};
 use serde::Deserialize;
 use smallvec::SmallVec;
 
-use crate::identity::overlap::OverlapType;
-use crate::identity::stand_in::last_name;
-use crate::identity::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
-use crate::language::eval::{Type, Value};
+use crate::overlap::OverlapType;
+use crate::stand_in::last_name;
+use crate::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
 
 use super::IdHash;
 use super::names::Name;
 
 /// The attributes in which providers write the id of an object.
-pub(crate) const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
+pub const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
 
 /// The attribute in which a data source lists the ids that it finds.
-pub(crate) const ID_LIST_ATTRIBUTE: &str = "arns";
+pub const ID_LIST_ATTRIBUTE: &str = "arns";
 
 /// Sorted, each once.
 type OwnIds = SmallVec<[IdHash; 4]>;
@@ -41,7 +41,7 @@ impl StateRow {
     }
 
     /// The text of one of the [`ID_ATTRIBUTES`], if a rule has stored it.
-    pub(crate) fn find_id_text(&self, attribute: &str) -> Option<&str> {
+    pub fn find_id_text(&self, attribute: &str) -> Option<&str> {
         let recorded = |name| OverlapType::recorded_reference(&self.attributes, name);
         let known = ResourceType::find(&self.address.resource_type);
         let is_in_arn = attribute == "id" && known.has_short_id();
@@ -50,7 +50,7 @@ impl StateRow {
 }
 
 /// The ids of a row, also if it mentions them.
-pub(crate) fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
+pub fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
     let mut ids = OwnIds::from_slice(&attributes.further_ids);
     let text = |name: &str| attributes.text(name).map(|it| it.as_str());
     if let Some(owner) = OwnerType::find(address) {
@@ -65,7 +65,7 @@ pub(crate) fn find_own_ids(address: &Address, attributes: &RowAttributes) -> Own
 
 /// The own ids and names that the kept `attributes` do not show. `texts` finds the values at any path
 /// in the state.
-pub(crate) fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
+pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     address: &Address,
     attributes: &RowAttributes,
     texts: impl Fn(&'static str) -> Texts,
@@ -122,7 +122,7 @@ pub(crate) fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
 /// lost only in a replacement.
 ///
 /// `old_text` finds an attribute before the apply. `is_changed` says whether an argument changes.
-pub(crate) fn find_lost_ids<'a>(
+pub fn find_lost_ids<'a>(
     [before, after]: [&StateRow; 2],
     is_replacement: bool,
     old_text: impl Fn(&str) -> Option<&'a str>,

@@ -6,9 +6,9 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use crate::identity::naming::id_segments;
-use crate::identity::template::split_path;
-use crate::identity::{PlacementPart, ProviderRules, ResourceType, StateRow};
+use crate::naming::id_segments;
+use crate::template::split_path;
+use crate::{PlacementPart, ProviderRules, ResourceType, StateRow};
 
 use super::attributes::{has_objects, is_computed, is_echo};
 use super::document::FoundId;
@@ -17,7 +17,7 @@ use super::{IdHash, KeyMeaning, Mention, NameShape, PlainName, ReferringType};
 
 /// A name of an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) struct OwnName {
+pub struct OwnName {
     pub id: IdHash,
     /// The path of its attribute, as in `metadata.name`.
     pub path: ArcStr,
@@ -29,7 +29,7 @@ pub(crate) struct OwnName {
 /// How much an equal text says about the object that has a name. The weakest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum NameForm {
+pub enum NameForm {
     /// `main`, `default`
     Common,
     /// `orders`
@@ -46,7 +46,7 @@ pub(crate) enum NameForm {
 
 /// An assumption under which a name is known. The strongest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum Guess {
+pub enum Guess {
     /// The stack is applied in the Terraform workspace that its name says.
     Workspace,
     /// Unknown variables with one name have one value in both stacks, and so have their accounts.
@@ -61,7 +61,7 @@ impl NameForm {
     const ALL: [Self; 4] = [Self::Common, Self::Word, Self::Compound, Self::Generated];
 
     /// The stable name in inventories.
-    pub(crate) fn as_str(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Common | Self::Guessed(_) => "common",
             Self::Word => "word",
@@ -70,14 +70,14 @@ impl NameForm {
         }
     }
 
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|form| form.as_str() == text)
     }
 }
 
 impl OwnName {
     /// A name that the user has chosen.
-    pub(crate) fn given(name: PlainName, path: ArcStr) -> Self {
+    pub fn given(name: PlainName, path: ArcStr) -> Self {
         Self {
             id: name.id,
             path,
@@ -93,7 +93,7 @@ impl OwnName {
 
 impl StateRow {
     /// The names of the object of a managed row. If its writer stored none, its id may show one.
-    pub(crate) fn own_names(&self) -> Cow<'_, [OwnName]> {
+    pub fn own_names(&self) -> Cow<'_, [OwnName]> {
         let attributes = &self.attributes;
         if !attributes.names.is_empty() || attributes.has_sensitive_name {
             return Cow::Borrowed(&attributes.names);
@@ -114,7 +114,7 @@ impl StateRow {
 }
 
 /// The texts of a recorded resource.
-pub(crate) struct RecordedTexts<'a> {
+pub struct RecordedTexts<'a> {
     pub rules: &'a ReferringType<'a>,
     /// Each after its top-level attribute.
     pub found: &'a [(&'a str, &'a FoundId)],
@@ -125,7 +125,7 @@ pub(crate) struct RecordedTexts<'a> {
 impl RecordedTexts<'_> {
     /// The ids in the attributes that the table lists, such as that of the default group of a network.
     /// For a provider without rules, these are its `id` and its `arn`.
-    pub(crate) fn list_further_ids(&self, mentions: &[Mention]) -> Vec<IdHash> {
+    pub fn list_further_ids(&self, mentions: &[Mention]) -> Vec<IdHash> {
         let resource_type = self.rules.resource_type;
         let listed = if ProviderRules::for_type(resource_type).has_identities() {
             self.rules.listed_names()
@@ -150,7 +150,7 @@ impl RecordedTexts<'_> {
     }
 
     /// Sorted, each once. `mentions` are those of the same resource.
-    pub(crate) fn list_names(
+    pub fn list_names(
         &self,
         mentions: &[Mention],
         mut intern: impl FnMut(&str) -> ArcStr,

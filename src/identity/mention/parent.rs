@@ -5,16 +5,16 @@
 use smallvec::SmallVec;
 
 use super::{IdHash, KeyMeaning, PlainName, ReferringType};
-use crate::identity::naming::id_segments;
-use crate::identity::overlap::{OverlapRole, OverlapType};
-use crate::identity::{PlacementPart, ProviderRules, ResourceType, StateRow};
+use crate::naming::id_segments;
+use crate::overlap::{OverlapRole, OverlapType};
+use crate::{PlacementPart, ProviderRules, ResourceType, StateRow};
 
 /// Users leave a parent with this name out.
 const IMPLIED_PARENT: &str = "default";
 
 impl ReferringType<'_> {
     /// The arguments that can have the parent. The nearest comes first.
-    pub(crate) fn list_parent_arguments(&self) -> SmallVec<[&'static str; 4]> {
+    pub fn list_parent_arguments(&self) -> SmallVec<[&'static str; 4]> {
         let known = ResourceType::find(self.resource_type);
         if known.has_global_name {
             return SmallVec::new();
@@ -45,7 +45,7 @@ impl ReferringType<'_> {
 }
 
 /// The name of a parent, from its name or its id.
-pub(crate) fn read_parent(text: &str) -> Option<IdHash> {
+pub fn read_parent(text: &str) -> Option<IdHash> {
     let name = id_segments(text).next_back()?;
     if name == IMPLIED_PARENT {
         return None;
@@ -55,7 +55,7 @@ pub(crate) fn read_parent(text: &str) -> Option<IdHash> {
 
 impl StateRow {
     /// The parent that the id or the keys of a managed row show.
-    pub(crate) fn find_parent(&self) -> Option<IdHash> {
+    pub fn find_parent(&self) -> Option<IdHash> {
         let resource_type = &self.address.resource_type;
         let arguments =
             ReferringType::new(self.address.mode, resource_type).list_parent_arguments();

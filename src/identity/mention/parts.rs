@@ -1,14 +1,14 @@
 //! The parts of an object that have an id of their own, and that an update can remove.
 
+use gantrycd_language::eval::Value;
 use serde::Deserialize;
 
 use super::{IdHash, NameForm, OwnName, hash_whole_id};
-use crate::language::eval::Value;
 
 /// One element of `parts` in `types.json`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, untagged)]
-pub(crate) enum ObjectPart {
+pub enum ObjectPart {
     /// It exists while an argument is true, and an attribute has its id.
     Switched { switch: Box<str>, id: Box<str> },
     /// Each nested block is one part. Its id is that of the object, a separator and its name.
@@ -20,21 +20,21 @@ pub(crate) enum ObjectPart {
 
 impl ObjectPart {
     /// The argument that decides which parts exist.
-    pub(crate) fn argument(&self) -> &str {
+    pub fn argument(&self) -> &str {
         match self {
             Self::Switched { switch: path, .. } | Self::Named { names: path, .. } => path,
         }
     }
 
     /// The attribute that the state reader needs.
-    pub(crate) fn attribute(&self) -> &str {
+    pub fn attribute(&self) -> &str {
         match self {
             Self::Switched { id: path, .. } | Self::Named { names: path, .. } => path,
         }
     }
 
     /// The id of one recorded part. `text` is a value of [`Self::attribute`].
-    pub(crate) fn read(&self, object_id: &str, text: &str) -> Option<OwnName> {
+    pub fn read(&self, object_id: &str, text: &str) -> Option<OwnName> {
         Some(OwnName {
             id: self.hash(object_id, text)?,
             path: self.argument().into(),
@@ -53,7 +53,7 @@ impl ObjectPart {
     }
 
     /// Whether the value of the top-level argument certainly leaves no part with this id.
-    pub(crate) fn is_removed(&self, object_id: &str, part: IdHash, value: &Value) -> bool {
+    pub fn is_removed(&self, object_id: &str, part: IdHash, value: &Value) -> bool {
         let Self::Named { names, .. } = self else {
             return value.is_null() || value.as_bool() == Some(false);
         };

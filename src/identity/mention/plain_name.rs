@@ -3,12 +3,12 @@
 use std::net::Ipv4Addr;
 
 use compact_str::CompactString;
+use gantrycd_base::text::secrets::is_switch;
 use serde::{Deserialize, Serialize};
 
 use super::IdHash;
 use super::keys::WORDS;
-use crate::base::text::secrets::is_switch;
-use crate::identity::search::{NAME_TAG, TextHash};
+use crate::search::{NAME_TAG, TextHash};
 
 /// A longer text is a script, a key or a certificate.
 const MAX_LENGTH: usize = 255;
@@ -33,14 +33,14 @@ pub(crate) enum NameShape {
 
 /// The hash of a name in its normal form, in which case and outer slashes do not count.
 #[derive(Clone, Copy)]
-pub(crate) struct PlainName {
+pub struct PlainName {
     pub id: IdHash,
-    pub shape: NameShape,
+    pub(crate) shape: NameShape,
 }
 
 impl PlainName {
     /// `None` for a sentence, a pattern, a switch, a small number or the address of a person.
-    pub(crate) fn find(text: &str) -> Option<Self> {
+    pub fn find(text: &str) -> Option<Self> {
         let name = normalize(text)?;
         let shape = find_shape(name)?;
         let mut lower = CompactString::from(name);
@@ -53,12 +53,12 @@ impl PlainName {
     }
 
     /// Stands for the tag `Name`, which AWS shows as the name of an object.
-    pub(crate) fn for_name_tag(value: TextHash) -> Self {
+    pub fn for_name_tag(value: TextHash) -> Self {
         Self::for_tag(TextHash::for_tag(NAME_TAG), value)
     }
 
     /// Stands for a tag by which a search finds an object. A state has only the hashes of tags.
-    pub(crate) fn for_tag(key: TextHash, value: TextHash) -> Self {
+    pub fn for_tag(key: TextHash, value: TextHash) -> Self {
         let bytes = [key, value].map(|hash| u32::from(hash).to_le_bytes());
         Self {
             id: IdHash::for_name(bytes.as_flattened()),

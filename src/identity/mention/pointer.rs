@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::keys::{KeyMeaning, WORDS};
-use crate::identity::ResourceType;
-use crate::identity::search::TextHash;
+use crate::ResourceType;
+use crate::search::TextHash;
 
 /// Ends a list of `references.json` that may lack some types.
 const ANY_TYPE: &str = "*";
@@ -16,10 +16,10 @@ const ANY_TYPE: &str = "*";
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
-pub(crate) struct WordHash(u16);
+pub struct WordHash(u16);
 
 impl WordHash {
-    pub(crate) fn new(words: &str) -> Self {
+    pub fn new(words: &str) -> Self {
         if words.is_empty() {
             return Self::default();
         }
@@ -31,7 +31,7 @@ impl WordHash {
         Self::new(&KeyMeaning::find(resource_type).words)
     }
 
-    pub(crate) fn is_none(self) -> bool {
+    pub fn is_none(self) -> bool {
         self.0 == 0
     }
 }
@@ -48,7 +48,7 @@ pub struct Pointer {
 
 /// The hashes by which a pointer can mean the objects of one type.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct TypeWords {
+pub struct TypeWords {
     /// The type, and the type whose objects it has or stands for.
     types: [WordHash; 2],
     last_two_words: WordHash,
@@ -57,7 +57,7 @@ pub(crate) struct TypeWords {
 
 /// How well a pointer fits a type. The worst comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Fit {
+pub enum Fit {
     /// The attribute points to other types only.
     Excluded,
     None,
@@ -75,7 +75,7 @@ impl fmt::Display for WordHash {
 
 impl Pointer {
     /// The types of a list in `references.json`.
-    pub(crate) fn to_types(types: &[&str]) -> Self {
+    pub fn to_types(types: &[&str]) -> Self {
         let mut pointer = Self {
             is_complete: types.last() != Some(&ANY_TYPE),
             ..Self::default()
@@ -101,15 +101,15 @@ impl Pointer {
         }
     }
 
-    pub(crate) fn is_empty(self) -> bool {
+    pub fn is_empty(self) -> bool {
         self.targets.iter().all(|target| target.is_none())
     }
 
-    pub(crate) fn is_complete(self) -> bool {
+    pub fn is_complete(self) -> bool {
         self.is_complete
     }
 
-    pub(crate) fn fit(self, words: TypeWords) -> Fit {
+    pub fn fit(self, words: TypeWords) -> Fit {
         let has = |word: WordHash| !word.is_none() && self.targets.contains(&word);
         if words.types.into_iter().any(has) {
             Fit::Type
@@ -125,7 +125,7 @@ impl Pointer {
     }
 
     /// Reads the text that [`fmt::Display`] writes.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let mut pointer = Self {
             is_complete: !text.ends_with(ANY_TYPE),
             ..Self::default()
@@ -151,13 +151,13 @@ impl fmt::Display for Pointer {
 
 impl TypeWords {
     /// For an object in a module that was not read.
-    pub(crate) const UNKNOWN: Self = Self {
+    pub const UNKNOWN: Self = Self {
         types: [WordHash(0); 2],
         last_two_words: WordHash(0),
         last_word: WordHash(0),
     };
 
-    pub(crate) fn new(resource_type: &str) -> Self {
+    pub fn new(resource_type: &str) -> Self {
         let (known, meaning) = (
             ResourceType::find(resource_type),
             KeyMeaning::find(resource_type),
@@ -174,7 +174,7 @@ impl TypeWords {
         }
     }
 
-    pub(crate) fn is_known(self) -> bool {
+    pub fn is_known(self) -> bool {
         self != Self::UNKNOWN
     }
 }

@@ -9,9 +9,9 @@ use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
-use crate::identity::line_table::LineTable;
-use crate::identity::naming::is_name_argument;
-use crate::identity::{Mode, ProviderRules, ResourceType, SensitiveAttributes};
+use crate::line_table::LineTable;
+use crate::naming::is_name_argument;
+use crate::{Mode, ProviderRules, ResourceType, SensitiveAttributes};
 
 use super::attributes::{can_mention_nested, has_objects, is_computed, is_hint};
 use super::document::FoundId;
@@ -52,7 +52,7 @@ impl From<Vec<&'static str>> for ListedTypes {
 }
 
 /// The rules for the attributes of one type.
-pub(crate) struct ReferringType<'a> {
+pub struct ReferringType<'a> {
     pub(super) resource_type: &'a str,
     mode: Mode,
     own: Option<&'static TypeReferences>,
@@ -63,13 +63,13 @@ pub(crate) struct ReferringType<'a> {
 }
 
 /// Whether an attribute of a data source has its result, and no argument.
-pub(crate) fn is_found_object(attribute: &str) -> bool {
+pub fn is_found_object(attribute: &str) -> bool {
     FOUND_OBJECTS.contains(&attribute)
 }
 
 impl<'a> ReferringType<'a> {
     /// For a block that is no resource, `resource_type` is the name of its provider.
-    pub(crate) fn new(mode: Mode, resource_type: &'a str) -> Self {
+    pub fn new(mode: Mode, resource_type: &'a str) -> Self {
         let name = resource_type.strip_suffix("_v1").unwrap_or(resource_type);
         let (provider, _) = name.split_once('_').unwrap_or((name, ""));
         Self {
@@ -87,7 +87,7 @@ impl<'a> ReferringType<'a> {
 
     /// The kind of a mention, with its pointer if it is a plain name. `None` if the text is no mention
     /// in this top-level attribute.
-    pub(crate) fn read_mention(
+    pub fn read_mention(
         &self,
         attribute: &str,
         found: &FoundId,
@@ -102,11 +102,7 @@ impl<'a> ReferringType<'a> {
     }
 
     /// The path of an id in a nested block, if it is only [a hint](is_hint).
-    pub(crate) fn find_nested_hint(
-        &self,
-        attribute: &str,
-        found: &FoundId,
-    ) -> Option<CompactString> {
+    pub fn find_nested_hint(&self, attribute: &str, found: &FoundId) -> Option<CompactString> {
         if self.mode == Mode::Data || found.key.is_empty() || !found.is_id() {
             return None;
         }
@@ -121,7 +117,7 @@ impl<'a> ReferringType<'a> {
 
     /// Whether a row keeps the hash of a [mention](Self::read_mention). Any text can be a password, so
     /// its form, the table or its key must show that it names an object.
-    pub(crate) fn may_store(&self, attribute: &str, found: &FoundId) -> bool {
+    pub fn may_store(&self, attribute: &str, found: &FoundId) -> bool {
         if found.is_id()
             || found.is_address
             || self.find_listed(&to_path(attribute, found)).is_some()
@@ -207,7 +203,7 @@ impl<'a> ReferringType<'a> {
     }
 
     /// The pointer of a path that certainly takes the name of another object.
-    pub(crate) fn find_listed(&self, path: &str) -> Option<Pointer> {
+    pub fn find_listed(&self, path: &str) -> Option<Pointer> {
         let listed = self.own.and_then(|own| own.arguments.get(path));
         if let Some(ListedTypes(pointer)) = listed {
             return Some(*pointer);
@@ -256,7 +252,7 @@ impl<'a> ReferringType<'a> {
     }
 
     /// `name`, `identifier`, or the noun of the type with such an ending.
-    pub(crate) fn is_usual_name(&self, attribute: &str) -> bool {
+    pub fn is_usual_name(&self, attribute: &str) -> bool {
         let is_noun = !KeyMeaning::find(attribute).takes_name;
         // `policy` of `aws_iam_policy` is no name. The table has those nouns that are one.
         !is_noun
@@ -266,7 +262,7 @@ impl<'a> ReferringType<'a> {
             && (attribute == "name" || !self.has_no_table() || !self.joins_objects())
     }
 
-    pub(crate) fn listed_names(&self) -> &'static [&'static str] {
+    pub fn listed_names(&self) -> &'static [&'static str] {
         self.own.map_or(&[], |own| &own.names)
     }
 }

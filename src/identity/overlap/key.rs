@@ -4,15 +4,15 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::hash::Hasher as _;
 
+use gantrycd_base::text::split_at_byte;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
-use crate::base::text::split_at_byte;
-use crate::identity::stand_in::{has_lookup_stand_in, readable_id};
-use crate::identity::template::{NormalForm, ValueTemplate, normalize};
-use crate::identity::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
+use crate::stand_in::{has_lookup_stand_in, readable_id};
+use crate::template::{NormalForm, ValueTemplate, normalize};
+use crate::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
 
 use super::{KeyInput, KeySource, KeyValues, OverlapRelation, OverlapRule};
 
@@ -25,7 +25,7 @@ const HASH_BYTES: usize = 16;
 const MAX_COMBINATIONS: usize = 4096;
 
 /// The most parts that an entry of a list can have.
-pub(in crate::identity) const MAX_ENTRY_PARTS: usize = 4;
+pub(crate) const MAX_ENTRY_PARTS: usize = 4;
 
 /// Identifies a slot, a list or a parent. It is a hash, so it is small and shows no names.
 #[derive(
@@ -35,11 +35,11 @@ pub struct OverlapKey(u64);
 
 /// The hashes of the parts of an entry. 0 stands for an unknown part.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct ListEntry([u32; MAX_ENTRY_PARTS]);
+pub struct ListEntry([u32; MAX_ENTRY_PARTS]);
 
 /// The reason why a resource has no key, although a rule applies to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum MissingPart {
+pub enum MissingPart {
     Value,
     Scope,
 }
@@ -55,7 +55,7 @@ impl OverlapKey {
         Self(number).with_part(group)
     }
 
-    pub(crate) fn in_realm(self, realm: &Realm) -> Self {
+    pub fn in_realm(self, realm: &Realm) -> Self {
         self.with_part(realm.as_str())
     }
 
@@ -72,12 +72,12 @@ impl ListEntry {
         self
     }
 
-    pub(crate) fn may_equal(&self, other: &Self) -> bool {
+    pub fn may_equal(&self, other: &Self) -> bool {
         let mut parts = self.0.iter().zip(&other.0);
         parts.all(|(own, other)| own == other || *own == 0 || *other == 0)
     }
 
-    pub(crate) fn unknown_parts(&self) -> usize {
+    pub fn unknown_parts(&self) -> usize {
         self.0.iter().filter(|hash| **hash == 0).count()
     }
 }
@@ -99,7 +99,7 @@ impl From<OverlapKey> for u64 {
 ///
 /// The organization index stores the results, so they must be equal in all releases and on all
 /// machines. `std::hash::Hash` promises neither.
-pub(in crate::identity) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
+pub(crate) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
     let mut hasher = SipHasher13::new();
     if let Some(start) = start {
         hasher.write(&start.to_le_bytes());
@@ -114,7 +114,7 @@ pub(in crate::identity) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u6
 impl OverlapRule {
     /// The keys of a resource. It has several if an attribute is a list, and none if a part is
     /// missing or unknown.
-    pub(crate) fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
+    pub fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
         if !self.applies(source) {
             return SmallVec::new();
         }
@@ -164,7 +164,7 @@ impl OverlapRule {
             && self.unless.iter().all(|it| has_value(it) == Some(false))
     }
 
-    pub(crate) fn find_missing_part(&self, source: KeySource) -> Option<MissingPart> {
+    pub fn find_missing_part(&self, source: KeySource) -> Option<MissingPart> {
         let [key, scope] = [&self.key, &self.scope_parts]
             .map(|parts| Vec::from_iter(parts.iter().map(|it| it.evaluate(source, key_value))));
         if !self.applies(source) || key.iter().any(SmallVec::is_empty) {
@@ -181,7 +181,7 @@ impl OverlapRule {
     }
 
     /// Whether its key may have the scope of the provider configuration.
-    pub(crate) fn has_scope(&self) -> bool {
+    pub fn has_scope(&self) -> bool {
         let parts = self.key.iter().chain(&self.scope_parts);
         let mut inputs = parts.flat_map(ValueTemplate::inputs);
         inputs.any(|(input, _)| {
@@ -193,23 +193,23 @@ impl OverlapRule {
     }
 
     /// Whether the rule applies whichever values the other attributes have.
-    pub(crate) fn is_unconditional(&self) -> bool {
+    pub fn is_unconditional(&self) -> bool {
         self.when.is_empty() && self.unless.is_empty()
     }
 
     /// Whether the key has an attribute whose value the state hides as sensitive.
-    pub(crate) fn has_hidden_name(&self, attributes: &RowAttributes) -> bool {
+    pub fn has_hidden_name(&self, attributes: &RowAttributes) -> bool {
         let mut names = self.key.iter().flat_map(ValueTemplate::attributes);
         names.any(|(name, _)| attributes.text(name).is_some_and(|it| it == SENSITIVE))
     }
 
     /// The key of a parent for the contents whose state hides its id as sensitive.
-    pub(crate) fn key_of_hidden_id(&self, id: IdHash) -> OverlapKey {
+    pub fn key_of_hidden_id(&self, id: IdHash) -> OverlapKey {
         self.group_key.with_part(&id.to_string())
     }
 
     /// The entries that a child, or one element of a list, stands for.
-    pub(crate) fn entries(&self, source: KeySource) -> SmallVec<[ListEntry; 1]> {
+    pub fn entries(&self, source: KeySource) -> SmallVec<[ListEntry; 1]> {
         let mut entries = SmallVec::from([ListEntry::WITHOUT_PARTS]);
         for (position, part) in self.entry.iter().enumerate() {
             let mut values = part.evaluate(source, entry_value);
@@ -232,7 +232,7 @@ impl OverlapRule {
 
     /// The attributes of the key and of a child with their values, such as `role "ci", name "logs"`.
     /// Hashed values are left out.
-    pub(crate) fn describe(&self, source: KeySource) -> String {
+    pub fn describe(&self, source: KeySource) -> String {
         let mut texts: Vec<String> = Vec::new();
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
         for part in self.key.iter().chain(own_entry) {
@@ -244,9 +244,7 @@ impl OverlapRule {
     }
 
     /// The attributes that the rule reads of the resource itself, each with its normal forms.
-    pub(in crate::identity) fn own_attributes(
-        &self,
-    ) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
+    pub(crate) fn own_attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
         let parts = self.key.iter().chain(own_entry).chain(&self.scope_parts);
         let conditions = self.when.keys().chain(self.unless.keys()).copied();
@@ -265,7 +263,7 @@ impl OverlapRule {
     }
 
     /// The attributes whose new value gives the resource another key or entry.
-    pub(crate) fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
+    pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         let own_entry = self.entry.iter().filter(|_| self.list.is_none());
         // The planner compares the region of a cloud's resource itself.
         let scope = self.scope_parts.iter().filter(|_| self.replaces.is_some());
@@ -276,13 +274,13 @@ impl OverlapRule {
         names.chain(self.when.keys().copied())
     }
 
-    pub(crate) fn replacing_attributes_beside_key(&self) -> impl Iterator<Item = &'static str> {
+    pub fn replacing_attributes_beside_key(&self) -> impl Iterator<Item = &'static str> {
         let replacing = self.replaced_by.iter().copied();
         replacing.filter(|name| self.naming_attributes().all(|it| it != *name))
     }
 
     /// The naming attributes without the ARN, which the provider computes.
-    pub(crate) fn naming_arguments(&self) -> impl Iterator<Item = &'static str> {
+    pub fn naming_arguments(&self) -> impl Iterator<Item = &'static str> {
         self.naming_attributes().filter(|name| *name != "arn")
     }
 }
@@ -317,7 +315,7 @@ pub(super) fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Co
 }
 
 /// Whether a recorded value is only the hash of the real one.
-pub(in crate::identity) fn is_hashed(text: &str) -> bool {
+pub(crate) fn is_hashed(text: &str) -> bool {
     text.len() == HASH_PREFIX.len() + 2 * HASH_BYTES && text.starts_with(HASH_PREFIX)
 }
 
@@ -358,7 +356,7 @@ pub(super) fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::overlap::{OverlapRole, OverlapType, RuleId};
+    use crate::overlap::{OverlapRole, OverlapType, RuleId};
 
     fn first_rule(resource_type: &str, role: OverlapRole) -> RuleId {
         let mut rules = OverlapType::find(resource_type).unwrap().rules.iter();

@@ -17,18 +17,19 @@ use serde::{Deserialize, Serialize};
 use super::tables::TypeTables;
 use super::template::{NormalForm, ValueTemplate, split_path};
 
-pub(crate) use super::template::{KeyInput, KeySource, KeyValues};
-pub(crate) use key::{ListEntry, MissingPart, OverlapKey, is_value};
+pub use super::template::{KeyInput, KeySource, KeyValues};
+pub(crate) use key::is_value;
+pub use key::{ListEntry, MissingPart, OverlapKey};
 pub(super) use key::{MAX_ENTRY_PARTS, is_hashed, stable_hash};
 pub(super) use overlap_type::split_elements;
-pub(crate) use overlap_type::{OverlapType, PROVIDER_ATTRIBUTE};
-pub(crate) use rule_id::RuleId;
+pub use overlap_type::{OverlapType, PROVIDER_ATTRIBUTE};
+pub use rule_id::RuleId;
 
 /// The group of the clusters and servers with their objects. Unlike others, it spans providers.
 const HOST_GROUP: &str = "host";
 
 /// The scope of the names that are unique in a whole cloud, because they start a host name.
-pub(crate) const CLOUD_SCOPE: &str = "cloud";
+pub const CLOUD_SCOPE: &str = "cloud";
 
 /// The parts of the key of each scope, by its name.
 pub(super) type Scopes = BTreeMap<&'static str, Vec<ValueTemplate>>;
@@ -36,7 +37,7 @@ pub(super) type Scopes = BTreeMap<&'static str, Vec<ValueTemplate>>;
 /// The part that a resource has in a slot, a list or a parent.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum OverlapRole {
+pub enum OverlapRole {
     /// It fills a place that holds one thing: a unique name, or a setting.
     Slot,
     /// Its configuration lists all children of an object.
@@ -53,7 +54,7 @@ pub(crate) enum OverlapRole {
 
 /// The way in which two resources overlap.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum OverlapRelation {
+pub enum OverlapRelation {
     Slot,
     List,
     Parent,
@@ -64,7 +65,7 @@ pub(crate) enum OverlapRelation {
 /// The result if an apply meets the resource of another stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum OverlapEffect {
+pub enum OverlapEffect {
     /// The cloud refuses to fill the slot again, or to delete the parent of this content. A reader
     /// fails without its slot.
     Fails,
@@ -122,7 +123,7 @@ impl RuleTypes {
 /// One of the `overlaps` of a cloud type, or of the `rules` of a provider file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct OverlapRule {
+pub struct OverlapRule {
     #[serde(skip)]
     pub resource_type: Box<str>,
     #[serde(default, rename = "type")]
@@ -232,12 +233,12 @@ impl OverlapRule {
 
     /// Whether its keys are those of [larger ranges](Self::for_larger_ranges), which other objects
     /// have too.
-    pub(crate) fn is_for_larger_ranges(&self) -> bool {
+    pub fn is_for_larger_ranges(&self) -> bool {
         self.is_range && self.has_entries()
     }
 
     /// Whether its key meets that of a second resource for the same object.
-    pub(crate) fn finds_second_resource(&self) -> bool {
+    pub fn finds_second_resource(&self) -> bool {
         match self.role {
             OverlapRole::Slot => !self.has_entries(),
             OverlapRole::List => true,
@@ -246,7 +247,7 @@ impl OverlapRule {
     }
 
     /// Whether a new resource can have a key. `is_set` gets the names of top-level arguments.
-    pub(crate) fn may_have_key(&self, is_set: impl Fn(&str) -> bool) -> bool {
+    pub fn may_have_key(&self, is_set: impl Fn(&str) -> bool) -> bool {
         self.key.iter().all(|part| part.may_have_value(&is_set))
             && self.when.keys().all(|path| is_set(split_path(path).0))
     }
@@ -274,7 +275,7 @@ impl OverlapRule {
 
     /// Whether a new value in the key destroys the recorded object. For a parent of a cloud, its id
     /// shows that.
-    pub(crate) fn replaces(&self) -> bool {
+    pub fn replaces(&self) -> bool {
         self.replaces.unwrap_or(!matches!(
             self.role,
             OverlapRole::Parent | OverlapRole::Content
@@ -282,21 +283,21 @@ impl OverlapRule {
     }
 
     /// Whether it only says that a resource is in a cluster or on a server.
-    pub(crate) fn is_for_host(&self) -> bool {
+    pub fn is_for_host(&self) -> bool {
         &*self.group == HOST_GROUP
     }
 
-    pub(crate) fn has_entries(&self) -> bool {
+    pub fn has_entries(&self) -> bool {
         !self.entry.is_empty()
     }
 
     /// Whether its key has the argument with this path.
-    pub(crate) fn is_named_by(&self, path: &str) -> bool {
+    pub fn is_named_by(&self, path: &str) -> bool {
         self.naming_arguments().any(|it| it == path)
     }
 
     /// Whether the keys of two rules can be equal.
-    pub(crate) fn may_meet(&self, other: &Self) -> bool {
+    pub fn may_meet(&self, other: &Self) -> bool {
         let mut parts = self.key.iter().zip(&other.key);
         self.group_key == other.group_key
             && parts.all(|(own, other)| {
@@ -338,7 +339,7 @@ impl OverlapRule {
 
 impl OverlapRole {
     /// The name in the tables and in the keys of the organization index.
-    pub(crate) fn as_str(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Slot => "slot",
             Self::List => "list",
@@ -349,7 +350,7 @@ impl OverlapRole {
         }
     }
 
-    pub(crate) fn relation(self) -> OverlapRelation {
+    pub fn relation(self) -> OverlapRelation {
         match self {
             Self::Slot | Self::Reader => OverlapRelation::Slot,
             Self::List | Self::Child => OverlapRelation::List,
@@ -360,7 +361,7 @@ impl OverlapRole {
 
 impl OverlapRelation {
     /// The name in JSON output.
-    pub(crate) fn as_str(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Slot => "slot",
             Self::List => "list",

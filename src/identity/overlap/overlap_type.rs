@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::split_at_byte;
-use crate::identity::tables::TypeTables;
-use crate::identity::template::{NormalForm, split_path, unknown};
-use crate::identity::{Mode, ResourceType, RowAttributes, SENSITIVE};
+use gantrycd_base::text::split_at_byte;
+
+use crate::tables::TypeTables;
+use crate::template::{NormalForm, split_path, unknown};
+use crate::{Mode, ResourceType, RowAttributes, SENSITIVE};
 
 use super::key::{is_hashed, key_value, stored_value};
 use super::{KeyValues, OverlapRole, OverlapRule, RuleId};
@@ -16,29 +17,29 @@ const ELEMENT_SEPARATOR: char = '\n';
 
 /// Stands among the attributes of a row for its provider configuration: `NAME`, `NAME.ALIAS`, or a
 /// text with `:` for any other. Without its block, only this shows the endpoint of the row.
-pub(crate) const PROVIDER_ATTRIBUTE: &str = "@provider";
+pub const PROVIDER_ATTRIBUTE: &str = "@provider";
 
 /// The part of a [`ResourceType`] that keys need.
 #[derive(Clone, Default)]
-pub(crate) struct OverlapType {
+pub struct OverlapType {
     pub rules: Vec<RuleId>,
     /// The rules of the data source with this name.
     pub readers: Vec<RuleId>,
     /// The attributes that the rules read from a state, each once.
     attributes: Vec<(Mode, &'static str, &'static [NormalForm])>,
-    pub(in crate::identity) references: BTreeMap<&'static str, Option<&'static str>>,
+    pub(crate) references: BTreeMap<&'static str, Option<&'static str>>,
 }
 
 impl OverlapType {
     /// `None` if the type has no rules, and no key refers to its objects.
-    pub(crate) fn find(resource_type: &str) -> Option<&'static Self> {
+    pub fn find(resource_type: &str) -> Option<&'static Self> {
         let known = &ResourceType::find(resource_type).keys;
         (!known.rules.is_empty() || !known.attributes.is_empty() || !known.references.is_empty())
             .then_some(known)
     }
 
     /// The attributes that the state reader may keep for any type.
-    pub(crate) fn all_stored_attributes() -> impl Iterator<Item = &'static str> {
+    pub fn all_stored_attributes() -> impl Iterator<Item = &'static str> {
         let rows = TypeTables::all().flat_map(TypeTables::rows);
         rows.flat_map(|(_, row)| {
             [Mode::Managed, Mode::Data].map(|mode| row.keys.stored_attributes(mode))
@@ -46,7 +47,7 @@ impl OverlapType {
         .flatten()
     }
 
-    pub(in crate::identity) fn add_rule(&mut self, id: RuleId, rule: &'static OverlapRule) {
+    pub(crate) fn add_rule(&mut self, id: RuleId, rule: &'static OverlapRule) {
         let (rules, mode) = match rule.role {
             OverlapRole::Reader => (&mut self.readers, Mode::Data),
             _ => (&mut self.rules, Mode::Managed),
@@ -58,12 +59,7 @@ impl OverlapType {
     }
 
     /// Makes the state reader keep an attribute.
-    pub(in crate::identity) fn keep(
-        &mut self,
-        mode: Mode,
-        name: &'static str,
-        forms: &'static [NormalForm],
-    ) {
+    pub(crate) fn keep(&mut self, mode: Mode, name: &'static str, forms: &'static [NormalForm]) {
         if self
             .attributes
             .iter()
@@ -74,7 +70,7 @@ impl OverlapType {
     }
 
     /// The attributes that the state reader keeps. A name can occur twice.
-    pub(crate) fn stored_attributes(&self, mode: Mode) -> impl Iterator<Item = &'static str> {
+    pub fn stored_attributes(&self, mode: Mode) -> impl Iterator<Item = &'static str> {
         let own = self.attributes.iter().filter(move |(it, ..)| *it == mode);
         let recorded = self.references().filter(|(_, argument)| argument.is_none());
         own.map(|(_, name, _)| *name)
@@ -82,14 +78,14 @@ impl OverlapType {
     }
 
     /// Whether its keys need [`PROVIDER_ATTRIBUTE`].
-    pub(crate) fn needs_provider(&self, mode: Mode) -> bool {
+    pub fn needs_provider(&self, mode: Mode) -> bool {
         self.attributes
             .iter()
             .any(|it| (it.0, it.1) == (mode, PROVIDER_ATTRIBUTE))
     }
 
     /// The attributes in its keys, each once.
-    pub(crate) fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
+    pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         BTreeSet::from_iter(
             self.rules
                 .iter()
@@ -99,7 +95,7 @@ impl OverlapType {
     }
 
     /// The values of an attribute as they stand in a key.
-    pub(crate) fn normalize<'a>(&self, attribute: &str, values: KeyValues<'a>) -> KeyValues<'a> {
+    pub fn normalize<'a>(&self, attribute: &str, values: KeyValues<'a>) -> KeyValues<'a> {
         let forms = self.forms(attribute);
         values
             .into_iter()
@@ -108,7 +104,7 @@ impl OverlapType {
     }
 
     /// The attributes whose values turn a rule off.
-    pub(crate) fn excluding_attributes(&self) -> impl Iterator<Item = &'static str> {
+    pub fn excluding_attributes(&self) -> impl Iterator<Item = &'static str> {
         self.rules
             .iter()
             .flat_map(|id| id.rule().unless.keys().copied())
@@ -123,7 +119,7 @@ impl OverlapType {
     }
 
     /// An attribute, followed by the forms that decide its stored hash.
-    pub(crate) fn describe_storage(&self, attribute: &str) -> String {
+    pub fn describe_storage(&self, attribute: &str) -> String {
         let forms = Some(self.forms(attribute)).filter(|it| it.contains(&NormalForm::Hash));
         let forms = forms.into_iter().flatten();
         forms.fold(attribute.to_owned(), |text, form| {
@@ -132,7 +128,7 @@ impl OverlapType {
     }
 
     /// Whether an attribute has a value. `None` unless the state reader kept its hash.
-    pub(crate) fn has_hashed_value(
+    pub fn has_hashed_value(
         &self,
         attributes: &RowAttributes,
         name: &str,
@@ -143,7 +139,7 @@ impl OverlapType {
     }
 
     /// The text that the state reader keeps for the values of an attribute.
-    pub(crate) fn stored_text<'a>(
+    pub fn stored_text<'a>(
         &self,
         attribute: &str,
         values: impl Iterator<Item = &'a str>,
@@ -152,7 +148,7 @@ impl OverlapType {
     }
 
     /// Joins values to one text. Those that can name a person become hashes.
-    pub(in crate::identity) fn store_values<'a>(
+    pub(crate) fn store_values<'a>(
         values: impl Iterator<Item = &'a str>,
         forms: &[NormalForm],
     ) -> Option<Cow<'a, str>> {
@@ -171,7 +167,7 @@ impl OverlapType {
     }
 
     /// The values that the state reader kept for an attribute. A sensitive value is unknown.
-    pub(crate) fn recorded_values<'a>(attributes: &'a RowAttributes, name: &str) -> KeyValues<'a> {
+    pub fn recorded_values<'a>(attributes: &'a RowAttributes, name: &str) -> KeyValues<'a> {
         let Some(text) = attributes.text(name) else {
             return KeyValues::new();
         };
@@ -183,28 +179,25 @@ impl OverlapType {
     }
 
     /// The recorded value of a computed attribute, unless it is hidden.
-    pub(crate) fn recorded_reference<'a>(
-        attributes: &'a RowAttributes,
-        name: &str,
-    ) -> Option<&'a str> {
+    pub fn recorded_reference<'a>(attributes: &'a RowAttributes, name: &str) -> Option<&'a str> {
         let text = attributes.text(name)?;
         (text != SENSITIVE && !split_elements(text, true).any(is_hashed)).then_some(text)
     }
 
     /// The computed attributes through which blocks refer to the object, each with the argument that
     /// it repeats.
-    pub(crate) fn references(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
+    pub fn references(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
         let references = self.references.iter();
         references.map(|(name, argument)| (*name, *argument))
     }
 
     /// Whether a computed attribute repeats an argument.
-    pub(crate) fn repeats_argument(&self, attribute: &str) -> bool {
+    pub fn repeats_argument(&self, attribute: &str) -> bool {
         self.references.get(attribute).is_some_and(Option::is_some)
     }
 
     /// Whether a rule reads a top-level argument.
-    pub(crate) fn reads_argument(&self, argument: &str) -> bool {
+    pub fn reads_argument(&self, argument: &str) -> bool {
         let lists = self.rules.iter().filter_map(|id| id.rule().list);
         let mut paths = self
             .attributes
@@ -216,7 +209,7 @@ impl OverlapType {
 }
 
 /// The parts of a recorded text that are not empty.
-pub(in crate::identity) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
+pub(crate) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = &str> {
     let mut rest = text;
     let parts = std::iter::from_fn(move || {
         let text = Some(rest).filter(|text| !text.is_empty())?;

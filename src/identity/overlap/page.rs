@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use crate::identity::provider::is_type_without_objects;
-use crate::identity::resource_type::SecondResource;
-use crate::identity::tables::{TABLES, types_with_generated_form};
-use crate::identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
+use crate::provider::is_type_without_objects;
+use crate::resource_type::SecondResource;
+use crate::tables::{TABLES, types_with_generated_form};
+use crate::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 
@@ -69,7 +69,8 @@ fn the_page_of_types_is_up_to_date() {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
     page += &describe_import_effects();
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/types.md");
+    let path =
+        Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).join("docs/reference/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         fs::write(&path, &page).unwrap();
     }

@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::ResourceType;
-use crate::identity::tables::{TABLES, TypeTables};
+use crate::ResourceType;
+use crate::tables::{TABLES, TypeTables};
 
 use super::key::stable_hash;
 use super::{OverlapRole, OverlapRule};
@@ -19,7 +19,7 @@ static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> = LazyLock::new(|| {
 
 /// The position of a rule in the tables, which a release can change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct RuleId(pub(in crate::identity) u16);
+pub struct RuleId(pub(crate) u16);
 
 impl RuleId {
     fn all(tables: &TypeTables) -> impl Iterator<Item = Self> {
@@ -29,7 +29,7 @@ impl RuleId {
     }
 
     #[inline]
-    pub(crate) fn rule(self) -> &'static OverlapRule {
+    pub fn rule(self) -> &'static OverlapRule {
         self.find_in(&TABLES)
             .unwrap_or_else(|| self.find_in_user_files())
     }
@@ -46,7 +46,7 @@ impl RuleId {
     }
 
     /// For a list: the types that manage one of its children.
-    pub(crate) fn child_types(self) -> impl Iterator<Item = &'static str> {
+    pub fn child_types(self) -> impl Iterator<Item = &'static str> {
         let has_no_list = |name: &&str| {
             let mut rules = ResourceType::find(name).keys.rules.iter();
             rules.all(|id| id.rule().list.is_none())
@@ -61,7 +61,7 @@ impl RuleId {
     }
 
     /// A hash of the type, the role, the group, the list and the user's file.
-    pub(crate) fn stable_id(self) -> u32 {
+    pub fn stable_id(self) -> u32 {
         let rule = self.rule();
         let list = rule
             .list
@@ -74,7 +74,7 @@ impl RuleId {
     }
 
     /// `None` for a rule of another release.
-    pub(crate) fn from_stable_id(id: u32) -> Option<Self> {
+    pub fn from_stable_id(id: u32) -> Option<Self> {
         let mut of_users = TypeTables::all().skip(1).flat_map(Self::all);
         BY_STABLE_ID
             .get(&id)

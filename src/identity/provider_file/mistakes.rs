@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::{Span, capitalize};
-use crate::identity::overlap::{MAX_ENTRY_PARTS, OverlapEffect, OverlapRole, OverlapRule};
-use crate::identity::provider::is_type_without_objects;
-use crate::identity::tables::TABLES;
-use crate::identity::template::{KeyInput, NormalForm, ValueTemplate};
-use crate::identity::{PlacementPart, ProviderRules};
+use gantrycd_base::text::{Span, capitalize};
+
+use crate::overlap::{MAX_ENTRY_PARTS, OverlapEffect, OverlapRole, OverlapRule};
+use crate::provider::is_type_without_objects;
+use crate::tables::TABLES;
+use crate::template::{KeyInput, NormalForm, ValueTemplate};
+use crate::{PlacementPart, ProviderRules};
 
 use super::ProviderFile;
 
@@ -24,7 +25,7 @@ const USER_FORMS: [NormalForm; 8] = [
 ];
 
 #[derive(Clone, Debug)]
-pub(crate) struct FileMistake {
+pub struct FileMistake {
     pub span: Span,
     pub message: String,
 }

@@ -1,20 +1,20 @@
 //! The provider files that workspaces add to the built-in ones.
 //!
 //! The readers of states and plans ask for the rules of a type without knowing a workspace. So the
-//! process has one list, and the [registry](crate::identity::IdentityRegistry) of each workspace says
+//! process has one list, and the [registry](crate::IdentityRegistry) of each workspace says
 //! which of its files count there. Rules borrow from their text, which is therefore never freed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use gantrycd_base::cache::Digest;
 use parking_lot::{Mutex, RwLock};
 use serde::Deserialize as _;
 
-use crate::base::cache::Digest;
-use crate::identity::ProviderRules;
-use crate::identity::overlap::stable_hash;
-use crate::identity::tables::{TABLES, TypeTables};
-use crate::identity::template::ValueTemplate;
+use crate::ProviderRules;
+use crate::overlap::stable_hash;
+use crate::tables::{TABLES, TypeTables};
+use crate::template::ValueTemplate;
 
 use super::{FileMistake, ProviderFile};
 
@@ -27,22 +27,22 @@ static FILES: RwLock<Vec<&UserFile>> = RwLock::new(Vec::new());
 static COUNT: AtomicUsize = AtomicUsize::new(0);
 
 /// One valid version of a user's file.
-pub(crate) struct UserFile {
+pub struct UserFile {
     /// A hash of its JSON, whichever way that is formatted.
-    pub digest: u64,
-    pub(in crate::identity) tables: TypeTables,
+    pub(crate) digest: u64,
+    pub(crate) tables: TypeTables,
 }
 
 impl UserFile {
     /// Checks the texts of a workspace's files. Each gets its first mistake, if it has one.
-    pub(crate) fn find_mistakes<'a>(
+    pub fn find_mistakes<'a>(
         texts: impl Iterator<Item = &'a str>,
     ) -> impl Iterator<Item = Option<FileMistake>> {
         read_all(texts).map(Result::err)
     }
 
     /// Registers the valid files for the whole process. Returns their digests.
-    pub(crate) fn add_all<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<u64> {
+    pub fn add_all<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<u64> {
         let valid = read_all(texts).flatten();
         valid
             .filter_map(|(file, digest)| Some(Self::add(file, digest)?.digest))
@@ -66,13 +66,11 @@ impl UserFile {
         Some(added)
     }
 
-    pub(in crate::identity) fn provider(&self) -> &ProviderRules {
+    pub(crate) fn provider(&self) -> &ProviderRules {
         &self.tables.file_providers[0]
     }
 
-    pub(in crate::identity) fn find(
-        is_wanted: impl Fn(&ProviderRules) -> bool,
-    ) -> Option<&'static Self> {
+    pub(crate) fn find(is_wanted: impl Fn(&ProviderRules) -> bool) -> Option<&'static Self> {
         FILES
             .read()
             .iter()
@@ -84,17 +82,17 @@ impl UserFile {
         Self::find(|provider| provider.has_type(resource_type))
     }
 
-    pub(in crate::identity) fn all() -> Vec<&'static Self> {
+    pub(crate) fn all() -> Vec<&'static Self> {
         FILES.read().clone()
     }
 
     /// Grows with each new version of a file.
-    pub(crate) fn count() -> usize {
+    pub fn count() -> usize {
         COUNT.load(Ordering::Acquire)
     }
 
     /// A digest of all loaded files and of the ids of their rules.
-    pub(crate) fn digest_all() -> Digest {
+    pub fn digest_all() -> Digest {
         Digest::new(Vec::from_iter(
             FILES
                 .read()

@@ -13,7 +13,7 @@ const TYPE_NAMES: [&str; 9] = [
 
 /// The result of comparing one argument. Ordered from the weakest evidence to the strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum ArgumentChange {
+pub enum ArgumentChange {
     /// It has its recorded value, or one that the provider takes without a replacement.
     Same,
     /// One of the two values is unknown.
@@ -25,7 +25,7 @@ pub(crate) enum ArgumentChange {
 
 /// The values of an argument in all blocks that can have it.
 #[derive(Default)]
-pub(crate) struct ConfiguredArgument {
+pub struct ConfiguredArgument {
     /// The number of these blocks. It is 1 for a top-level argument.
     pub blocks: usize,
     /// One for each known value or element.
@@ -37,7 +37,7 @@ pub(crate) struct ConfiguredArgument {
 }
 
 impl ComparedArgument {
-    pub(crate) fn compare(
+    pub fn compare(
         &self,
         recorded: &[ValueDigest],
         configured: &ConfiguredArgument,
@@ -58,7 +58,7 @@ impl ComparedArgument {
     }
 
     /// Whether a value that is known only after the apply certainly replaces the object.
-    pub(crate) fn is_replaced_by_unknown(&self, recorded: &[ValueDigest]) -> bool {
+    pub fn is_replaced_by_unknown(&self, recorded: &[ValueDigest]) -> bool {
         self.has(Trait::Unknown)
             && !self.has(Trait::May)
             && (self.has(Trait::NewBlock) || recorded != [ValueDigest::NoBlock])

@@ -11,7 +11,7 @@ const MAX_TEXT: usize = 1024;
 /// The form of one text, number or switch, and 16 bits of the hash of its normal text. So two values
 /// can have one digest, which only hides a change. Inventories store it, so it must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum ValueDigest {
+pub enum ValueDigest {
     /// The state lacks the attribute, or marks it as sensitive.
     Unknown,
     /// The state lacks the nested block of the attribute.
@@ -28,7 +28,7 @@ pub(crate) enum ValueDigest {
 }
 
 impl ValueDigest {
-    pub(crate) fn from_text(text: &str) -> Self {
+    pub fn from_text(text: &str) -> Self {
         let text = text.trim_ascii();
         let bytes = text.as_bytes();
         match bytes {
@@ -55,18 +55,18 @@ impl ValueDigest {
         }
     }
 
-    pub(crate) fn from_number(number: f64) -> Self {
+    pub fn from_number(number: f64) -> Self {
         if number == 0.0 {
             return Self::Empty;
         }
         Self::Plain(hash_number(number))
     }
 
-    pub(crate) fn from_bool(value: bool) -> Self {
+    pub fn from_bool(value: bool) -> Self {
         Self::from_text(if value { "true" } else { "false" })
     }
 
-    pub(in crate::identity) fn from_json(value: &Json) -> Self {
+    pub(crate) fn from_json(value: &Json) -> Self {
         match value {
             Json::String(text) => Self::from_text(text),
             Json::Bool(value) => Self::from_bool(*value),
@@ -81,12 +81,12 @@ impl ValueDigest {
         matches!(self, Self::Document | Self::Plain(_) | Self::Path(_))
     }
 
-    pub(crate) fn has_hash(self) -> bool {
+    pub fn has_hash(self) -> bool {
         matches!(self, Self::Plain(_) | Self::Path(_))
     }
 
     /// Whether two values are probably the same. A name can stand for the path that ends with it.
-    pub(crate) fn matches(self, other: Self) -> bool {
+    pub fn matches(self, other: Self) -> bool {
         match (self, other) {
             (Self::Plain(a) | Self::Path(a), Self::Plain(b) | Self::Path(b)) => a == b,
             (Self::Document, _) => false,
@@ -94,7 +94,7 @@ impl ValueDigest {
         }
     }
 
-    pub(in crate::identity) fn has_form_of(self, other: Self) -> bool {
+    pub(crate) fn has_form_of(self, other: Self) -> bool {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
     }
 

@@ -11,20 +11,20 @@ use super::{ComparedArgument, Trait, ValueDigest};
 
 /// Stands for the keys on the way to a value. The positions in lists do not count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct PathHash(u32);
+pub struct PathHash(u32);
 
 impl PathHash {
-    pub(crate) const ROOT: Self = Self(0);
+    pub const ROOT: Self = Self(0);
 
     #[inline]
-    pub(crate) fn join(self, key: &str) -> Self {
+    pub fn join(self, key: &str) -> Self {
         Self(FxBuildHasher.hash_one((self.0, key.as_bytes())) as u32)
     }
 }
 
 /// A value in the attributes of a resource whose type is not known yet.
 #[derive(Clone, Copy)]
-pub(crate) struct FoundValue {
+pub struct FoundValue {
     /// The top-level attribute that has it.
     pub attribute: PathHash,
     pub path: PathHash,
@@ -36,11 +36,11 @@ pub(crate) struct FoundValue {
 /// Each digest follows the position of its argument in [`ComparedArgument::list`]. They are sorted,
 /// and [`ValueDigest::Empty`] is left out.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct RecordedArguments(Box<[(u16, ValueDigest)]>);
+pub struct RecordedArguments(Box<[(u16, ValueDigest)]>);
 
 impl RecordedArguments {
     /// `None` without arguments.
-    pub(crate) fn select(arguments: &[ComparedArgument], values: &[FoundValue]) -> Option<Self> {
+    pub fn select(arguments: &[ComparedArgument], values: &[FoundValue]) -> Option<Self> {
         let mut digests = SmallVec::<[_; 32]>::new();
         for (position, argument) in (0..).zip(arguments) {
             let (path, blocks) = argument.path_hashes.split_last()?;
@@ -87,11 +87,7 @@ impl RecordedArguments {
     }
 
     /// Drops the digests of the arguments whose path is sensitive.
-    pub(crate) fn hide(
-        &mut self,
-        arguments: &[ComparedArgument],
-        is_sensitive: impl Fn(&[&str]) -> bool,
-    ) {
+    pub fn hide(&mut self, arguments: &[ComparedArgument], is_sensitive: impl Fn(&[&str]) -> bool) {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for (position, digest) in &mut digests {
             let path = arguments[usize::from(*position)].path.split('.');
@@ -104,7 +100,7 @@ impl RecordedArguments {
     }
 
     /// Drops all digests of each argument that has a secret one.
-    pub(crate) fn hide_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
+    pub fn hide_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for of_argument in digests.chunk_by_mut(|a, b| a.0 == b.0) {
             if of_argument.iter().any(|(_, digest)| is_secret(*digest)) {
@@ -116,7 +112,7 @@ impl RecordedArguments {
     }
 
     /// The form in an inventory: commas separate the arguments, and spaces the digests of one.
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let (mut text, mut previous) = (String::new(), None);
         for &(position, digest) in &self.0 {
             if previous == Some(position) {
@@ -130,7 +126,7 @@ impl RecordedArguments {
     }
 
     /// Reads the result of [`Self::to_text`]. `stored_paths` are the arguments that its writer knew.
-    pub(crate) fn parse(
+    pub fn parse(
         arguments: &[ComparedArgument],
         stored_paths: &[String],
         text: &str,

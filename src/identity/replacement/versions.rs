@@ -7,22 +7,22 @@ use serde::Deserialize;
 /// The major, minor and patch number of a provider.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
 #[serde(try_from = "&str")]
-pub(crate) struct ProviderVersion(pub [u64; 3]);
+pub struct ProviderVersion(pub [u64; 3]);
 
 impl ProviderVersion {
     /// A pre-release counts as its release.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let release = text.split(['-', '+']).next()?;
         let mut numbers = release.split('.').map(|number| number.parse().ok());
         Some(Self([numbers.next()??, numbers.next()??, numbers.next()??]))
     }
 
-    pub(crate) fn major(self) -> u64 {
+    pub fn major(self) -> u64 {
         self.0[0]
     }
 
     /// A version that is newer than all others with its major number.
-    pub(crate) fn end_of_major(self) -> Self {
+    pub fn end_of_major(self) -> Self {
         Self([self.major(), u64::MAX, u64::MAX])
     }
 }

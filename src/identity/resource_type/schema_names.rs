@@ -1,16 +1,16 @@
 //! Lists the names in the rows, so that a test can compare them with the schemas of the providers.
 
-use crate::identity::EndpointObject;
-use crate::identity::naming::is_name_argument;
-use crate::identity::overlap::{OverlapRole, RuleId};
-use crate::identity::tables::TABLES;
-use crate::identity::template::ValueTemplate;
+use crate::EndpointObject;
+use crate::naming::is_name_argument;
+use crate::overlap::{OverlapRole, RuleId};
+use crate::tables::TABLES;
+use crate::template::ValueTemplate;
 
 use super::{ProviderRules, ResourceType};
 
 /// Each block that the rows of a provider name, with attributes that its schema must have. A block
 /// is `TYPE` or `data.TYPE`, and can occur twice. `a.b` is an attribute of a nested block or object.
-pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
+pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
     let mut blocks = Vec::new();
     for (name, row) in TABLES.rows() {
         if ProviderRules::for_type(name).name != provider {
@@ -90,7 +90,7 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
 
 /// Whether a type is compared, but a data source with its name depends on no object. The lists have
 /// the attributes of the resource and of the data source, and the arguments of the data source.
-pub(crate) fn lacks_reader(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) -> bool {
+pub fn lacks_reader(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) -> bool {
     let row = ResourceType::find(name);
     let [has_id, finds_id] = attributes.map(|names| {
         let attribute = row.id_from.iter().flatten().next();

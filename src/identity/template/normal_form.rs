@@ -8,14 +8,14 @@ use serde::de::IntoDeserializer;
 use serde::de::value::Error as FormError;
 use smallvec::smallvec;
 
-use crate::identity::{Arn, ResourceType};
+use crate::{Arn, ResourceType};
 
 use super::{KeyValues, unknown};
 
 /// Makes all spellings of a value equal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(in crate::identity) enum NormalForm {
+pub(crate) enum NormalForm {
     Lower,
     /// A name in an id that the cloud may record in another case.
     AnyCase,
@@ -101,10 +101,7 @@ pub(in crate::identity) enum NormalForm {
 }
 
 /// Applies several forms in order.
-pub(in crate::identity) fn normalize<'a>(
-    text: Cow<'a, str>,
-    forms: &[NormalForm],
-) -> KeyValues<'a> {
+pub(crate) fn normalize<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     let mut values: KeyValues = smallvec![Some(text)];
     for form in forms {
         values = match &values[..] {
@@ -236,7 +233,7 @@ fn name_in_arn(arn: &str) -> Option<&str> {
     Some(name)
 }
 
-pub(in crate::identity) fn is_clean_path(key: &str) -> bool {
+pub(crate) fn is_clean_path(key: &str) -> bool {
     // Only the last segment may be empty.
     !key.rsplit('/').skip(1).any(|it| matches!(it, "" | "."))
 }

@@ -1,23 +1,22 @@
 //! Finds the `moved`, `removed` and `import` blocks that may name an address, without a search
 //! through all of them.
 
+use gantrycd_identity::{Address, InstanceKey};
 use rustc_hash::FxHashMap;
 
-use crate::identity::{Address, InstanceKey};
-
 /// A module call or a resource in an address: its name and its key. `None` matches every key.
-pub(crate) type IndexStep<'a> = (&'a str, Option<&'a InstanceKey>);
+pub type IndexStep<'a> = (&'a str, Option<&'a InstanceKey>);
 
 /// Maps addresses to positions in a list. It ignores resource types, so the caller must still
 /// compare each result.
 #[derive(Default, Debug)]
-pub(crate) struct AddressIndex {
+pub struct AddressIndex {
     positions: Vec<usize>,
     children: FxHashMap<Box<str>, FxHashMap<Option<InstanceKey>, AddressIndex>>,
 }
 
 impl AddressIndex {
-    pub(crate) fn insert(&mut self, steps: &[IndexStep<'_>], position: usize) {
+    pub fn insert(&mut self, steps: &[IndexStep<'_>], position: usize) {
         let mut node = self;
         for (name, key) in steps {
             let by_key = node.children.entry((*name).into()).or_default();
@@ -27,7 +26,7 @@ impl AddressIndex {
     }
 
     /// The sorted positions for an address and for the modules that contain it.
-    pub(crate) fn find(&self, address: &Address) -> Vec<usize> {
+    pub fn find(&self, address: &Address) -> Vec<usize> {
         if self.children.is_empty() {
             return Vec::new();
         }
@@ -38,7 +37,7 @@ impl AddressIndex {
     }
 
     /// Like [`Self::find`], for all addresses that match the steps.
-    pub(crate) fn find_matching(&self, steps: &[IndexStep<'_>]) -> Vec<usize> {
+    pub fn find_matching(&self, steps: &[IndexStep<'_>]) -> Vec<usize> {
         self.search(steps, true)
     }
 

@@ -2,16 +2,15 @@
 
 use std::sync::LazyLock;
 
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{Body, Comment, CommentPosition, NestedBlock};
 use regex::Regex;
-
-use crate::base::text::Span;
-use crate::language::syntax::{Body, Comment, CommentPosition, NestedBlock};
 
 use super::ConfigFile;
 use super::mentions::Topic;
 
 /// The words before the codes.
-pub(crate) const ALLOW: &str = "gantrycd-ls: allow";
+pub const ALLOW: &str = "gantrycd-ls: allow";
 
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?mx)
@@ -26,13 +25,13 @@ static CODE: LazyLock<Regex> =
 
 /// A comment that hides findings.
 #[derive(Debug)]
-pub(crate) struct AllowComment {
+pub struct AllowComment {
     /// The words [`ALLOW`].
-    pub(crate) keyword: Span,
+    pub keyword: Span,
     /// The text between the keyword and the reason.
-    pub(crate) code_list: Span,
+    pub code_list: Span,
     /// The words of the list. They need not be codes of checks.
-    pub(crate) codes: Vec<Span>,
+    pub codes: Vec<Span>,
     /// The comment applies to the findings that start in this text.
     scope: Span,
     /// The largest end offset among the scopes of this comment and all earlier ones.
@@ -41,7 +40,7 @@ pub(crate) struct AllowComment {
 
 impl ConfigFile {
     /// Whether a comment hides a finding with this code at byte `offset`.
-    pub(crate) fn allows(&self, code: &str, offset: u32) -> bool {
+    pub fn allows(&self, code: &str, offset: u32) -> bool {
         let comments = self.allow_comments();
         let first = comments.partition_point(|comment| comment.furthest_end < offset);
         comments[first..]
@@ -53,7 +52,7 @@ impl ConfigFile {
     }
 
     /// The blocks and the argument that contain byte `offset`, the outermost first.
-    pub(crate) fn items_at(&self, offset: u32) -> Vec<Span> {
+    pub fn items_at(&self, offset: u32) -> Vec<Span> {
         let mut items = self.items_near(offset);
         items.retain(|item| item.touches(offset));
         items

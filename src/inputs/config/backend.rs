@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use gantrycd_language::eval::{Scope, evaluate, value_to_json};
+use gantrycd_language::syntax::{Body, NestedBlock};
 use serde_json::Value as Json;
-
-use crate::language::eval::{Scope, evaluate, value_to_json};
-use crate::language::syntax::{Body, NestedBlock};
 
 use super::{BlockRef, ConfigFile, StaticScope};
 
@@ -86,7 +85,7 @@ impl BackendConfig {
     }
 
     /// The provider of the cloud that has its bucket. `None` for other kinds of backends.
-    pub(crate) fn storing_cloud(&self) -> Option<&'static str> {
+    pub fn storing_cloud(&self) -> Option<&'static str> {
         match &*self.kind {
             // Other servers speak the protocol of S3, and have buckets of their own.
             "s3" if self.has_any(&["endpoint", "endpoints"]) => None,
@@ -98,7 +97,7 @@ impl BackendConfig {
     }
 
     /// Whether it may use another account than the providers of its stack.
-    pub(crate) fn has_own_login(&self) -> bool {
+    pub fn has_own_login(&self) -> bool {
         self.has_any(&[
             "profile",
             "role_arn",
@@ -117,17 +116,17 @@ impl BackendConfig {
     }
 
     /// Whether backend files can complete it. Terraform refuses them for a `cloud` block.
-    pub(crate) fn takes_files(&self) -> bool {
+    pub fn takes_files(&self) -> bool {
         !self.is_local() && *self.kind != *"cloud"
     }
 
     /// Whether the state is a file on this disk.
-    pub(crate) fn is_local(&self) -> bool {
+    pub fn is_local(&self) -> bool {
         *self.kind == *"local"
     }
 
     /// Whether the state is in a service such as HCP Terraform, which has no default workspace.
-    pub(crate) fn is_cloud(&self) -> bool {
+    pub fn is_cloud(&self) -> bool {
         matches!(&*self.kind, "cloud" | "remote")
     }
 
@@ -137,7 +136,7 @@ impl BackendConfig {
     }
 
     /// Whether it is a `local` backend with a `path`, so that `terraform.tfstate` is not the state.
-    pub(crate) fn has_local_path(&self) -> bool {
+    pub fn has_local_path(&self) -> bool {
         self.is_local() && self.arguments.contains_key("path")
     }
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::secrets::is_secret_name;
+use gantrycd_base::text::secrets::is_secret_name;
 
 /// The type of a backend, and its arguments.
 const ARGUMENTS: &[(&str, &str)] = &[
@@ -83,7 +83,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
 ];
 
 /// The types of the backends that accept all these arguments.
-pub(crate) fn accepting_backends<'a>(
+pub fn accepting_backends<'a>(
     names: impl Iterator<Item = &'a str> + Clone,
 ) -> impl Iterator<Item = &'static str> {
     let accepts = move |arguments: &str| {
@@ -104,7 +104,7 @@ pub(crate) fn backend_argument_names() -> BTreeSet<&'static str> {
 }
 
 /// Whether an argument is a credential or a key, or has one in its text.
-pub(crate) fn is_backend_secret(name: &str, value: &str) -> bool {
+pub fn is_backend_secret(name: &str, value: &str) -> bool {
     const PUBLIC: &[&str] = &[
         "auth",
         "conn_str",

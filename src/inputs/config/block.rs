@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::Span;
+use gantrycd_identity::Mode;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{BlockId, Body};
 use smallvec::SmallVec;
-
-use crate::base::text::Span;
-use crate::identity::Mode;
-use crate::language::eval::Location;
-use crate::language::syntax::{BlockId, Body};
 
 use super::ConfigFile;
 
@@ -25,7 +24,7 @@ pub struct BlockHeader<'a> {
     /// The whole block.
     pub span: Span,
     /// Whether a valid ignore comment opts the block out.
-    pub(crate) is_opted_out: bool,
+    pub is_opted_out: bool,
 }
 
 /// A label of a block, without quotes.
@@ -79,7 +78,7 @@ impl BlockRef {
     }
 
     /// The location of the header.
-    pub(crate) fn header_location(&self) -> Location {
+    pub fn header_location(&self) -> Location {
         Location::new(&self.file.path, self.block().header)
     }
 
@@ -97,7 +96,7 @@ impl BlockRef {
     }
 
     /// Like [`Self::resource`], but an `ephemeral` block counts as a data source.
-    pub(crate) fn resource_or_ephemeral(&self) -> Option<(Mode, &str, &str)> {
+    pub fn resource_or_ephemeral(&self) -> Option<(Mode, &str, &str)> {
         self.resource().or_else(|| {
             let block = self.block();
             match (block.keyword, &block.labels[..]) {
@@ -110,7 +109,7 @@ impl BlockRef {
     }
 
     /// Whether a valid ignore comment opts the block out.
-    pub(crate) fn is_opted_out(&self) -> bool {
+    pub fn is_opted_out(&self) -> bool {
         self.file.is_opted_out(self.id)
     }
 

@@ -7,9 +7,8 @@ use std::hash::BuildHasher as _;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use gantrycd_language::syntax::Body;
 use rustc_hash::FxBuildHasher;
-
-use crate::language::syntax::Body;
 
 /// It is set in every outline, so that 0 stands for a missing one.
 const IS_KNOWN: u64 = 1;
@@ -101,8 +100,9 @@ mod tests {
     use std::path::Path;
     use std::sync::Arc;
 
-    use crate::base::text::Source;
-    use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock};
+    use gantrycd_base::text::Source;
+
+    use crate::config::{BlockRef, ConfigFile, MergedBlock};
 
     #[test]
     fn a_missing_name_needs_no_body() {

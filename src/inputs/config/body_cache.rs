@@ -3,9 +3,8 @@
 
 use std::sync::Arc;
 
+use gantrycd_language::syntax::{Body, HclFile};
 use parking_lot::Mutex;
-
-use crate::language::syntax::{Body, HclFile};
 
 /// Bodies by the index of their block.
 #[derive(Default, Debug)]
@@ -69,8 +68,9 @@ mod tests {
     use std::path::Path;
     use std::sync::Arc;
 
-    use crate::base::text::Source;
-    use crate::inputs::config::ConfigFile;
+    use gantrycd_base::text::Source;
+
+    use crate::config::ConfigFile;
 
     fn file(name: &str, text: &str) -> ConfigFile {
         ConfigFile::parse(Path::new(name).into(), Source::new(text))

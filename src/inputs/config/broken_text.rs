@@ -3,8 +3,8 @@
 //! While the user types `description =`, the block has no `count`, and the file has no further
 //! resource. These words would be in the text.
 
-use crate::base::text::Span;
-use crate::language::syntax::{Body, ChunkKind, HclFile};
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{Body, ChunkKind, HclFile};
 
 use super::BlockRef;
 

@@ -1,12 +1,12 @@
 //! The known parts of a module source that is not a literal.
 
-use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use super::{ConfigFile, MergedBlock, Module, StaticScope};
 
 /// The source of a module call, as far as it is known without the inputs of a stack.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct ComputedSource {
+pub struct ComputedSource {
     /// Its value if all variables have their defaults.
     pub(crate) by_default: Option<Box<str>>,
     /// `None` if it depends on no variable.
@@ -16,8 +16,8 @@ pub(crate) struct ComputedSource {
 /// The text before the first unknown part of a source, and after the last one.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct SourceEnds {
-    pub(crate) start: String,
-    pub(crate) end: String,
+    pub start: String,
+    pub end: String,
 }
 
 impl ComputedSource {

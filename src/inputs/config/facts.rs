@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
+use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
 use rustc_hash::FxHashSet;
-
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::{
     Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, NamedBlocks, StaticScope,

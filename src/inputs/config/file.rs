@@ -5,16 +5,15 @@ use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use smallvec::SmallVec;
-
-use crate::base::cache::{Cache, Digest};
-use crate::base::files::file_name;
-use crate::base::text::{Source, Span, without_hash_comments};
-use crate::identity::comment::{IgnoreDirective, parse_directives};
-use crate::language::syntax::{
+use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{Source, Span, without_hash_comments};
+use gantrycd_identity::comment::{IgnoreDirective, parse_directives};
+use gantrycd_language::syntax::{
     self, Attribute, BlockId, Body, CommentPosition, EntryRef, Expression, JsonBlock, SyntaxError,
     parse_json_attributes, parse_json_blocks, parse_yaml,
 };
+use smallvec::SmallVec;
 
 use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
@@ -56,11 +55,11 @@ enum Content {
 #[derive(Clone, Debug)]
 pub struct IgnoreComment {
     /// The directive in the comment.
-    pub(crate) directive: IgnoreDirective,
+    pub directive: IgnoreDirective,
     /// The span of the directive in the file.
     pub span: Span,
     /// Where the comment is, relative to the blocks around it.
-    pub(crate) placement: CommentPosition,
+    pub placement: CommentPosition,
 }
 
 impl ConfigFile {
@@ -127,20 +126,20 @@ impl ConfigFile {
     }
 
     /// Stands for the path and the text.
-    pub(crate) fn digest(&self) -> Digest {
+    pub fn digest(&self) -> Digest {
         let digest = || Digest::new((self.path.as_os_str(), self.source()));
         *self.digest.get_or_init(digest)
     }
 
     /// Saves the search for syntax errors if an earlier run found none in this text.
-    pub(crate) fn restore_syntax_errors(&self, cache: &Cache) {
+    pub fn restore_syntax_errors(&self, cache: &Cache) {
         if cache.get_bytes(self.digest()).is_some() {
             _ = self.syntax_errors.set(Box::default());
         }
     }
 
     /// The counterpart of [`Self::restore_syntax_errors`].
-    pub(crate) fn store_syntax_errors(&self, cache: &Cache) {
+    pub fn store_syntax_errors(&self, cache: &Cache) {
         let is_valid = self.syntax_errors.get().is_some_and(|it| it.is_empty());
         if is_valid && cache.get_bytes(self.digest()).is_none() {
             cache.insert_bytes(self.digest(), &[]);
@@ -165,7 +164,7 @@ impl ConfigFile {
     }
 
     /// The comments that hide findings, in order. JSON and YAML have none.
-    pub(crate) fn allow_comments(&self) -> &[AllowComment] {
+    pub fn allow_comments(&self) -> &[AllowComment] {
         self.allow_comments
             .get_or_init(|| find_allow_comments(self))
     }
@@ -187,7 +186,7 @@ impl ConfigFile {
     }
 
     /// The text with spaces in place of its comments.
-    pub(crate) fn code(&self) -> String {
+    pub fn code(&self) -> String {
         let text = self.source().text();
         let Some(syntax) = self.syntax() else {
             return without_hash_comments(text).into_owned();
@@ -345,7 +344,7 @@ impl ConfigFile {
     }
 
     /// The body of a block, without adding it to the cache.
-    pub(crate) fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
+    pub fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
         let cached = self.bodies.get(block.index());
         cached.unwrap_or_else(|| match &self.content {
             Content::Native(syntax) => syntax.parse_body(block).into(),
@@ -354,7 +353,7 @@ impl ConfigFile {
     }
 
     /// The argument at byte `offset`: in a block, or at the top level.
-    pub(crate) fn attribute_at(&self, offset: u32) -> Option<Attribute> {
+    pub fn attribute_at(&self, offset: u32) -> Option<Attribute> {
         let body = match self.block_at(offset) {
             Some(block) => self.parse_body_uncached(block.id),
             None => self.top_level(),
@@ -377,7 +376,7 @@ impl ConfigFile {
     }
 
     /// The whole file as one body, without adding its blocks to the cache.
-    pub(crate) fn whole_body(&self) -> Body {
+    pub fn whole_body(&self) -> Body {
         let mut body = match self.syntax() {
             Some(syntax) => syntax.top_level(),
             None => Arc::unwrap_or_clone(self.top_level()),
@@ -404,7 +403,7 @@ impl ConfigFile {
     }
 
     /// The entry of an object whose key or value has exactly this span.
-    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         match self.block_at(span.start) {
             Some(block) => self.body(block.id).entry_at(span),
             None => self.top_level().entry_at(span),
@@ -425,7 +424,7 @@ impl ConfigFile {
     }
 
     /// The block with this id, if the file still has it.
-    pub(crate) fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
+    pub fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
         let exists = match &self.content {
             Content::Native(syntax) => syntax.has_block(id),
             Content::Json(_, blocks) => id.index() < blocks.len(),
@@ -435,7 +434,7 @@ impl ConfigFile {
     }
 
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
-    pub(crate) fn mentions_gantrycd(&self) -> bool {
+    pub fn mentions_gantrycd(&self) -> bool {
         self.mentions.contains(Topic::Tag)
     }
 
@@ -447,7 +446,7 @@ impl ConfigFile {
 
 impl IgnoreComment {
     /// The block that the comment applies to.
-    pub(crate) fn target_block(&self) -> Option<BlockId> {
+    pub fn target_block(&self) -> Option<BlockId> {
         match self.placement {
             CommentPosition::Above(id)
             | CommentPosition::HeaderLine(id)
@@ -457,7 +456,7 @@ impl IgnoreComment {
     }
 
     /// The block that the comment opts out.
-    pub(crate) fn opted_out_block(&self) -> Option<BlockId> {
+    pub fn opted_out_block(&self) -> Option<BlockId> {
         let opts_out = matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. });
         self.target_block().filter(|_| opts_out)
     }

@@ -3,8 +3,7 @@
 use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, MatchKind};
-
-use crate::identity::IDENTITY_TAG;
+use gantrycd_identity::IDENTITY_TAG;
 
 use super::{ConfigFile, Module};
 
@@ -71,12 +70,12 @@ impl Mentions {
 
 impl Module {
     /// Whether a block may get a gantrycd tag from the code, perhaps misspelt.
-    pub(crate) fn may_use_gantrycd_tag(&self) -> bool {
+    pub fn may_use_gantrycd_tag(&self) -> bool {
         self.may_use(Topic::Tag)
     }
 
     /// Whether a block may take values from a YAML or JSON file.
-    pub(crate) fn may_decode_data(&self) -> bool {
+    pub fn may_decode_data(&self) -> bool {
         self.may_use(Topic::DecodedData)
     }
 
@@ -113,6 +112,6 @@ fn is_in_comment(file: &ConfigFile, offset: u32) -> bool {
 }
 
 /// Whether a text may have a gantrycd tag, perhaps misspelt.
-pub(crate) fn mentions_gantrycd_tag(text: &str) -> bool {
+pub fn mentions_gantrycd_tag(text: &str) -> bool {
     Mentions::find(text).contains(Topic::Tag)
 }

@@ -8,16 +8,16 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span};
-use crate::identity::TagScheme;
-use crate::language::eval::Location;
-use crate::language::syntax::{Body, Expression, ExpressionKind, NestedBlock, parse_expression};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::TagScheme;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, NestedBlock, parse_expression};
 
 use super::broken_text::may_hide;
 use super::{BlockRef, ConfigFile};
 
 /// Terraform reads these arguments and nested blocks itself, so the provider never gets them.
-pub(crate) const META_ARGUMENTS: [&str; 7] = [
+pub const META_ARGUMENTS: [&str; 7] = [
     "connection",
     "count",
     "depends_on",
@@ -65,12 +65,12 @@ impl MergedBlock {
     }
 
     /// Whether an override file changes it.
-    pub(crate) fn has_overrides(&self) -> bool {
+    pub fn has_overrides(&self) -> bool {
         !self.overrides.is_empty()
     }
 
     /// The block, then its overrides.
-    pub(crate) fn parts(&self) -> impl DoubleEndedIterator<Item = &BlockRef> {
+    pub fn parts(&self) -> impl DoubleEndedIterator<Item = &BlockRef> {
         [&self.block].into_iter().chain(&self.overrides)
     }
 
@@ -97,12 +97,12 @@ impl MergedBlock {
     }
 
     /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
-    pub(crate) fn contains_word(&self, word: &str) -> bool {
+    pub fn contains_word(&self, word: &str) -> bool {
         self.parts().any(|part| part.text().contains(word))
     }
 
     /// The names of all arguments.
-    pub(crate) fn attribute_names(&self) -> BTreeSet<Box<str>> {
+    pub fn attribute_names(&self) -> BTreeSet<Box<str>> {
         let mut names = BTreeSet::new();
         for part in self.parts() {
             let body = part.body();
@@ -116,7 +116,7 @@ impl MergedBlock {
     }
 
     /// For a resource: the names of the arguments and nested blocks that its provider gets.
-    pub(crate) fn provider_arguments(&self) -> BTreeSet<Box<str>> {
+    pub fn provider_arguments(&self) -> BTreeSet<Box<str>> {
         let mut names = self.attribute_names();
         for body in self.parts().map(BlockRef::body) {
             names.extend(body.blocks.iter().map(|it| it.effective_keyword().into()));
@@ -139,15 +139,12 @@ impl MergedBlock {
     }
 
     /// The `dynamic` blocks that create nested blocks with this keyword.
-    pub(crate) fn dynamic_blocks(
-        &self,
-        keyword: &str,
-    ) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
+    pub fn dynamic_blocks(&self, keyword: &str) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         self.effective_blocks(keyword, true)
     }
 
     /// Whether it has nested blocks with one of these keywords, dynamic or not.
-    pub(crate) fn has_blocks(&self, keywords: &[&str]) -> bool {
+    pub fn has_blocks(&self, keywords: &[&str]) -> bool {
         keywords.iter().any(|keyword| {
             let mut bodies = self.parts().filter_map(|part| part.body_with(keyword));
             bodies.any(|body| {
@@ -183,7 +180,7 @@ impl MergedBlock {
 
     /// The first line of the argument at a path such as `disk.size`, or of an argument of `lifecycle`.
     /// If no single argument has that path, the result is the header of the nearest nested block.
-    pub(crate) fn locate_argument(&self, path: &str) -> Option<Location> {
+    pub fn locate_argument(&self, path: &str) -> Option<Location> {
         let locate = |file: &ConfigFile, path: &str, body: &Body| {
             let span = file.source().first_line(find_argument_span(body, path)?);
             Some(Location::new(&file.path, span))
@@ -196,7 +193,7 @@ impl MergedBlock {
     }
 
     /// For a resource: the spelling of its tags.
-    pub(crate) fn tag_scheme(&self) -> &'static TagScheme {
+    pub fn tag_scheme(&self) -> &'static TagScheme {
         let resource = self.base().resource();
         TagScheme::for_type(resource.map_or("", |(_, resource_type, _)| resource_type))
     }
@@ -218,14 +215,14 @@ impl MergedBlock {
     /// Whether Terraform may ignore an edit, because `ignore_changes` is `all`, is unknown, or has
     /// an entry for which `matches` returns true. `matches` gets the argument that the entry names,
     /// and the part of that argument.
-    pub(crate) fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
+    pub fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
         self.may_ignore(|entry| {
             ignored_argument(entry).is_none_or(|(name, part)| matches(name, part))
         })
     }
 
     /// The same for a path such as `metadata.name`, in any element of the lists on the way.
-    pub(crate) fn may_ignore_path(&self, path: &str) -> bool {
+    pub fn may_ignore_path(&self, path: &str) -> bool {
         self.may_ignore(|entry| {
             ignored_names(entry)
                 .is_none_or(|names| names.into_iter().zip(path.split('.')).all(|(a, b)| a == b))
@@ -233,7 +230,7 @@ impl MergedBlock {
     }
 
     /// The top-level arguments that `ignore_changes` names. For `all`, these are the written ones.
-    pub(crate) fn ignored_arguments(&self) -> BTreeSet<Box<str>> {
+    pub fn ignored_arguments(&self) -> BTreeSet<Box<str>> {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
             return BTreeSet::new();
         };
@@ -256,7 +253,7 @@ impl MergedBlock {
 
     /// The entry of `ignore_changes` that makes Terraform ignore edits of one key of a map: `all`, the
     /// argument, or `argument["key"]`.
-    pub(crate) fn ignore_changes_entry(&self, argument: &str, key: &str) -> Option<Argument<'_>> {
+    pub fn ignore_changes_entry(&self, argument: &str, key: &str) -> Option<Argument<'_>> {
         let ignored = self.lifecycle("ignore_changes")?;
         let covers_key = |expression: &&Expression| match ignored_argument(&unquote(expression)) {
             Some((name, IgnoredPart::All)) => name == argument,
@@ -275,7 +272,7 @@ impl MergedBlock {
     }
 
     /// Whether it has exactly one instance, as far as that shows without its body.
-    pub(crate) fn is_certainly_single(&self) -> bool {
+    pub fn is_certainly_single(&self) -> bool {
         !self.has_overrides() && self.block.file.outline(self.block.id()).is_single()
     }
 
@@ -294,12 +291,12 @@ impl MergedBlock {
     }
 
     /// The same for `count` and `for_each`.
-    pub(crate) fn may_hide_repetition(&self) -> bool {
+    pub fn may_hide_repetition(&self) -> bool {
         self.may_hide("count") || self.may_hide("for_each")
     }
 
     /// The same for an argument of the `lifecycle` block.
-    pub(crate) fn may_hide_in_lifecycle(&self, name: &str) -> bool {
+    pub fn may_hide_in_lifecycle(&self, name: &str) -> bool {
         self.parts().any(|part| {
             let outline = part.file.outline(part.id());
             let missing = if outline.may_have("lifecycle") {
@@ -322,7 +319,7 @@ fn is_named(expression: &Expression, name: &str) -> bool {
 
 /// The part of an argument that an entry of `ignore_changes` names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum IgnoredPart<'a> {
+pub enum IgnoredPart<'a> {
     /// `tags`: the whole argument.
     All,
     /// `tags["key"]`: one entry of a map.

@@ -26,27 +26,26 @@ mod static_scope;
 mod variable;
 mod written_arguments;
 
-pub(crate) use address_index::AddressIndex;
-pub(crate) use allow_comment::{ALLOW, AllowComment};
-pub(crate) use backend::{Backend, BackendConfig};
-pub(crate) use backend_arguments::{accepting_backends, backend_argument_names, is_backend_secret};
-pub(crate) use block::{BlockHeader, BlockRef};
+pub use address_index::AddressIndex;
+pub use allow_comment::{ALLOW, AllowComment};
+pub(crate) use backend::Backend;
+pub use backend::BackendConfig;
+pub(crate) use backend_arguments::backend_argument_names;
+pub use backend_arguments::{accepting_backends, is_backend_secret};
+pub use block::{BlockHeader, BlockRef};
 pub(crate) use computed_source::{ComputedSource, SourceEnds};
-pub use file::ConfigFile;
-pub(crate) use file::IgnoreComment;
+pub use file::{ConfigFile, IgnoreComment};
 pub use generator::Generator;
-pub(crate) use mentions::mentions_gantrycd_tag;
-pub(crate) use merged_block::{Argument, IgnoredPart, META_ARGUMENTS, MergedBlock};
-pub(crate) use module::{
-    MissingFiles, is_override, is_test_file, is_variables_file, provider_name,
+pub use mentions::mentions_gantrycd_tag;
+pub use merged_block::{Argument, IgnoredPart, META_ARGUMENTS, MergedBlock};
+pub use module::{
+    MissingFiles, Module, is_configuration, is_override, is_test_file, is_variables_file,
+    provider_name,
 };
-pub use module::{Module, is_configuration};
 pub(crate) use named_blocks::NamedBlocks;
-pub(crate) use provider::{
-    Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
-    passed_providers,
-};
-pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
-pub(crate) use references::ReferencedPart;
+pub(crate) use provider::{Alias, PassedProviders, passed_providers};
+pub use provider::{ProviderInstance, ProviderRef, normalize_provider_source};
+pub use refactoring::{MoveEndpoint, MovedBlock};
+pub use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;
-pub(crate) use written_arguments::{WrittenArguments, WrittenDetail};
+pub use written_arguments::{WrittenArguments, WrittenDetail};

@@ -7,13 +7,12 @@ use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_base::cache::Digest;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::split_at_byte;
+use gantrycd_identity::{EndpointObject, Mode};
+use gantrycd_language::syntax::NestedBlock;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
-
-use crate::base::cache::Digest;
-use crate::base::files::file_name;
-use crate::base::text::split_at_byte;
-use crate::identity::{EndpointObject, Mode};
-use crate::language::syntax::NestedBlock;
 
 use super::facts::ModuleFacts;
 use super::refactoring::RefactoringTargets;
@@ -39,11 +38,11 @@ pub struct Module {
     /// The index of the first `data` block in `resources`.
     first_data_source: usize,
     /// Whether a block in `resources` can be the cluster or server of a provider.
-    pub(crate) has_endpoint_object: bool,
+    pub has_endpoint_object: bool,
     /// Hashes of mode, type and name with the index of the resource, sorted.
     resource_hashes: Box<[(u32, u32)]>,
     /// `ephemeral` blocks, in order. No state has a row for them.
-    pub(crate) ephemeral_blocks: Vec<MergedBlock>,
+    pub ephemeral_blocks: Vec<MergedBlock>,
     /// `provider` blocks, in order.
     providers: Vec<MergedBlock>,
     /// Whether text with a syntax error may be a further one. Each resource asks for its provider.
@@ -101,12 +100,12 @@ pub fn is_configuration(name: &str) -> bool {
 }
 
 /// Whether a file with this name contains values of variables.
-pub(crate) fn is_variables_file(name: &str) -> bool {
+pub fn is_variables_file(name: &str) -> bool {
     name.ends_with(".tfvars") || name.ends_with(".tfvars.json")
 }
 
 /// Whether `terraform test` or `tofu test` reads a file with this name.
-pub(crate) fn is_test_file(name: &str) -> bool {
+pub fn is_test_file(name: &str) -> bool {
     let stem = name.strip_suffix(".hcl").or(name.strip_suffix(".json"));
     let kind = stem.and_then(|stem| stem.rsplit_once('.'));
     matches!(kind, Some((_, "tftest" | "tofutest" | "tfmock"))) && !is_ignored(name)
@@ -296,7 +295,7 @@ impl Module {
     }
 
     /// Stands for the directory and its files.
-    pub(crate) fn digest(&self) -> Digest {
+    pub fn digest(&self) -> Digest {
         *self.digest.get_or_init(|| {
             let files = Vec::from_iter(self.files.iter().map(|file| file.digest()));
             Digest::new((&self.directory, files, self.missing_files))
@@ -309,7 +308,7 @@ impl Module {
     }
 
     /// Whether a missing block does not exist. The body of a block may be half-typed.
-    pub(crate) fn has_all_blocks(&self) -> bool {
+    pub fn has_all_blocks(&self) -> bool {
         self.missing_files.is_none() && self.files.iter().all(|file| file.has_all_blocks())
     }
 
@@ -319,7 +318,7 @@ impl Module {
     }
 
     /// The `data` blocks, with their indexes in [`Module::resources`].
-    pub(crate) fn data_sources(&self) -> impl Iterator<Item = (usize, &MergedBlock)> {
+    pub fn data_sources(&self) -> impl Iterator<Item = (usize, &MergedBlock)> {
         self.resources
             .iter()
             .enumerate()
@@ -327,7 +326,7 @@ impl Module {
     }
 
     /// Whether a `data` block has this type and name, also inside a `check` block.
-    pub(crate) fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
+    pub fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
         let mut checks = self.checks.iter().map(BlockRef::parse_body_uncached);
         let is_named = |data: &Arc<NestedBlock>| {
             data.labels
@@ -340,7 +339,7 @@ impl Module {
     }
 
     /// The resource that a block declares. `None` if the block overrides or repeats another.
-    pub(crate) fn declared_resource(
+    pub fn declared_resource(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
@@ -350,11 +349,7 @@ impl Module {
     }
 
     /// The index of that resource in [`Module::resources`].
-    pub(crate) fn declared_resource_index(
-        &self,
-        file: &ConfigFile,
-        block: &BlockHeader,
-    ) -> Option<usize> {
+    pub fn declared_resource_index(&self, file: &ConfigFile, block: &BlockHeader) -> Option<usize> {
         let (mode, resource_type, name) = block.resource()?;
         let index = self.resource_index(mode, resource_type, name)?;
         let base = self.resources[index].base();
@@ -363,7 +358,7 @@ impl Module {
     }
 
     /// The resource, call or output that a block declares or overrides.
-    pub(crate) fn merged_block(&self, block: &NestedBlock) -> Option<&MergedBlock> {
+    pub fn merged_block(&self, block: &NestedBlock) -> Option<&MergedBlock> {
         match (&*block.keyword.text, &block.labels[..]) {
             ("resource", [kind, name]) => self.resource(Mode::Managed, &kind.text, &name.text),
             ("data", [kind, name]) => self.resource(Mode::Data, &kind.text, &name.text),
@@ -380,11 +375,7 @@ impl Module {
 
     /// The positions of the blocks of the provider at `source` with this alias, whatever their local
     /// names. `None` if there may be others.
-    pub(crate) fn providers_for_source(
-        &self,
-        source: &str,
-        alias: Option<&str>,
-    ) -> Option<Vec<usize>> {
+    pub fn providers_for_source(&self, source: &str, alias: Option<&str>) -> Option<Vec<usize>> {
         let mut files = self.files.iter();
         let search = || files.any(|file| file.may_have_unparsed_block("provider"));
         if self.missing_files.is_some() || *self.has_unparsed_provider.get_or_init(search) {
@@ -402,7 +393,7 @@ impl Module {
     }
 
     /// The `locals` blocks, in order.
-    pub(crate) fn locals_blocks(&self) -> &[BlockRef] {
+    pub fn locals_blocks(&self) -> &[BlockRef] {
         &self.locals
     }
 
@@ -427,7 +418,7 @@ impl Module {
     }
 
     /// The full source of the provider with this local name. `None` if it is unknown.
-    pub(crate) fn provider_source(&self, local_name: &str) -> Option<String> {
+    pub fn provider_source(&self, local_name: &str) -> Option<String> {
         if let Some(source) = self.facts.provider_sources.get(local_name) {
             return source.as_deref().map(normalize_provider_source);
         }
@@ -440,7 +431,7 @@ impl Module {
 
     /// Like [`Self::provider_source`], but as if there were no other files than those that were
     /// read. `None` if one of them has a broken block.
-    pub(crate) fn provider_source_in_read_files(&self, local_name: &str) -> Option<String> {
+    pub fn provider_source_in_read_files(&self, local_name: &str) -> Option<String> {
         self.provider_source(local_name).or_else(|| {
             let has_default_source = self.facts.has_all_sources
                 && !self.facts.provider_sources.contains_key(local_name)
@@ -455,7 +446,7 @@ impl Module {
     }
 
     /// The source of a module call, if it is a literal.
-    pub(crate) fn call_source(&self, name: &str) -> Option<&ArcStr> {
+    pub fn call_source(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .source
             .as_ref()
@@ -467,14 +458,14 @@ impl Module {
     }
 
     /// The version constraint of a module call, if it is a literal.
-    pub(crate) fn call_version(&self, name: &str) -> Option<&ArcStr> {
+    pub fn call_version(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .version
             .as_ref()
     }
 
     /// The module with another version of one file.
-    pub(crate) fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
+    pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let files = self.files.iter();
         let files = files.map(|old| if old.path == file.path { file } else { old });
         let files = files.cloned().collect();
@@ -482,7 +473,7 @@ impl Module {
     }
 
     /// The sources of the calls whose source or version is no literal, by name.
-    pub(crate) fn computed_sources(&self) -> &BTreeMap<Box<str>, ComputedSource> {
+    pub fn computed_sources(&self) -> &BTreeMap<Box<str>, ComputedSource> {
         &self.facts.computed_sources
     }
 
@@ -503,7 +494,7 @@ impl Module {
     }
 
     /// The constraints in `required_version`.
-    pub(crate) fn required_versions(&self) -> impl Iterator<Item = &str> {
+    pub fn required_versions(&self) -> impl Iterator<Item = &str> {
         self.facts.required_versions.iter().map(|it| &**it)
     }
 
@@ -514,14 +505,14 @@ impl Module {
 }
 
 /// Whether a file with this name is an override file.
-pub(crate) fn is_override(name: &str) -> bool {
+pub fn is_override(name: &str) -> bool {
     let mut extensions = [".tf.json", ".tofu.json", ".tf", ".tofu"].iter();
     let stem = extensions.find_map(|extension| name.strip_suffix(extension));
     stem.is_some_and(|stem| stem == "override" || stem.ends_with("_override"))
 }
 
 /// The label of a provider block.
-pub(crate) fn provider_name(provider: &MergedBlock) -> &str {
+pub fn provider_name(provider: &MergedBlock) -> &str {
     provider.base().block().label().unwrap_or_default()
 }
 
@@ -562,8 +553,9 @@ fn sort_files(mut files: Vec<Arc<ConfigFile>>) -> Vec<Arc<ConfigFile>> {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_base::text::Source;
+
     use super::*;
-    use crate::base::text::Source;
 
     fn module(files: &[(&str, &str)]) -> Module {
         let read = |(name, text): &(&str, &str)| {

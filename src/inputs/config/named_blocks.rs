@@ -44,7 +44,7 @@ impl NamedBlocks {
         self.iter().map(|(_, block)| block)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
     }
 

@@ -1,9 +1,8 @@
 //! References to provider configurations.
 
 use compact_str::CompactString;
-
-use crate::base::text::Span;
-use crate::language::syntax::{Expression, ExpressionKind, KeyExpression};
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{Expression, ExpressionKind, KeyExpression};
 
 use super::MergedBlock;
 
@@ -66,7 +65,7 @@ pub(crate) enum PassedProviders {
 /// The full form of a provider source: `Hashicorp/aws` is `registry.terraform.io/hashicorp/aws`. Case
 /// does not matter: <https://github.com/hashicorp/terraform-registry-address/blob/v0.2.4/provider.go>,
 /// `ParseProviderPart`.
-pub(crate) fn normalize_provider_source(source: &str) -> String {
+pub fn normalize_provider_source(source: &str) -> String {
     let prefix = match source.bytes().filter(|byte| *byte == b'/').count() {
         0 => "registry.terraform.io/hashicorp/",
         1 => "registry.terraform.io/",
@@ -79,7 +78,7 @@ pub(crate) fn normalize_provider_source(source: &str) -> String {
 
 impl ProviderRef {
     /// Parses `NAME` or `NAME.ALIAS`. The key of a block in a called module starts with `module.NAME:`.
-    pub(crate) fn from_root_key(key: &str) -> Option<Self> {
+    pub fn from_root_key(key: &str) -> Option<Self> {
         let mut parts = Some(key).filter(|key| !key.contains(':'))?.split('.');
         Some(Self {
             name: parts.next()?.into(),
@@ -89,7 +88,7 @@ impl ProviderRef {
     }
 
     /// The default configuration of a provider.
-    pub(crate) fn from_name(name: &str) -> Self {
+    pub fn from_name(name: &str) -> Self {
         Self {
             name: name.into(),
             alias: None,

@@ -1,8 +1,8 @@
 //! `moved`, `removed` and `import` blocks, which change addresses in the next apply.
 
-use crate::identity::address::{AddressParts, ResourceStep};
-use crate::identity::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
-use crate::language::syntax::Expression;
+use gantrycd_identity::address::{AddressParts, ResourceStep};
+use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
+use gantrycd_language::syntax::Expression;
 
 use super::address_index::{AddressIndex, IndexStep};
 use super::{BlockRef, Module};
@@ -10,16 +10,16 @@ use super::{BlockRef, Module};
 /// The address in a refactoring block: a module, a resource, or an instance of either, relative to the
 /// module of the block.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct MoveEndpoint {
+pub struct MoveEndpoint {
     module: Vec<ModuleStep>,
     resource: Option<ResourceStep>,
 }
 
 /// A `moved` block.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct MovedBlock {
-    pub(crate) from: MoveEndpoint,
-    pub(crate) to: MoveEndpoint,
+pub struct MovedBlock {
+    pub from: MoveEndpoint,
+    pub to: MoveEndpoint,
 }
 
 /// The addresses in the `import` and `removed` blocks of a module.
@@ -72,7 +72,7 @@ impl std::fmt::Display for MoveEndpoint {
 
 impl MoveEndpoint {
     /// Reads the address of an `import` or a `removed` block.
-    pub(crate) fn from_target(block: &BlockRef) -> Option<Self> {
+    pub fn from_target(block: &BlockRef) -> Option<Self> {
         match block.block().keyword {
             "import" => Self::from_expression_any_key(block.body().attribute("to")?),
             "removed" => Self::from_expression(block.body().attribute("from")?),
@@ -115,20 +115,20 @@ impl MoveEndpoint {
 
     /// Reads `module.a["k"].aws_s3_bucket.b[0]`. `None` if it is not an address, or if a key is not a
     /// literal.
-    pub(crate) fn from_expression(expression: &Expression) -> Option<Self> {
+    pub fn from_expression(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| {
             InstanceKey::from_literal(key).map(Some)
         })
     }
 
     /// Reads an address. A key that is not a literal stands for all instances.
-    pub(crate) fn from_expression_any_key(expression: &Expression) -> Option<Self> {
+    pub fn from_expression_any_key(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| Some(InstanceKey::from_literal(key)))
     }
 
     /// Reads an address. `read_key` evaluates its keys: the outer `None` refuses the address, the inner
     /// one stands for all instances.
-    pub(crate) fn from_expression_with(
+    pub fn from_expression_with(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,
     ) -> Option<Self> {
@@ -156,7 +156,7 @@ impl MoveEndpoint {
     /// Whether a `moved` block with this address, in the module instance `block_module`, names the
     /// resource of `address` or an instance of it. A module without a key is the instance without a
     /// key.
-    pub(crate) fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
+    pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         let split = self.split(block_module, address);
         split.is_some_and(|(module, rest)| {
             *module == self.module[..] && self.is_resource(rest, address)
@@ -198,7 +198,7 @@ impl MoveEndpoint {
 
     /// The address of the instance that it names, in the module instance `block_module`. `None` for a
     /// module.
-    pub(crate) fn instance_address(&self, block_module: &ModulePath) -> Option<Address> {
+    pub fn instance_address(&self, block_module: &ModulePath) -> Option<Address> {
         let (mode, resource_type, name, key) = self.resource.clone()?;
         let steps = block_module.steps().iter().cloned();
         Some(Address {
@@ -213,7 +213,7 @@ impl MoveEndpoint {
 
 impl MovedBlock {
     /// Reads a `moved` block.
-    pub(crate) fn from_block(block: &BlockRef) -> Option<Self> {
+    pub fn from_block(block: &BlockRef) -> Option<Self> {
         let body = block.body();
         Some(Self {
             from: MoveEndpoint::from_expression(body.attribute("from")?)?,
@@ -223,24 +223,24 @@ impl MovedBlock {
 
     /// Both addresses for an [`AddressIndex`]. `module` has the names of the calls that lead to the
     /// module of the block.
-    pub(crate) fn index_steps<'a>(&'a self, module: &'a [Box<str>]) -> [Vec<IndexStep<'a>>; 2] {
+    pub fn index_steps<'a>(&'a self, module: &'a [Box<str>]) -> [Vec<IndexStep<'a>>; 2] {
         [self.from.index_steps(module), self.to.index_steps(module)]
     }
 
     /// Whether it moves a module with all its resources.
-    pub(crate) fn moves_module(&self) -> bool {
+    pub fn moves_module(&self) -> bool {
         self.from.resource.is_none()
     }
 
     /// Whether it moves one instance. Otherwise each instance keeps its key.
-    pub(crate) fn moves_instance(&self) -> bool {
+    pub fn moves_instance(&self) -> bool {
         // if one side has a key, the other is the instance without a key
         self.from.has_key() || self.to.has_key()
     }
 
     /// Whether the block moves the resource of `address`, or an instance of it, to or from that
     /// address.
-    pub(crate) fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
+    pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         self.from.matches_resource(block_module, address)
             || self.to.matches_resource(block_module, address)
     }
@@ -323,7 +323,7 @@ impl MovedBlock {
 }
 
 /// The addresses that a `moved` block affects in the whole configuration.
-pub(crate) struct MoveScope {
+pub struct MoveScope {
     from: AddressPattern,
     to: AddressPattern,
 }
@@ -332,7 +332,7 @@ impl MoveScope {
     /// Whether Terraform applies this block after the other.
     ///
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go#L218>
-    pub(crate) fn runs_after(&self, other: &Self) -> bool {
+    pub fn runs_after(&self, other: &Self) -> bool {
         self.from.matches(&other.to)
             || self.from.is_inside(&other.to)
             || self.to.is_inside(&other.to)
@@ -379,9 +379,10 @@ mod tests {
     use std::path::Path;
     use std::sync::Arc;
 
+    use gantrycd_base::text::Source;
+
     use super::*;
-    use crate::base::text::Source;
-    use crate::inputs::config::ConfigFile;
+    use crate::config::ConfigFile;
 
     fn block(name: &str, text: &str) -> BlockRef {
         let file = Arc::new(ConfigFile::parse(Path::new(name).into(), Source::new(text)));

@@ -4,19 +4,18 @@ use std::ptr;
 use std::sync::Arc;
 
 use compact_str::{CompactString, format_compact};
+use gantrycd_identity::Mode;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, SyntaxPath};
 use memchr::memmem::{Finder, find_iter};
 use parking_lot::Mutex;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::identity::Mode;
-use crate::language::eval::Location;
-use crate::language::syntax::{Body, Expression, ExpressionKind, SyntaxPath};
 
 use super::{BlockRef, ConfigFile, Module};
 
 /// A reference such as `var.region` or `aws_vpc.main.id`.
 #[derive(Clone, Debug)]
-pub(crate) struct ModuleReference {
+pub struct ModuleReference {
     /// The address of the target.
     pub location: Location,
     pub part: ReferencedPart,
@@ -26,7 +25,7 @@ pub(crate) struct ModuleReference {
 
 /// The part of a resource that a reference uses.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum ReferencedPart {
+pub enum ReferencedPart {
     /// None: the reference is in `depends_on`, or only counts the instances.
     Nothing,
     /// One attribute.
@@ -51,14 +50,14 @@ struct RootReferences {
 
 impl Module {
     /// Whether a block refers to `root.name`, directly or through locals.
-    pub(crate) fn uses(&self, root: &str, name: &str) -> bool {
+    pub fn uses(&self, root: &str, name: &str) -> bool {
         self.references(root).get(name).iter().any(|reference| {
             (reference.local.as_ref()).is_none_or(|local| self.used_locals().contains(local))
         })
     }
 
     /// The references outside of `locals` that need `root.name`, directly or through locals.
-    pub(crate) fn find_final_uses(&self, root: &str, name: &str) -> Vec<Location> {
+    pub fn find_final_uses(&self, root: &str, name: &str) -> Vec<Location> {
         let (mut uses, mut seen) = (Vec::new(), FxHashSet::default());
         let mut pending = self.references(root).get(name).to_vec();
         while let Some(reference) = pending.pop() {
@@ -126,7 +125,7 @@ impl Module {
     }
 
     /// Whether an expression of this module refers directly to a managed resource.
-    pub(crate) fn refers_to_resource(&self, expression: &Expression) -> bool {
+    pub fn refers_to_resource(&self, expression: &Expression) -> bool {
         has_reference(expression, &mut |root, name| {
             self.resource(Mode::Managed, root, name).is_some()
         })
@@ -134,7 +133,7 @@ impl Module {
 
     /// The references to a resource, a data source or a module call from other blocks. `None` if
     /// there may be more.
-    pub(crate) fn references_to(&self, block: &BlockRef) -> Option<Vec<ModuleReference>> {
+    pub fn references_to(&self, block: &BlockRef) -> Option<Vec<ModuleReference>> {
         let (root, name) = match block.resource() {
             Some((Mode::Managed, resource_type, name)) => (resource_type, name.into()),
             Some((_, kind, name)) => (block.block().keyword, format_compact!("{kind}.{name}")),

@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::rc::Rc;
 
-use crate::language::eval::{Budget, ResolvedReference, Scope, Value, evaluate};
-use crate::language::syntax::Expression;
+use gantrycd_language::eval::{Budget, ResolvedReference, Scope, Value, evaluate};
+use gantrycd_language::syntax::Expression;
 
 use super::{Argument, ConfigFile, MergedBlock, Module};
 

@@ -1,13 +1,13 @@
 //! The value that a `variable` block makes of its input.
 
-use crate::language::eval::{Budget, Marks, TypeConstraint, Value, parse_type_constraint};
-use crate::language::syntax::ExpressionKind;
+use gantrycd_language::eval::{Budget, Marks, TypeConstraint, Value, parse_type_constraint};
+use gantrycd_language::syntax::ExpressionKind;
 
 use super::{Argument, MergedBlock};
 
 impl MergedBlock {
     /// For a variable: its input or else its default, converted to its type.
-    pub(crate) fn variable_value(
+    pub fn variable_value(
         &self,
         input: impl FnOnce() -> Option<Value>,
         evaluate_default: impl FnOnce(Argument<'_>) -> Value,
@@ -29,13 +29,13 @@ impl MergedBlock {
     }
 
     /// The `type` of a variable or an output.
-    pub(crate) fn type_constraint(&self) -> Option<TypeConstraint> {
+    pub fn type_constraint(&self) -> Option<TypeConstraint> {
         let argument = self.attribute("type")?;
         Some(parse_type_constraint(&argument.value, &argument.file.path))
     }
 
     /// The mark for the value of a variable or an output.
-    pub(crate) fn sensitive_mark(&self) -> Marks {
+    pub fn sensitive_mark(&self) -> Marks {
         if self.literal_bool("sensitive") == Some(true) {
             Marks::SENSITIVE
         } else {
@@ -44,7 +44,7 @@ impl MergedBlock {
     }
 
     /// Like [`Self::sensitive_mark`]. It also marks an ephemeral value, and a block with a syntax error.
-    pub(crate) fn secret_mark(&self) -> Marks {
+    pub fn secret_mark(&self) -> Marks {
         if self.literal_bool("ephemeral") == Some(true) || !self.is_complete() {
             Marks::SENSITIVE
         } else {

@@ -2,10 +2,9 @@
 
 use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind};
 use rustc_hash::{FxBuildHasher, FxHasher};
-
-use crate::base::text::{Source, Span};
-use crate::language::syntax::{Body, Expression, ExpressionKind};
 
 use super::MergedBlock;
 
@@ -28,14 +27,14 @@ const KEPT_REFERENCES: [&str; 4] = ["local", "path", "terraform", "var"];
 /// Two blocks have one hash if they differ only in labels, repetition, order, white space and
 /// references to other blocks.
 #[derive(Clone, Copy)]
-pub(crate) struct WrittenArguments {
+pub struct WrittenArguments {
     pub hash: u64,
     pub detail: WrittenDetail,
 }
 
 /// The most telling kind of value in a block. The last tells most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum WrittenDetail {
+pub enum WrittenDetail {
     /// The block is empty, or only refers to other blocks.
     None,
     /// Numbers, switches, variables and locals.
@@ -44,7 +43,7 @@ pub(crate) enum WrittenDetail {
 }
 
 impl MergedBlock {
-    pub(crate) fn written_arguments(&self) -> WrittenArguments {
+    pub fn written_arguments(&self) -> WrittenArguments {
         let block = self.base();
         let mut hasher = ArgumentHasher {
             source: block.file.source(),
@@ -58,7 +57,7 @@ impl MergedBlock {
     }
 
     /// Whether both blocks say in literal words what their object is for, and these differ.
-    pub(crate) fn has_other_description(&self, other: &Self) -> bool {
+    pub fn has_other_description(&self, other: &Self) -> bool {
         let [own, other] = [self, other].map(Self::list_descriptions);
         let mut pairs = own.into_iter().zip(other);
         pairs.any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))

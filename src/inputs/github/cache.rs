@@ -19,7 +19,7 @@ pub struct GithubCache {
     pub repository: String,
     /// Whether the repository is on a GitHub Enterprise Server, which has other limits.
     #[serde(default)]
-    pub(crate) is_enterprise_server: bool,
+    pub is_enterprise_server: bool,
     scopes: Vec<CachedScope>,
 }
 
@@ -52,11 +52,11 @@ impl GithubCache {
     /// Reads a cache. `None` if the file is damaged or has another version: then every scope is
     /// unknown, until the next command writes the file again.
     pub fn read(path: &Path) -> Option<Self> {
-        Self::from_json(&crate::base::files::read(path).ok()?)
+        Self::from_json(&gantrycd_base::files::read(path).ok()?)
     }
 
     fn from_json(json: &[u8]) -> Option<Self> {
-        let cache: Self = crate::base::files::parse_json(json).ok()?;
+        let cache: Self = gantrycd_base::files::parse_json(json).ok()?;
         (cache.version == FORMAT_VERSION).then_some(cache)
     }
 
@@ -94,7 +94,7 @@ impl GithubCache {
     }
 
     /// Changes or removes one variable, if its scope is known.
-    pub(crate) fn set_variable(&mut self, scope: &SettingScope, name: &str, value: Option<&str>) {
+    pub fn set_variable(&mut self, scope: &SettingScope, name: &str, value: Option<&str>) {
         if let Some(cached) = self
             .scopes
             .iter_mut()
@@ -109,7 +109,7 @@ impl GithubCache {
     }
 
     /// Forgets all environments except these.
-    pub(crate) fn retain_environments(&mut self, names: &[String]) {
+    pub fn retain_environments(&mut self, names: &[String]) {
         let keys: Vec<_> = names.iter().map(|name| environment_key(name)).collect();
         self.scopes
             .retain(|cached| cached.scope().key().is_none_or(|key| keys.contains(&key)));

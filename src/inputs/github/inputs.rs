@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::normalize;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Location, ReferenceStep, ValueOrigin};
+use gantrycd_base::files::normalize;
+use gantrycd_language::eval::{Location, ReferenceStep, ValueOrigin};
+
+use crate::config::ConfigFile;
 
 use super::repository::{DeclaredVariable, GithubRepository};
 use super::scope::SettingScope;
@@ -19,16 +20,16 @@ use super::workflows::{
 /// A stack, as far as a workflow can name it.
 pub struct AppliedStack<'a> {
     /// The absolute directory.
-    pub directory: &'a Path,
+    pub(crate) directory: &'a Path,
     /// The Terraform workspace.
-    pub workspace: &'a str,
+    pub(crate) workspace: &'a str,
     pub(crate) siblings: SiblingStacks,
 }
 
 /// The other stacks of a directory. If there are any, the directory of a step does not identify its
 /// stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum SiblingStacks {
+pub enum SiblingStacks {
     None,
     /// Each has another Terraform workspace.
     OtherWorkspaces,
@@ -38,13 +39,13 @@ pub(crate) enum SiblingStacks {
 
 /// The inputs that workflows give to one stack.
 #[derive(Default)]
-pub struct WorkflowInputs {
+pub(crate) struct WorkflowInputs {
     /// The text of each `TF_VAR_NAME`, or `None` if it is unknown. `.tfvars` files override these.
     pub entries: BTreeMap<Box<str>, Option<(String, ValueOrigin)>>,
     /// The inputs that `-var-file` sets. They are unknown, unless `var_files` gives their values.
-    pub(crate) set_by_files: BTreeSet<Box<str>>,
+    pub set_by_files: BTreeSet<Box<str>>,
     /// The inputs that `-var` sets. They override all `.tfvars` files, and are unknown.
-    pub(crate) overridden: BTreeSet<Box<str>>,
+    pub overridden: BTreeSet<Box<str>>,
     unknown_sources: BTreeSet<UnknownSource>,
     may_get_unknown_variable: bool,
     may_get_unknown_file: bool,
@@ -71,7 +72,7 @@ impl WorkflowInputs {
 
 impl StackApply {
     /// Whether this step applies a stack of its directory. `None` if that is not known.
-    pub(crate) fn applies_to(&self, stack: &AppliedStack) -> Option<bool> {
+    pub fn applies_to(&self, stack: &AppliedStack) -> Option<bool> {
         match (&self.workspace, stack.siblings) {
             // the only stack of a directory may stand for a workspace whose state is not here
             (SelectedWorkspace::Named(name), SiblingStacks::None) if name != stack.workspace => {
@@ -89,7 +90,7 @@ impl StackApply {
 
 impl GithubRepository {
     /// The inputs of a stack. `find_file` returns the `.tfvars` file with an absolute path.
-    pub fn inputs<'f>(
+    pub(crate) fn inputs<'f>(
         &self,
         stack: &AppliedStack,
         find_file: impl Fn(&Path) -> Option<&'f Arc<ConfigFile>>,
@@ -276,423 +277,5 @@ impl GithubRepository {
             .variables_named(name)
             .map(|variable| variable.scope.key());
         mentions > BTreeSet::from_iter(scopes).len()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::engine::analysis::{Analyzer, Snapshot};
-    use crate::engine::checks::{self, Findings};
-    use crate::fixture::Fixture;
-    use crate::inputs::settings::Settings;
-
-    /// Each source has another malformed realm, so the findings show which one the stack gets.
-    const FILES: &str = r#"
-#- .github/settings.yml
-environments:
-  prune: false
-  items:
-    - { name: live, variables: [{ name: OWN, value: own! }, { name: BOTH, value: inner! }] }
-    - { name: test, variables: [{ name: OWN, value: test! }, { name: BOTH, value: inner! }] }
-    - { name: unmanaged }
-variables: [{ name: SHARED, value: shared! }, { name: BOTH, value: outer! }]
-#- .github/workflows/deploy.yml
-on: push
-jobs:
-  deploy:
-    strategy: { matrix: { stage: [live, test] } }
-    environment: live
-    steps:
-      - run: tofu init
-      - run: tofu apply
-        working-directory: web
-        env: { TF_VAR_realm: "${{ vars.OWN }}" }
-#- web/main.tf
-variable "realm" { default = "default!" }
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = var.realm }
-  }
-}
-#- web/terraform.tfstate
-aws_vpc.a
-#- other.tfvars
-other = 1
-"#;
-
-    const CACHE: &str = r#"{"version": 1, "repository": "a/b", "scopes": [
-        {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#;
-
-    /// The underlined realms.
-    fn realms(snapshot: &Snapshot) -> String {
-        let findings = checks::run(snapshot, &Settings::default()).into_iter();
-        let locations = findings
-            .filter(|it| it.code == "malformed-realm")
-            .map(|it| it.location);
-        let texts = locations.map(|location| {
-            snapshot
-                .source(&location.path)
-                .unwrap()
-                .slice(location.span)
-        });
-        Vec::from_iter(texts).join(" ")
-    }
-
-    /// Replaces texts in [`FILES`]. An empty result means that the realm is unknown.
-    #[track_caller]
-    fn check(replacements: &[(&str, &str)], expected: &str) {
-        let files = replacements
-            .iter()
-            .fold(FILES.to_owned(), |files, (old, new)| {
-                assert!(files.contains(old), "{old}");
-                files.replacen(old, new, 1)
-            });
-        assert_eq!(
-            realms(&Fixture::windows(&files).snapshot()),
-            expected,
-            "{replacements:?}"
-        );
-    }
-
-    #[test]
-    fn a_realm_is_underlined_in_the_settings_file_with_workflow_and_tag() {
-        check(&[], "own!");
-        let snapshot = Fixture::new(FILES).snapshot();
-        let finding = checks::run(&snapshot, &Settings::default()).remove(0);
-        let related = finding.related.iter().map(|related| {
-            snapshot
-                .source(&related.location.path)
-                .unwrap()
-                .slice(related.location.span)
-        });
-        assert_eq!(
-            Vec::from_iter(related),
-            ["vars.OWN", "\"gantrycd:resource-identity-realm\""]
-        );
-        assert_eq!(
-            finding.fixes(&snapshot)[0].edits[0].location,
-            finding.location
-        );
-    }
-
-    #[test]
-    fn the_step_must_apply_the_stack() {
-        check(
-            &[("tofu apply", "tofu plan -out=x && tofu apply x")],
-            "own!",
-        );
-        check(&[("tofu apply", "tofu apply x")], "");
-        check(&[("on: push", "on: workflow_call")], "");
-        check(&[("#- web/main", "  broken: ]\n#- web/main")], "");
-        for not_followed in ["cd . && tofu apply", "./apply.sh", "tofu plan"] {
-            let step = ("tofu apply", not_followed);
-            check(&[step], "");
-            check(&[step, ("TF_VAR_realm", "TF_VAR_other")], "default!");
-        }
-    }
-
-    #[test]
-    #[rustfmt::skip]
-    fn an_unknown_source_hides_only_the_values_that_it_can_override() {
-        // each source of a value is stronger than the one before it
-        let values = [
-            ("default!", "other = 1"),
-            ("tfvars!", "#- web/terraform.tfvars\nrealm = \"tfvars!\""),
-            ("file!", "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" { var_files = [\"../other.tfvars\"] }"),
-            ("given!", "#- gantrycd.hcl\nvariables = { realm = \"given!\" }"),
-        ];
-        let (earlier, apply) = ("tofu init", "tofu apply");
-        for (old, new, hidden_count) in [
-            (earlier, "echo IMAGE=$TAG >> $GITHUB_ENV", 0),
-            (earlier, "test -f a && echo A=1 >> $GITHUB_ENV", 0),
-            (earlier, r#""{\necho 'A<<END'\ncat a\necho END\necho B=1\n} >> $GITHUB_ENV""#, 0),
-            ("run: tofu init", "with: { text: '${{ toJSON(github.event) }}' }", 0),
-            ("on: push", "on: workflow_call", 0),
-            ("on: push", "env: { TF_CLI_ARGS: -no-color }", 0),
-            (apply, "unset A; export B=$C; echo $TF_VAR_realm; tofu apply", 0),
-            (apply, "tofu plan -out=./p && tofu apply p", 0),
-            (apply, "tofu -chdir=$DIR plan -out=$PLAN -var-file=a.tfvars && tofu -chdir=$DIR apply $PLAN", 0),
-            (earlier, "cd api && tofu apply $OPTIONS", 0),
-            (earlier, "tofu -chdir=live/$STACK apply $OPTIONS", 0),
-            (earlier, "cat live.env >> $GITHUB_ENV", 1),
-            (earlier, r#""{\necho A=1\ncat a\n} >> $GITHUB_ENV""#, 1),
-            ("run: tofu init", "with: { all: '${{ toJSON(vars) }}' }", 1),
-            (apply, "source .env && tofu apply", 1),
-            (apply, "tofu apply -var-file=${{ inputs.stage }}.tfvars", 2),
-            (apply, "tofu apply -var-file=missing.tfvars", 2),
-            (apply, "tofu apply downloaded.plan", 2),
-            ("on: push", "env: { TF_CLI_ARGS_apply: -var realm=live }", 2),
-            (earlier, "./values > web/a.auto.tfvars", 2),
-            (earlier, "cd web && tofu apply -var realm=live", 3),
-            (earlier, "tofu -chdir=$STACK apply -var realm=live", 3),
-            (apply, "tofu plan -out=./p -var realm=live && tofu apply p", 3),
-            (apply, "tofu workspace select live && tofu apply -var realm=live", 3),
-        ] {
-            for (index, (value, files)) in values.into_iter().enumerate() {
-                let expected = if index < hidden_count { "" } else { value };
-                check(&[("TF_VAR_realm", "TF_VAR_other"), (old, new), ("other = 1", files)], expected);
-            }
-        }
-    }
-
-    #[test]
-    fn var_files_say_which_file_an_unknown_option_passes() {
-        let var_files = (
-            "other = 1",
-            "#- gantrycd.hcl\nstack \"web\" { var_files = [\"../other.tfvars\"] }",
-        );
-        let option = ("tofu apply", "tofu apply -var-file=$FILE");
-        check(
-            &[("TF_VAR_realm", "TF_VAR_other"), option, var_files],
-            "default!",
-        );
-    }
-
-    #[test]
-    fn other_commands_can_make_the_entry_unknown() {
-        for (earlier_step, expected) in [
-            ("cd web && tofu apply", ""),
-            ("cd api && tofu apply", "own!"),
-            ("cd web && tofu workspace select live", ""),
-            ("cd api && tofu workspace select live", "own!"),
-        ] {
-            check(&[("tofu init", earlier_step)], expected);
-        }
-        for (command, expected) in [
-            ("$env:TF_VAR_realm = 'live'", ""),
-            ("read -r TF_VAR_realm < file", ""),
-            ("export \"TF_VAR_$key=$value\"", ""),
-            ("echo $TF_VAR_realm ${TF_VAR_realm}", "own!"),
-        ] {
-            check(
-                &[("tofu apply", &format!("{command}; tofu apply"))],
-                expected,
-            );
-        }
-    }
-
-    #[test]
-    fn a_condition_may_exclude_the_value() {
-        for (condition, expected) in [
-            ("false", ""),
-            ("${{ false }}", ""),
-            ("matrix.stage != 'test'", ""),
-            ("vars.OWN != 'own!'", ""),
-            ("github.ref == 'refs/heads/main'", "own!"),
-            ("inputs.dry_run == false", "own!"),
-        ] {
-            let step = format!("tofu apply\n        if: {condition}");
-            check(&[("tofu apply", &step)], expected);
-            check(
-                &[("steps:", &format!("if: {condition}\n    steps:"))],
-                expected,
-            );
-        }
-    }
-
-    #[test]
-    fn the_entry_must_be_literal() {
-        check(&[("${{ vars.OWN }}", "literal!")], "literal!");
-        check(
-            &[("${{ vars.OWN }}", "a-${{ vars.own }}")],
-            "a-${{ vars.own }}",
-        );
-        check(&[("vars.OWN", "secrets.OWN")], "");
-        check(&[("vars.OWN", "vars.OF_ORGANISATION")], "");
-        let other_case = ("TF_VAR_realm", "TF_VAR_REALM");
-        check(&[other_case], "default!");
-        check(
-            &[
-                other_case,
-                ("tofu init", "echo TF_VAR_realm=x >> $GITHUB_ENV"),
-            ],
-            "",
-        );
-    }
-
-    #[test]
-    fn all_jobs_must_pass_the_same_value() {
-        let matrix = ("environment: live", "environment: ${{ matrix.stage }}");
-        check(&[matrix], "");
-        check(&[matrix, ("vars.OWN", "vars.BOTH")], "inner!");
-        check(
-            &[("environment: live", "environment: ${{ inputs.stage }}")],
-            "",
-        );
-        check(&[("tofu init", "tofu -chdir=web apply")], "");
-    }
-
-    #[test]
-    fn two_scopes_with_different_values_need_an_entry_of_the_step() {
-        let (both, in_job) = (("vars.OWN", "vars.BOTH"), ("        env:", "    env:"));
-        check(&[both], "inner!");
-        check(&[in_job], "own!");
-        check(&[both, in_job], "");
-        check(&[both, in_job, ("outer!", "inner!")], "inner!");
-        check(
-            &[
-                ("vars.OWN", "env.X"),
-                ("on: push", "env: { X: '${{ vars.BOTH }}' }"),
-            ],
-            "",
-        );
-        check(
-            &[
-                in_job,
-                ("run: tofu init", "with: { all: '${{ toJSON(vars) }}' }"),
-            ],
-            "",
-        );
-    }
-
-    #[test]
-    fn a_variable_of_the_repository_counts_if_the_environment_certainly_lacks_it() {
-        let (shared, prune) = (("vars.OWN", "vars.SHARED"), ("prune: false", "prune: true"));
-        let cache = format!("#- .gantrycd/github.json\n{CACHE}\n#- other");
-        check(&[shared], "");
-        check(&[shared, ("environment: live", "")], "shared!");
-        check(&[shared, prune], "shared!");
-        check(
-            &[
-                shared,
-                prune,
-                ("environment: live", "environment: unmanaged"),
-            ],
-            "",
-        );
-        check(&[shared, ("#- other", &cache)], "shared!");
-        check(&[shared, ("#- other", &cache), ("CACHED", "SHARED")], "");
-    }
-
-    #[test]
-    fn an_error_in_the_file_makes_only_its_own_variable_unknown() {
-        check(&[("vars.OWN", "vars.BOTH"), ("shared!", "''")], "inner!");
-        check(&[("name: BOTH", "name: own")], "");
-        check(
-            &[
-                ("vars.OWN", "vars.BOTH"),
-                ("prune: false", "prune: true"),
-                ("inner!", "''"),
-            ],
-            "",
-        );
-    }
-
-    #[test]
-    fn a_var_option_makes_a_value_of_var_files_unknown() {
-        let var_files = (
-            "other = 1",
-            "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" {\n  var_files = [\"../other.tfvars\"]\n}",
-        );
-        for (option, expected) in [
-            ("", "file!"),
-            ("-var other=x", "file!"),
-            ("-var realm=x", ""),
-        ] {
-            let apply = format!("tofu apply -var-file=../other.tfvars {option}");
-            check(&[var_files, ("tofu apply", &apply)], expected);
-        }
-    }
-
-    #[test]
-    fn files_and_options_override_the_entry() {
-        let tfvars = (
-            "other.tfvars\nother = 1",
-            "web/terraform.tfvars\nrealm = \"tfvars!\"",
-        );
-        let var_file = ("tofu apply", "tofu apply -var-file=../other.tfvars");
-        check(&[tfvars], "tfvars!");
-        check(&[tfvars, ("tofu apply", "tofu apply -var realm=x")], "");
-        check(&[("tofu init", "cp other.tfvars web/a.auto.tfvars")], "");
-        check(&[var_file], "own!");
-        check(&[var_file, ("other = 1", "realm = 1")], "");
-        check(&[var_file, ("#- other", "#- missing")], "");
-    }
-
-    #[test]
-    fn one_of_several_workspaces_must_be_selected() {
-        let blue = (
-            "#- other",
-            "#- web/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.a\n#- other",
-        );
-        check(&[blue], "");
-        check(&[blue, ("on: push", "env: { TF_WORKSPACE: blue }")], "own!");
-        check(
-            &[("on: push", "env: { TF_WORKSPACE: '${{ inputs.x }}' }")],
-            "",
-        );
-        check(&[("tofu apply", "TF_WORKSPACE=x tofu apply")], "");
-    }
-
-    #[test]
-    fn the_text_is_an_expression_for_other_types_than_primitive_ones() {
-        let default = "default = \"default!\"";
-        check(&[(default, "type = string")], "own!");
-        check(&[(default, "type = any")], "");
-        let object = ("own!", r#"'{ a = "b!" }'"#);
-        check(
-            &[
-                (default, "type = map(string)"),
-                object,
-                ("var.realm", "var.realm.a"),
-            ],
-            r#"{ a = "b!" }"#,
-        );
-    }
-
-    #[test]
-    fn updates_equal_a_fresh_analysis() {
-        let fixture = Fixture::new(FILES);
-        let (mut workspace, mut analyzer, editor) = (
-            fixture.workspace(),
-            Analyzer::default(),
-            Settings::default(),
-        );
-        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
-        let (settings, workflow) = (".github/settings.yml", ".github/workflows/deploy.yml");
-        let state = crate::fixture::state_json("blue", "aws_vpc.a");
-        for (path, old, new, expected) in [
-            (settings, "own!", "edited!", "edited!"),
-            (workflow, "vars.OWN", "vars.SHARED", ""),
-            (".gantrycd/github.json", "", CACHE, "shared!"),
-            (
-                workflow,
-                "apply",
-                "apply -var-file=../other.tfvars",
-                "shared!",
-            ),
-            ("other.tfvars", "other", "realm ", ""),
-            ("other.tfvars", "realm ", "other", "shared!"),
-            (".github/settings.hcl", "", "#", ""),
-            (".github/settings.hcl", "#", "", "shared!"),
-            (
-                "web/terraform.tfstate.d/blue/terraform.tfstate",
-                "",
-                &state,
-                "",
-            ),
-            (workflow, "vars.SHARED", "vars.OWN", ""),
-        ] {
-            let path = fixture.path(path);
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            match &*std::fs::read_to_string(&path)
-                .unwrap_or_default()
-                .replacen(old, new, 1)
-            {
-                "" => std::fs::remove_file(&path).unwrap(),
-                text => std::fs::write(&path, text).unwrap(),
-            }
-            workspace.reload_paths(&[path].into());
-            let (snapshot, diff) = analyzer.update(&mut workspace);
-            findings.update_single_stack(&snapshot, &diff, &editor);
-            assert_eq!(realms(&snapshot), expected, "{new}");
-            assert!(
-                findings
-                    .by_file()
-                    .all()
-                    .eq(&checks::run(&fixture.snapshot(), &editor)),
-                "{new}"
-            );
-        }
     }
 }

@@ -3,25 +3,25 @@
 use std::path::Path;
 
 /// The settings file in HCL, relative to the root of the repository.
-pub(crate) const HCL_SETTINGS: &str = ".github/settings.hcl";
+pub const HCL_SETTINGS: &str = ".github/settings.hcl";
 
 /// The settings file in YAML. It is an error beside [`HCL_SETTINGS`].
-pub(crate) const YAML_SETTINGS: &str = ".github/settings.yml";
+pub const YAML_SETTINGS: &str = ".github/settings.yml";
 
 /// Whether a file is a settings file, by its path.
-pub(crate) fn is_settings_file(path: &Path) -> bool {
+pub fn is_settings_file(path: &Path) -> bool {
     path.ends_with(HCL_SETTINGS) || path.ends_with(YAML_SETTINGS)
 }
 
 /// Whether a file is a workflow, by its path.
-pub(crate) fn is_workflow(path: &Path) -> bool {
+pub fn is_workflow(path: &Path) -> bool {
     let extension = path.extension().unwrap_or_default();
     let directory = path.parent().unwrap_or(path);
     (extension == "yml" || extension == "yaml") && directory.ends_with(".github/workflows")
 }
 
 /// For a settings file or a workflow: the directory that contains its `.github`.
-pub(crate) fn owning_directory(path: &Path) -> Option<&Path> {
+pub fn owning_directory(path: &Path) -> Option<&Path> {
     if is_settings_file(path) {
         path.ancestors().nth(2)
     } else if is_workflow(path) {
@@ -32,7 +32,7 @@ pub(crate) fn owning_directory(path: &Path) -> Option<&Path> {
 }
 
 /// The nearest directory with `.git`, from `directory` upward.
-pub(crate) fn find_repository_root(directory: &Path) -> Option<&Path> {
+pub fn find_repository_root(directory: &Path) -> Option<&Path> {
     directory
         .ancestors()
         .find(|ancestor| ancestor.join(".git").exists())

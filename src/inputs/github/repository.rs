@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
+use gantrycd_language::eval::Location;
+
+use crate::config::ConfigFile;
 
 use super::cache::{CachedScope, GithubCache};
 use super::file::{ManagedScope, SettingPath, SettingsFile, is_for_other_tool};
@@ -43,18 +44,18 @@ pub struct DeclaredVariable {
     pub scope: SettingScope,
     pub name: String,
     pub value: String,
-    pub(crate) name_location: Location,
-    pub(crate) value_location: Location,
+    pub name_location: Location,
+    pub value_location: Location,
 }
 
 impl GithubRepositories {
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &GithubRepository> {
+    pub fn iter(&self) -> impl Iterator<Item = &GithubRepository> {
         self.by_root.values()
     }
 
     /// Reads the settings files and workflows among `files`, which are sorted by path. Reuses the
     /// unchanged workflows of `self`.
-    pub(crate) fn updated<'a>(
+    pub fn updated<'a>(
         &self,
         files: impl Iterator<Item = &'a Arc<ConfigFile>>,
         cache: Option<&Arc<GithubCache>>,
@@ -87,7 +88,7 @@ impl GithubRepositories {
     }
 
     /// Whether a script that a workflow runs has changed on the disk.
-    pub(crate) fn has_changed_scripts(&self) -> bool {
+    pub fn has_changed_scripts(&self) -> bool {
         let mut workflows = self.by_root.values().flat_map(|it| it.workflows.values());
         workflows.any(|workflow| workflow.has_changed_scripts())
     }
@@ -98,7 +99,7 @@ impl GithubRepositories {
     }
 
     /// The directories to which a workflow passes a file, with `-var-file`.
-    pub(crate) fn directories_with_file(&self, path: &Path) -> impl Iterator<Item = &Path> {
+    pub fn directories_with_file(&self, path: &Path) -> impl Iterator<Item = &Path> {
         self.iter().flat_map(move |repository| {
             let is_passed = move |step: &StackApply| {
                 step.variable_files
@@ -119,7 +120,7 @@ impl GithubRepositories {
     }
 
     /// The repository whose workflows apply a directory, or else the nearest one above it.
-    pub(crate) fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
+    pub fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
         let above = self
             .by_root
             .values()
@@ -157,7 +158,7 @@ impl GithubRepository {
     }
 
     /// The name of each declared environment, and its location.
-    pub(crate) fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
+    pub fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
         self.settings.iter().flat_map(|file| {
             let declared = file.settings.declared_environments().iter().enumerate();
             declared.map(|(index, environment)| {
@@ -168,7 +169,7 @@ impl GithubRepository {
     }
 
     /// The location at which an environment is declared.
-    pub(crate) fn find_environment(&self, name: &str) -> Option<Location> {
+    pub fn find_environment(&self, name: &str) -> Option<Location> {
         let found = self
             .environments()
             .find(|(declared, _)| is_same_environment(declared, name));
@@ -176,17 +177,13 @@ impl GithubRepository {
     }
 
     /// The declarations of a name in all scopes.
-    pub(crate) fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
+    pub fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
         self.variables
             .iter()
             .filter(|variable| variable.name.eq_ignore_ascii_case(name))
     }
 
-    pub(crate) fn find_variable(
-        &self,
-        scope: &SettingScope,
-        name: &str,
-    ) -> Option<&DeclaredVariable> {
+    pub fn find_variable(&self, scope: &SettingScope, name: &str) -> Option<&DeclaredVariable> {
         self.variables_named(name)
             .find(|variable| variable.scope.is_same(scope))
     }

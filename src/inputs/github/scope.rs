@@ -13,7 +13,7 @@ pub enum SettingScope {
 
 impl SettingScope {
     /// The name of the environment. `None` for the repository.
-    pub(crate) fn environment(&self) -> Option<&str> {
+    pub fn environment(&self) -> Option<&str> {
         match self {
             Self::Repository => None,
             Self::Environment(name) => Some(name),
@@ -21,7 +21,7 @@ impl SettingScope {
     }
 
     /// Whether GitHub has one scope for both.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub fn is_same(&self, other: &Self) -> bool {
         self.key() == other.key()
     }
 

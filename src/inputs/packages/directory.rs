@@ -5,16 +5,15 @@ use std::fs;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use crate::base::files::{self, file_name, is_encrypted};
-use crate::base::text::Source;
-use crate::inputs::config::{
-    ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
-};
+use gantrycd_base::files::{self, file_name, is_encrypted};
+use gantrycd_base::text::Source;
+
+use crate::config::{ConfigFile, MissingFiles, Module, is_configuration, is_variables_file};
 
 /// A file that Terraform may read, and its content if it is readable.
 type StoredFile = (Arc<Path>, Option<Arc<ConfigFile>>);
 
-pub(crate) struct StoredDirectory {
+pub struct StoredDirectory {
     pub(crate) path: Arc<Path>,
     listing: OnceLock<DirectoryListing>,
     files: OnceLock<Vec<StoredFile>>,
@@ -90,7 +89,7 @@ impl StoredDirectory {
     }
 
     /// `None` if it has no configuration.
-    pub(crate) fn module(&self) -> Option<&Arc<Module>> {
+    pub fn module(&self) -> Option<&Arc<Module>> {
         let build = || {
             let all = self.files().iter();
             let all = Vec::from_iter(all.filter(|(path, _)| is_configuration(file_name(path))));

@@ -11,7 +11,9 @@ mod source;
 mod store;
 
 pub(crate) use directory::StoredDirectory;
-pub(crate) use package::{Package, PackageKey};
-pub(crate) use record::{PACKAGE_DIRECTORY, PackageRecord, package_root};
-pub(crate) use source::{RemoteSource, UnitSource, split_query};
-pub(crate) use store::{PackageStore, StoredCopy};
+pub use package::{Package, PackageKey};
+pub use record::{PACKAGE_DIRECTORY, PackageRecord, package_root};
+pub use source::RemoteSource;
+pub(crate) use source::{UnitSource, split_query};
+pub use store::PackageStore;
+pub(crate) use store::StoredCopy;

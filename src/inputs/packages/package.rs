@@ -16,7 +16,7 @@ const TRANSPORT_ARGUMENTS: [&str; 2] = ["depth", "sshkey"];
 
 /// The address of one download, as the user wrote it. It can contain a login.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Package {
+pub enum Package {
     Registry {
         address: String,
         /// The constraint. `None` asks for the latest version.
@@ -28,11 +28,11 @@ pub(crate) enum Package {
 
 /// The name of a package's record. It is part of the stored format.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct PackageKey(pub(super) String);
+pub struct PackageKey(pub(super) String);
 
 impl Package {
     /// Equal for the spellings of one package, with any login.
-    pub(crate) fn key(&self) -> PackageKey {
+    pub fn key(&self) -> PackageKey {
         let version = match self {
             Self::Registry { version, .. } => {
                 let version = version.as_deref().unwrap_or_default().replace(' ', "");
@@ -72,7 +72,7 @@ impl Package {
     }
 
     /// The name of a directory for its files. `content_hash` stands for these files.
-    pub(crate) fn directory_name(&self, content_hash: &[u8]) -> String {
+    pub fn directory_name(&self, content_hash: &[u8]) -> String {
         const MAX_LENGTH: usize = 40;
         let address = self.canonical_address();
         let mut steps = address.trim_end_matches('/').rsplit('/');
@@ -84,7 +84,7 @@ impl Package {
     }
 
     /// The `source` and the `version` of a call of a directory in the package.
-    pub(crate) fn to_call(&self, subdirectory: &str) -> (String, Option<&str>) {
+    pub fn to_call(&self, subdirectory: &str) -> (String, Option<&str>) {
         match self {
             Self::Registry { address, version } => {
                 (format!("{address}//{subdirectory}"), version.as_deref())
@@ -97,7 +97,7 @@ impl Package {
     }
 
     /// The branch, tag or commit of a git repository.
-    pub(crate) fn revision(&self) -> Option<String> {
+    pub fn revision(&self) -> Option<String> {
         match self {
             Self::Registry { .. } => None,
             Self::Url { query, .. } => find_argument(query, "ref"),
@@ -105,7 +105,7 @@ impl Package {
     }
 
     /// Whether the address names exactly one version in a registry, or of an archive.
-    pub(crate) fn names_one_version(&self) -> bool {
+    pub fn names_one_version(&self) -> bool {
         static EXACT: LazyLock<Regex> = LazyLock::new(|| regex(r"^\s*=?\s*v?\d[^,]*$"));
         static IN_FILE_PATH: LazyLock<Regex> =
             LazyLock::new(|| regex(r"://[^/]+/(?:.*/)?[^/]*\d\.\d+\.\d"));

@@ -7,33 +7,32 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use gantrycd_base::files::read_json;
 use serde::{Deserialize, Serialize};
-
-use crate::base::files::read_json;
 
 use super::PackageKey;
 
 /// The directory of the store, relative to the root of the workspace.
-pub(crate) const PACKAGE_DIRECTORY: &str = ".gantrycd/modules";
+pub const PACKAGE_DIRECTORY: &str = ".gantrycd/modules";
 
 const FORMAT_VERSION: u32 = 1;
 
 /// The result of one download. It has no address, because any part of an address can be a secret.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct PackageRecord {
+pub struct PackageRecord {
     version: u32,
     /// The name of the directory with the files.
-    pub(crate) directory: String,
+    pub directory: String,
     /// The path in that directory at which sources start. A registry can choose it.
     pub(super) root: String,
     /// Whether each download gives the same files, unlike a branch or a range of versions.
-    pub(crate) is_pinned: bool,
+    pub is_pinned: bool,
     /// The start of the download, in milliseconds since 1970.
     fetched_at_ms: u64,
 }
 
 impl PackageRecord {
-    pub(crate) fn new(directory: String, root: String, is_pinned: bool, start: SystemTime) -> Self {
+    pub fn new(directory: String, root: String, is_pinned: bool, start: SystemTime) -> Self {
         let since_epoch = start.duration_since(UNIX_EPOCH).unwrap_or_default();
         Self {
             version: FORMAT_VERSION,
@@ -45,7 +44,7 @@ impl PackageRecord {
     }
 
     /// The file of a record, in the workspace at `root`.
-    pub(crate) fn path(root: &Path, key: &PackageKey) -> PathBuf {
+    pub fn path(root: &Path, key: &PackageKey) -> PathBuf {
         root.join(PACKAGE_DIRECTORY).join(format!("{}.json", key.0))
     }
 
@@ -67,7 +66,7 @@ impl PackageRecord {
 }
 
 /// The directory of the stored package in which a path lies.
-pub(crate) fn package_root(path: &Path) -> Option<&Path> {
+pub fn package_root(path: &Path) -> Option<&Path> {
     let is_store = |directory: &Path| directory.ends_with(PACKAGE_DIRECTORY);
     path.ancestors()
         .find(|it| it.parent().is_some_and(is_store))

@@ -4,10 +4,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use gantrycd_base::files::{clean_path, normalize};
 use percent_encoding::percent_decode_str;
 use regex::Regex;
-
-use crate::base::files::{clean_path, normalize};
 
 use super::package::Package;
 
@@ -16,10 +15,10 @@ const KNOWN_HOSTS: [&str; 3] = ["github.com/", "gitlab.com/", "bitbucket.org/"];
 
 /// A module in a package.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct RemoteSource {
-    pub(crate) package: Package,
+pub struct RemoteSource {
+    pub package: Package,
     /// The part after `//`, or `.` for the root of the package. It can have `*` and a leading `..`.
-    pub(crate) subdirectory: String,
+    pub subdirectory: String,
 }
 
 /// The `source` of a Terragrunt unit, or of a block in a stack file.
@@ -36,7 +35,7 @@ pub(crate) enum UnitSource<'a> {
 
 impl RemoteSource {
     /// Reads the arguments of a module call whose source is no path.
-    pub(crate) fn from_call(source: &str, version: Option<&str>) -> Self {
+    pub fn from_call(source: &str, version: Option<&str>) -> Self {
         let (path, query) = split_off_query(source);
         Self::new(path, query, version)
     }

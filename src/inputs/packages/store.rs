@@ -6,13 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::base::files::{file_name, is_companion};
-use crate::inputs::config::{ConfigFile, Module};
+use gantrycd_base::files::{file_name, is_companion};
+
+use crate::config::{ConfigFile, Module};
 
 use super::{PACKAGE_DIRECTORY, PackageKey, PackageRecord, RemoteSource, StoredDirectory};
 
 #[derive(Default)]
-pub(crate) struct PackageStore {
+pub struct PackageStore {
     path: PathBuf,
     /// Only the records whose directory exists.
     records: BTreeMap<PackageKey, PackageRecord>,
@@ -23,8 +24,8 @@ pub(crate) struct PackageStore {
 
 /// The stored copy of a remote module.
 #[derive(Clone, Copy)]
-pub(crate) struct StoredCopy<'a> {
-    pub(crate) directory: &'a StoredDirectory,
+pub struct StoredCopy<'a> {
+    pub directory: &'a StoredDirectory,
     pub(crate) fetched_at: SystemTime,
     /// The time of the download, if the source names a branch or a range of versions.
     pub(crate) current_at: Option<SystemTime>,
@@ -33,7 +34,7 @@ pub(crate) struct StoredCopy<'a> {
 impl PackageStore {
     /// Reads the records in the workspace at `root`. Returns `self` if they are unchanged. Otherwise
     /// the new store still shares the parsed files of the unchanged records with it.
-    pub(crate) fn reload(self: &Arc<Self>, root: &Path) -> Arc<Self> {
+    pub fn reload(self: &Arc<Self>, root: &Path) -> Arc<Self> {
         let mut store = Self {
             path: root.join(PACKAGE_DIRECTORY),
             ..Self::default()
@@ -73,12 +74,12 @@ impl PackageStore {
         self.records.insert(key, record);
     }
 
-    pub(crate) fn record(&self, key: &PackageKey) -> Option<&PackageRecord> {
+    pub fn record(&self, key: &PackageKey) -> Option<&PackageRecord> {
         self.records.get(key)
     }
 
     /// Whether a record refers to the directory with this name.
-    pub(crate) fn uses_directory(&self, name: &str) -> bool {
+    pub fn uses_directory(&self, name: &str) -> bool {
         self.packages.contains_key(name)
     }
 
@@ -94,7 +95,7 @@ impl PackageStore {
         self.find(&source)
     }
 
-    pub(crate) fn find(&self, source: &RemoteSource) -> Option<StoredCopy<'_>> {
+    pub fn find(&self, source: &RemoteSource) -> Option<StoredCopy<'_>> {
         let record = self.records.get(&source.package.key())?;
         let names = record.root.split('/').chain(source.subdirectory.split('/'));
         Some(StoredCopy {
@@ -112,11 +113,11 @@ impl PackageStore {
         self.packages.get(names.next()?)?.descend(names)
     }
 
-    pub(crate) fn module(&self, directory: &Path) -> Option<&Arc<Module>> {
+    pub fn module(&self, directory: &Path) -> Option<&Arc<Module>> {
         self.directory(directory)?.module()
     }
 
-    pub(crate) fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+    pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let mut files = self.directory(path.parent()?)?.files().iter();
         files.find(|(stored, _)| **stored == *path)?.1.as_ref()
     }

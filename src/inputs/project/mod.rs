@@ -3,7 +3,7 @@
 //! A [`Workspace`] holds everything that was read, and reads changed files again.
 
 mod discovery;
-mod loading;
+pub(crate) mod loading;
 mod states;
 mod variables;
 
@@ -11,65 +11,66 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::cache::Cache;
-use crate::base::files::{Overlay, file_name, is_companion, is_encrypted};
-use crate::base::text::Source;
-use crate::identity::{IdentityRegistry, preload_tables};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::cache::GithubCache;
-use crate::inputs::github::paths::{find_repository_root, is_github_file, is_workflow};
-use crate::inputs::packages::PackageStore;
-use crate::inputs::state::{Problem, State};
-use crate::inputs::terragrunt::{Units, may_be_terragrunt_file};
-use crate::language::eval::ValueEntry;
+use gantrycd_base::cache::Cache;
+use gantrycd_base::files::{Overlay, file_name, is_companion, is_encrypted};
+use gantrycd_base::text::Source;
+use gantrycd_identity::{IdentityRegistry, preload_tables};
+use gantrycd_language::eval::ValueEntry;
 
-pub use crate::base::files::relative;
-pub(crate) use crate::base::files::{FileStamp, normalize};
+use crate::config::ConfigFile;
+use crate::github::cache::GithubCache;
+use crate::github::paths::{find_repository_root, is_github_file, is_workflow};
+use crate::packages::PackageStore;
+use crate::state::{Problem, State};
+use crate::terragrunt::{Units, may_be_terragrunt_file};
+
 pub(crate) use discovery::completeness::Completeness;
-pub(crate) use discovery::discover;
-pub(crate) use discovery::module_sources::{
+pub use discovery::discover;
+pub use discovery::module_sources::{
     SourcePattern, is_local, is_path, local_directories, source_directory, source_patterns,
 };
-pub(crate) use discovery::provider_version::find_provider_version;
-pub(crate) use discovery::refusals::Refusal;
-pub(crate) use discovery::root_modules::RootEvidence;
-pub(crate) use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
-pub(crate) use discovery::stack_id::StackId;
-pub(crate) use discovery::stack_input::{RowId, StackInput};
-pub(crate) use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
-pub(crate) use discovery::stack_trees::StackTrees;
-pub(crate) use discovery::tool::{StackTool, Toolchain, lock_file_tool, version_file_tool};
-pub(crate) use discovery::tree::{ModuleNode, ResourceId};
-pub use discovery::tree::{ModuleTree, NodeId, ProviderLookup};
-pub(crate) use discovery::unused_directories::{LikelyRole, UnusedDirectory};
-pub(crate) use loading::disk::{list_all_files, real_path};
-pub(crate) use loading::file_patterns::PatternMatcher;
-pub(crate) use loading::missing_content::MissingContent;
-pub(crate) use loading::paths::{is_editable, is_module_file};
-pub(crate) use loading::pending_changes::PendingChanges;
-pub(crate) use loading::progress::{Phase, Progress};
-pub use loading::schemas::ProviderSchema;
-pub(crate) use loading::schemas::{
-    LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
+pub use discovery::provider_version::find_provider_version;
+pub use discovery::refusals::Refusal;
+pub use discovery::root_modules::RootEvidence;
+pub(crate) use discovery::stack_definition::UnreadableState;
+pub use discovery::stack_definition::{StackDefinition, StackState};
+pub use discovery::stack_id::StackId;
+pub use discovery::stack_input::{RowId, StackInput};
+pub use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
+pub use discovery::stack_trees::StackTrees;
+pub use discovery::tool::{StackTool, Toolchain, lock_file_tool, version_file_tool};
+pub use discovery::tree::{ModuleNode, ModuleTree, NodeId, ProviderLookup, ResourceId};
+pub use discovery::unused_directories::{LikelyRole, UnusedDirectory};
+pub(crate) use gantrycd_base::files::FileStamp;
+pub use gantrycd_base::files::{normalize, relative};
+pub use loading::disk::{list_all_files, real_path};
+pub use loading::file_patterns::PatternMatcher;
+pub use loading::missing_content::MissingContent;
+pub use loading::paths::{is_editable, is_module_file};
+pub use loading::pending_changes::PendingChanges;
+pub use loading::progress::{Phase, Progress};
+pub use loading::schemas::{
+    LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
+    locked_providers,
 };
-pub(crate) use loading::state_cache::cache_inventory;
-pub(crate) use loading::unread::{UnreadContent, UnreadPath};
-pub(crate) use states::address_outputs::AddressOutputs;
-pub(crate) use states::assumptions::{AssumedState, Assumptions};
-pub(crate) use states::given_plans::GivenPlan;
-pub(crate) use states::plan_fit::PlanMisfit;
-pub(crate) use states::published_states::PublishedRows;
-pub(crate) use states::readable_states::{ReadableOutputs, ReadableState, ReadableStates};
-pub(crate) use states::same_state::{
+pub use loading::state_cache::cache_inventory;
+pub use loading::unread::{UnreadContent, UnreadPath};
+pub use states::address_outputs::AddressOutputs;
+pub use states::assumptions::{AssumedState, Assumptions};
+pub use states::given_plans::GivenPlan;
+pub use states::plan_fit::PlanMisfit;
+pub use states::published_states::PublishedRows;
+pub use states::readable_states::{ReadableOutputs, ReadableState, ReadableStates};
+pub use states::same_state::{
     CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
 };
-pub(crate) use states::state_address::{AddressGap, StateAddress};
-pub(crate) use states::state_files::{local_state_path, workspace_dir};
-pub(crate) use states::state_selection::{WrittenStates, locating_arguments};
-pub(crate) use states::workspace_scheme::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
-pub(crate) use variables::input_sources::InputSources;
-pub(crate) use variables::layers::InputVariables;
-pub(crate) use variables::variable_files::{
+pub use states::state_address::{AddressGap, StateAddress};
+pub use states::state_files::{local_state_path, workspace_dir};
+pub use states::state_selection::{WrittenStates, locating_arguments};
+pub use states::workspace_scheme::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
+pub use variables::input_sources::InputSources;
+pub use variables::layers::InputVariables;
+pub use variables::variable_files::{
     is_loaded_automatically, is_variables_file, may_set_variables,
 };
 
@@ -82,14 +83,14 @@ use states::external::ExternalFiles;
 use states::published_states::PublishedState;
 
 /// The settings file. Its directory is the root of the workspace.
-pub(crate) const WORKSPACE_FILE: &str = "gantrycd.hcl";
+pub const WORKSPACE_FILE: &str = "gantrycd.hcl";
 
 /// The directory with the inventories, relative to the root of the workspace.
-pub(crate) const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
+pub const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
 
 /// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
 /// else the nearest with a `.git`, else the directory itself.
-pub(crate) fn find_root(directory: &Path) -> PathBuf {
+pub fn find_root(directory: &Path) -> PathBuf {
     let mut above = directory.ancestors();
     let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
     let root = marked.or_else(|| find_repository_root(directory));
@@ -98,49 +99,49 @@ pub(crate) fn find_root(directory: &Path) -> PathBuf {
 
 /// The files of one workspace. The text of open documents replaces the text on disk.
 pub struct Workspace {
-    pub(crate) root: Arc<Path>,
-    pub(crate) registry: Arc<IdentityRegistry>,
-    pub(crate) workspace_file: WorkspaceFile,
+    pub root: Arc<Path>,
+    pub registry: Arc<IdentityRegistry>,
+    pub workspace_file: WorkspaceFile,
     layout: WorkspaceLayout,
-    pub(crate) listing: Listing,
+    pub listing: Listing,
     /// The text of all open documents, also of those that the layout leaves out.
     documents: BTreeMap<Arc<Path>, Source>,
-    pub(crate) config_files: BTreeMap<Arc<Path>, TrackedConfigFile>,
+    pub config_files: BTreeMap<Arc<Path>, TrackedConfigFile>,
     states: BTreeMap<Arc<Path>, StateFile>,
     /// States that are not loaded yet, with their previous version.
     unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
     /// Stacks in these directories are loaded first.
-    pub(crate) priority_directories: BTreeSet<PathBuf>,
+    pub priority_directories: BTreeSet<PathBuf>,
     /// While this is set, only the modules in these directories are read.
     first_modules: Option<BTreeSet<PathBuf>>,
     /// State files that `local` backends name.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
-    pub(crate) packages: Arc<PackageStore>,
+    pub packages: Arc<PackageStore>,
     pub(crate) schemas: SchemaCache,
-    pub(crate) github_cache: Option<Arc<GithubCache>>,
+    pub github_cache: Option<Arc<GithubCache>>,
     /// `None` until the workspace has a file of Terragrunt.
-    pub(crate) units: Option<Units>,
+    pub units: Option<Units>,
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
     published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
     /// The files of an older revision, while that is analysed.
-    pub(crate) overlay: Overlay,
+    pub overlay: Overlay,
     assumptions: HashMap<StackId, Assumptions>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
     /// The results of earlier runs. Only the first analysis uses them.
-    pub(crate) cache: Option<Arc<Cache>>,
-    pub(crate) pending_changes: PendingChanges,
+    pub cache: Option<Arc<Cache>>,
+    pub pending_changes: PendingChanges,
 }
 
 /// A configuration file, on disk, in an editor, or both.
 #[derive(Default)]
-pub(crate) struct TrackedConfigFile {
+pub struct TrackedConfigFile {
     /// `None` if the file is only in an editor.
     stamp: Option<FileStamp>,
-    pub(crate) on_disk: Option<Arc<ConfigFile>>,
+    pub on_disk: Option<Arc<ConfigFile>>,
     in_editor: Option<Arc<ConfigFile>>,
     problem: Option<String>,
     /// Whether git-crypt has locked the file on disk.
@@ -168,12 +169,12 @@ impl TrackedConfigFile {
         versions.find(|file| file.source().is_same(source)).cloned()
     }
 
-    pub(crate) fn file(&self) -> Option<&Arc<ConfigFile>> {
+    pub fn file(&self) -> Option<&Arc<ConfigFile>> {
         self.in_editor.as_ref().or(self.on_disk.as_ref())
     }
 
     /// The version in the editor, if it differs from the disk.
-    pub(crate) fn unsaved(&self) -> Option<&Arc<ConfigFile>> {
+    pub fn unsaved(&self) -> Option<&Arc<ConfigFile>> {
         let edited = self.in_editor.as_ref()?;
         let mut saved = self.on_disk.iter();
         let is_saved = saved.any(|file| edited.source().is_saved_as(file.source().text()));
@@ -190,7 +191,7 @@ impl Workspace {
     }
 
     /// Reads the configuration but no states. `progress` counts what was read.
-    pub(crate) fn open_without_states(
+    pub fn open_without_states(
         root: &Path,
         registry: Arc<IdentityRegistry>,
         progress: Arc<Progress>,
@@ -201,11 +202,7 @@ impl Workspace {
     }
 
     /// Only lists the files. [`Self::read_configuration_for`] must follow.
-    pub(crate) fn list(
-        root: &Path,
-        registry: Arc<IdentityRegistry>,
-        progress: Arc<Progress>,
-    ) -> Self {
+    pub fn list(root: &Path, registry: Arc<IdentityRegistry>, progress: Arc<Progress>) -> Self {
         preload_tables();
         let mut workspace = Self {
             root: normalize(root).into(),
@@ -241,7 +238,7 @@ impl Workspace {
 
     /// Takes unchanged states and stacks from the user's cache. The caller saves the cache after the
     /// first analysis.
-    pub(crate) fn use_cache(&mut self) {
+    pub fn use_cache(&mut self) {
         self.cache = Cache::open_default(&self.root).map(Arc::new);
     }
 
@@ -251,7 +248,7 @@ impl Workspace {
     }
 
     /// The file at each path. Consecutive files need no new lookup, which saves path comparisons.
-    pub(crate) fn find_config_files<'a>(
+    pub fn find_config_files<'a>(
         &'a self,
         paths: &'a BTreeSet<Arc<Path>>,
     ) -> impl Iterator<Item = (&'a Arc<Path>, Option<&'a TrackedConfigFile>)> {
@@ -265,7 +262,7 @@ impl Workspace {
         })
     }
 
-    pub(crate) fn has_unsaved_edit(&self, path: &Path) -> bool {
+    pub fn has_unsaved_edit(&self, path: &Path) -> bool {
         let file = self.config_files.get(path);
         file.is_some_and(|file| file.unsaved().is_some())
     }
@@ -277,7 +274,7 @@ impl Workspace {
     }
 
     /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
-    pub(crate) fn watched_directories(&self) -> impl Iterator<Item = &Path> {
+    pub fn watched_directories(&self) -> impl Iterator<Item = &Path> {
         let walked = self.listing.directories.iter().map(|it| &**it);
         let state_directories = self.states.keys().filter_map(|it| it.parent());
         let elsewhere = self.external_files.directories.iter().map(|it| &**it);
@@ -375,13 +372,13 @@ impl Workspace {
 
     /// Sets root variables from the editor's settings. They override the values that `gantrycd.hcl`
     /// sets for all stacks.
-    pub(crate) fn set_variables(&mut self, variables: &Arc<[ValueEntry]>) {
+    pub fn set_variables(&mut self, variables: &Arc<[ValueEntry]>) {
         self.pending_changes.editor_variables |= *self.editor_variables != **variables;
         self.editor_variables = variables.clone();
     }
 
     /// Counts of read files, and the time that each phase took.
-    pub(crate) fn progress(&self) -> &Progress {
+    pub fn progress(&self) -> &Progress {
         &self.progress
     }
 
@@ -395,17 +392,17 @@ impl Workspace {
         ]
     }
 
-    pub(crate) fn block_count(&self) -> usize {
+    pub fn block_count(&self) -> usize {
         let files = self.config_files.values().filter_map(|it| it.file());
         files.map(|file| file.block_ids().count()).sum()
     }
 
-    pub(crate) fn state_count(&self) -> usize {
+    pub fn state_count(&self) -> usize {
         self.states.len()
     }
 
     /// The number of configuration files. Workflows do not count: any repository can have them.
-    pub(crate) fn file_count(&self) -> usize {
+    pub fn file_count(&self) -> usize {
         self.config_files
             .keys()
             .filter(|it| !is_workflow(it) && !self.is_only_for_rename(it))
@@ -414,12 +411,12 @@ impl Workspace {
 
     /// Whether a file is a test that no unit can read. Commands neither count nor report it.
     fn is_only_for_rename(&self, path: &Path) -> bool {
-        crate::inputs::config::is_test_file(file_name(path)) && !self.may_be_terragrunt_file(path)
+        crate::config::is_test_file(file_name(path)) && !self.may_be_terragrunt_file(path)
     }
 }
 
 /// Whether both are the same allocation, or both are `None`.
-pub(crate) fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> bool {
+pub fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> bool {
     match (a, b) {
         (Some(a), Some(b)) => Arc::ptr_eq(a, b),
         (None, None) => true,
@@ -431,9 +428,9 @@ pub(crate) fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> 
 /// test file, the workspace file at the root, or a file for GitHub.
 fn is_config_path(root: &Path, path: &Path) -> bool {
     let name = file_name(path);
-    let has_known_name = crate::inputs::config::is_configuration(name)
+    let has_known_name = crate::config::is_configuration(name)
         || is_variables_file(name)
-        || crate::inputs::config::is_test_file(name)
+        || crate::config::is_test_file(name)
         || name == WORKSPACE_FILE && path.parent() == Some(root)
         || is_github_file(root, path);
     has_known_name && !is_companion(path)

@@ -2,11 +2,10 @@
 
 use std::fmt;
 
+use gantrycd_identity::SENSITIVE;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
-
-use crate::identity::SENSITIVE;
 
 /// The first 16 bytes of SHA-256 over some texts, with a zero byte between them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -34,27 +33,27 @@ impl IndexKey {
 
     /// The text that is published in place of an id with a sensitive name. It has the key of the
     /// object, so that a fresh clone can still ask for it.
-    pub(crate) fn to_hidden_id(self) -> String {
+    pub fn to_hidden_id(self) -> String {
         format!("{SENSITIVE} {self}")
     }
 
-    pub(crate) fn from_hidden_id(id: &str) -> Option<Self> {
+    pub fn from_hidden_id(id: &str) -> Option<Self> {
         let key = id.strip_prefix(SENSITIVE)?.strip_prefix(' ')?;
         Uuid::try_parse(key).ok().map(Self)
     }
 
     /// The key of a stack. `name` is relative to the root of the repository.
-    pub(crate) fn for_stack(repository: &str, name: &str) -> Self {
+    pub fn for_stack(repository: &str, name: &str) -> Self {
         Self::new([repository, name])
     }
 
     /// The key of a state with a lineage.
-    pub(crate) fn for_lineage(lineage: &str) -> Self {
+    pub fn for_lineage(lineage: &str) -> Self {
         Self::new([lineage])
     }
 
     /// The key of a state without a lineage.
-    pub(crate) fn for_instance(repository: &str, name: &str, instance: &str) -> Self {
+    pub fn for_instance(repository: &str, name: &str, instance: &str) -> Self {
         Self::new([repository, name, instance])
     }
 }

@@ -9,7 +9,7 @@ const ENCODED_IN_PATH: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_');
 
 /// The template for a repository on a well-known host.
-pub(crate) fn default_template(repository: &str) -> Option<String> {
+pub fn default_template(repository: &str) -> Option<String> {
     let (files, line) = match repository.split_once('/')?.0 {
         "github.com" => ("blob", "L"),
         "gitlab.com" => ("-/blob", "L"),
@@ -23,7 +23,7 @@ pub(crate) fn default_template(repository: &str) -> Option<String> {
 }
 
 /// `None` unless the result is a link to a web page.
-pub(crate) fn fill(template: &str, commit: &str, path: &str, line: u32) -> Option<String> {
+pub fn fill(template: &str, commit: &str, path: &str, line: u32) -> Option<String> {
     let encode = |text| utf8_percent_encode(text, ENCODED_IN_PATH).to_string();
     let link = template
         .replace("{commit}", &encode(commit))
@@ -33,7 +33,7 @@ pub(crate) fn fill(template: &str, commit: &str, path: &str, line: u32) -> Optio
 }
 
 /// Whether a text is an `https:` or `http:` URL that needs no escapes in Markdown, HTML or a terminal.
-pub(crate) fn is_web_link(text: &str) -> bool {
+pub fn is_web_link(text: &str) -> bool {
     let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-._~:/?#@!$&*+,;=%".contains(it);
     (text.starts_with("https://") || text.starts_with("http://")) && text.chars().all(is_allowed)
 }

@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use arcstr::ArcStr;
+use gantrycd_base::text::is_control_character;
+use gantrycd_identity::mention::OwnName;
+use gantrycd_identity::{Mention, MentionKind};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-
-use crate::base::text::is_control_character;
-use crate::identity::mention::OwnName;
-use crate::identity::{Mention, MentionKind};
 
 use super::{IndexKey, IndexUsage, RowDetails, links};
 
@@ -21,14 +20,14 @@ const MAX_CHARACTERS: usize = 300;
 pub struct IndexRow {
     pub key: IndexKey,
     pub stack: Arc<IndexStack>,
-    pub(crate) details: RowDetails,
+    pub details: RowDetails,
     /// As it was published. To print it, use [`Self::shown_address`].
-    pub(crate) address: Option<Box<str>>,
-    pub(crate) object: Option<PublishedObject>,
+    pub address: Option<Box<str>>,
+    pub object: Option<PublishedObject>,
     /// Whether the publisher has hidden the id. Only the rows that stand in for a state show it.
-    pub(crate) has_sensitive_name: bool,
+    pub has_sensitive_name: bool,
     /// Relative to the root of the repository.
-    pub(crate) path: Option<Box<str>>,
+    pub path: Option<Box<str>>,
     pub line: Option<u32>,
 }
 
@@ -45,7 +44,7 @@ const HIDDEN_ATTRIBUTE: &str = "(hidden)";
 
 impl PublishedObject {
     /// Whether [`IndexKey::to_hidden_id`] has made its id.
-    pub(crate) fn is_hidden(&self) -> bool {
+    pub fn is_hidden(&self) -> bool {
         IndexKey::from_hidden_id(&self.id).is_some()
     }
 }
@@ -53,32 +52,32 @@ impl PublishedObject {
 /// A published stack. Of a hidden repository, it has only the keys, the date and the contact.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IndexStack {
-    pub(crate) stack_key: IndexKey,
+    pub stack_key: IndexKey,
     pub state_key: IndexKey,
     /// The key of its backend address. `None` if that is unknown, and in version 1 of the index.
-    pub(crate) backend_key: Option<IndexKey>,
+    pub backend_key: Option<IndexKey>,
     /// When the publisher read the state from its backend.
-    pub(crate) published_at: SystemTime,
-    pub(crate) contact: Option<Box<str>>,
-    pub(crate) repository: Option<Box<str>>,
-    pub(crate) name: Option<Box<str>>,
-    pub(crate) instance: Option<Box<str>>,
-    pub(crate) commit: Option<Box<str>>,
-    pub(crate) links: Option<Box<str>>,
+    pub published_at: SystemTime,
+    pub contact: Option<Box<str>>,
+    pub repository: Option<Box<str>>,
+    pub name: Option<Box<str>>,
+    pub instance: Option<Box<str>>,
+    pub commit: Option<Box<str>>,
+    pub links: Option<Box<str>>,
 }
 
 impl IndexStack {
-    pub(crate) fn is_hidden(&self) -> bool {
+    pub fn is_hidden(&self) -> bool {
         self.repository.is_none()
     }
 
     /// The keys that distinguish this stack from all other published stacks.
-    pub(crate) fn keys(&self) -> [IndexKey; 2] {
+    pub fn keys(&self) -> [IndexKey; 2] {
         [self.stack_key, self.state_key]
     }
 
     /// Whether its state was published without a lineage. A hidden stack does not show this.
-    pub(crate) fn lacks_lineage(&self) -> bool {
+    pub fn lacks_lineage(&self) -> bool {
         let (Some(repository), Some(name)) = (&self.repository, &self.name) else {
             return false;
         };
@@ -87,13 +86,13 @@ impl IndexStack {
     }
 
     /// Equal only for stacks that certainly have one state. A copy of a state keeps the lineage.
-    pub(crate) fn located_state_key(&self) -> IndexKey {
+    pub fn located_state_key(&self) -> IndexKey {
         let location = self.backend_key.unwrap_or(self.stack_key);
         IndexKey::new([&*self.state_key.to_string(), &location.to_string()])
     }
 
     /// `live/orders in github.com/acme/payments`.
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let (Some(name), Some(repository)) = (&self.name, &self.repository) else {
             return "a stack that you may not see".to_owned();
         };
@@ -104,7 +103,7 @@ impl IndexStack {
     }
 
     /// Whom to ask about the stack. `None` if it is visible and has no contact.
-    pub(crate) fn person_to_ask(&self) -> Option<&str> {
+    pub fn person_to_ask(&self) -> Option<&str> {
         let fallback = self.is_hidden().then_some("the administrator of the index");
         self.contact.as_deref().or(fallback)
     }
@@ -112,28 +111,28 @@ impl IndexStack {
 
 impl IndexRow {
     /// The key of its stack's backend address. In version 1 of the index, only one row shows it.
-    pub(crate) fn backend_key(&self) -> Option<IndexKey> {
+    pub fn backend_key(&self) -> Option<IndexKey> {
         let is_backend = matches!(self.details.usage, IndexUsage::WritesState { .. });
         self.stack.backend_key.or(is_backend.then_some(self.key))
     }
 
-    pub(crate) fn shown_address(&self) -> Option<Box<str>> {
+    pub fn shown_address(&self) -> Option<Box<str>> {
         self.resource_address().map(sanitize)
     }
 
     /// The address without the attribute of a mention.
-    pub(crate) fn resource_address(&self) -> Option<&str> {
+    pub fn resource_address(&self) -> Option<&str> {
         let resource = self.split_mention().map(|(resource, _)| resource);
         resource.or(self.address.as_deref())
     }
 
     /// The attribute of a mention. `None` in a hidden repository.
-    pub(crate) fn attribute(&self) -> Option<ArcStr> {
+    pub fn attribute(&self) -> Option<ArcStr> {
         Some(sanitize(self.split_mention()?.1).into())
     }
 
     /// The id or the name in an attribute.
-    pub(crate) fn mention(&self) -> Option<Mention> {
+    pub fn mention(&self) -> Option<Mention> {
         let (id, kind, pointer) = match self.details.usage {
             IndexUsage::MentionsId {
                 id,
@@ -152,7 +151,7 @@ impl IndexRow {
         })
     }
 
-    pub(crate) fn own_name(&self) -> Option<OwnName> {
+    pub fn own_name(&self) -> Option<OwnName> {
         let IndexUsage::OwnsName {
             id, form, parent, ..
         } = self.details.usage
@@ -185,18 +184,18 @@ impl IndexRow {
     }
 
     /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let (address, stack) = (self.shown_address(), self.stack.describe());
         format!("{} of {stack}", address.as_deref().unwrap_or("a resource"))
     }
 
     /// `live/orders/queues.tf:41`.
-    pub(crate) fn position(&self) -> Option<String> {
+    pub fn position(&self) -> Option<String> {
         Some(format!("{}:{}", self.path.as_ref()?, self.line?))
     }
 
     /// The link to its line in the published commit.
-    pub(crate) fn url(&self) -> Option<String> {
+    pub fn url(&self) -> Option<String> {
         let stack = &self.stack;
         let template = match &stack.links {
             Some(template) => template.to_string(),
@@ -207,7 +206,7 @@ impl IndexRow {
     }
 
     /// Its form in all JSON output.
-    pub(crate) fn to_json(&self) -> Value {
+    pub fn to_json(&self) -> Value {
         let published_at = self.stack.published_at.duration_since(UNIX_EPOCH);
         json!({
             "repository": self.stack.repository,
@@ -224,7 +223,7 @@ impl IndexRow {
 }
 
 /// Removes control characters, and cuts a long text.
-pub(crate) fn sanitize(text: &str) -> Box<str> {
+pub fn sanitize(text: &str) -> Box<str> {
     let characters = text.chars().filter(|it| !is_control_character(*it));
     characters.take(MAX_CHARACTERS).collect()
 }

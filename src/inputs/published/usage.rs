@@ -4,11 +4,10 @@
 
 use std::ops::Not;
 
+use gantrycd_identity::IdHash;
+use gantrycd_identity::mention::{NameForm, Pointer, WordHash};
+use gantrycd_identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::IdHash;
-use crate::identity::mention::{NameForm, Pointer, WordHash};
-use crate::identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
 
 use super::IndexKey;
 
@@ -16,15 +15,15 @@ use super::IndexKey;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowDetails {
     #[serde(flatten)]
-    pub(crate) usage: IndexUsage,
+    pub usage: IndexUsage,
     #[serde(flatten)]
-    pub(crate) lifecycle: PublishedLifecycle,
+    pub lifecycle: PublishedLifecycle,
 }
 
 /// The way in which a published stack uses a key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub(crate) enum IndexUsage {
+pub enum IndexUsage {
     Manages {
         /// Whether the id is not the provider's, but from a tag or an inventory.
         #[serde(default, skip_serializing_if = "Not::not")]
@@ -88,18 +87,23 @@ pub(crate) enum IndexUsage {
 
 /// The hash of a name as text, because many readers of JSON would round a number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct NameHash(#[serde(with = "hexadecimal")] pub IdHash);
+pub struct NameHash(#[serde(with = "hexadecimal")] pub IdHash);
 
 mod pointer_text {
     use serde::{Deserialize, Deserializer, Serializer, de};
 
     use super::Pointer;
 
-    pub fn serialize<S: Serializer>(pointer: &Pointer, serializer: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(
+        pointer: &Pointer,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
         serializer.collect_str(pointer)
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Pointer, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Pointer, D::Error> {
         let text = String::deserialize(deserializer)?;
         Pointer::parse(&text).ok_or_else(|| de::Error::custom("malformed pointer"))
     }
@@ -107,7 +111,7 @@ mod pointer_text {
 
 impl IndexUsage {
     /// Whether the stack reads an object, a state or an output.
-    pub(crate) fn is_read(&self) -> bool {
+    pub fn is_read(&self) -> bool {
         matches!(
             self,
             Self::Reads { .. } | Self::ReadsState | Self::ReadsOutput { .. }
@@ -118,7 +122,7 @@ impl IndexUsage {
 /// How a data source asks for its object.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum ReadBy {
+pub enum ReadBy {
     /// It may find another object, for example with a filter.
     Search,
     /// By the id, or by the name at the end of the id.
@@ -129,10 +133,10 @@ pub(crate) enum ReadBy {
 
 /// The use of a slot, a list or a parent.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct PublishedOverlap {
+pub struct PublishedOverlap {
     #[serde(with = "hexadecimal")]
     pub key: OverlapKey,
-    /// See [`RuleId::stable_id`](crate::identity::overlap::RuleId::stable_id).
+    /// See [`RuleId::stable_id`](gantrycd_identity::overlap::RuleId::stable_id).
     pub rule: u32,
     pub effect: OverlapEffect,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -145,7 +149,7 @@ pub(crate) struct PublishedOverlap {
 /// The recorded facts that decide whether an apply destroys the object of a resource.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct PublishedLifecycle {
+pub struct PublishedLifecycle {
     #[serde(skip_serializing_if = "Not::not")]
     pub is_deposed: bool,
     #[serde(skip_serializing_if = "Not::not")]
@@ -171,13 +175,13 @@ impl RowDetails {
     }
 
     /// `None` for a use that only a later version knows.
-    pub(crate) fn from_column(text: Option<&str>, is_lookup: bool) -> Option<Self> {
+    pub fn from_column(text: Option<&str>, is_lookup: bool) -> Option<Self> {
         text.map_or(Some(Self::plain(is_lookup)), |text| {
             serde_json::from_str(text).ok()
         })
     }
 
-    pub(crate) fn to_column(&self) -> Option<String> {
+    pub fn to_column(&self) -> Option<String> {
         let is_plain = *self == Self::plain(false) || *self == Self::plain(true);
         (!is_plain).then(|| serde_json::json!(self).to_string())
     }

@@ -7,7 +7,7 @@ use super::placeholders::fill_placeholders;
 use super::{StackBlocks, StackSettings, label_directory};
 
 /// The values of `-backend-config=NAME=VALUE`, by name. `None` is an unknown value.
-pub(crate) type PassedArguments = BTreeMap<String, Option<String>>;
+pub type PassedArguments = BTreeMap<String, Option<String>>;
 
 impl StackBlocks {
     /// The arguments of a stack, merged from all blocks that match it.
@@ -60,7 +60,7 @@ impl StackBlocks {
 
 impl StackSettings {
     /// Whether the block has options for `init`.
-    pub(crate) fn completes_backend(&self) -> bool {
+    pub fn completes_backend(&self) -> bool {
         self.backend_files.is_some()
             || self.backend_environments.is_some()
             || !self.backend_config.is_empty()
@@ -68,12 +68,9 @@ impl StackSettings {
 }
 
 /// Whether a text can be the `NAME` of `DIRECTORY@NAME` in a label, a path and a file name.
-pub(crate) fn is_environment_name(name: &str) -> bool {
+pub fn is_environment_name(name: &str) -> bool {
     name.starts_with(char::is_alphanumeric)
         && name
             .chars()
             .all(|it| it.is_alphanumeric() || "-_.".contains(it))
 }
-
-#[cfg(test)]
-mod tests;

@@ -4,10 +4,11 @@ use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span, with_unix_line_ends};
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::constant;
-use crate::language::syntax::{Expression, ExpressionKind, UnaryOperator, parse_expression};
+use gantrycd_base::text::{Source, Span, with_unix_line_ends};
+use gantrycd_language::eval::constant;
+use gantrycd_language::syntax::{Expression, ExpressionKind, UnaryOperator, parse_expression};
+
+use crate::config::ConfigFile;
 
 /// The text of a constant. Numbers and booleans count as written, and Unicode is not normalized.
 pub(crate) fn constant_text(value: &Expression, file: &ConfigFile) -> Option<String> {

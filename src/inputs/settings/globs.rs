@@ -14,7 +14,7 @@ pub struct Globs {
 
 impl Globs {
     /// Whether one of them matches a path relative to the workspace root.
-    pub(crate) fn is_match(&self, path: &str) -> bool {
+    pub fn is_match(&self, path: &str) -> bool {
         self.set.is_match(path)
     }
 }
@@ -49,10 +49,10 @@ pub(crate) fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
 /// A glob for the names of stacks is not valid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{} is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
-pub(crate) struct InvalidGlob(#[from] globset::Error);
+pub struct InvalidGlob(#[from] globset::Error);
 
 /// Parses a glob that selects stacks by name.
-pub(crate) fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
+pub fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
     // `**` crosses directories only as a whole step, and the name of an environment ends that step.
     Ok(parse_glob(&text.replace("**@", "**/*@"))?.compile_matcher())
 }

@@ -3,8 +3,8 @@
 
 use std::ops::RangeInclusive;
 
-use crate::base::text::join_with;
-use crate::identity::CLOUDS;
+use gantrycd_base::text::join_with;
+use gantrycd_identity::CLOUDS;
 
 use SettingsSource::{Editor, File, Github};
 use SettingsValue::{
@@ -21,7 +21,7 @@ pub struct SettingsKey {
     /// Its type.
     pub value: SettingsValue,
     /// The only source that can have this setting. `None` if both can.
-    pub only_in: Option<SettingsSource>,
+    pub(crate) only_in: Option<SettingsSource>,
     /// Whether the block that holds it is useless without it.
     pub is_required: bool,
 }
@@ -105,8 +105,8 @@ pub struct SettingsWord {
 /// The name of the key that stands for the code of each check.
 pub const CHECK_CODE: &str = "CODE";
 
-pub(super) const PARALLELISM: usize = 4;
-pub(super) const TIMEOUT_SECONDS: u64 = 120;
+pub const PARALLELISM: usize = 4;
+pub const TIMEOUT_SECONDS: u64 = 120;
 pub(super) const CODE_LENS: bool = true;
 pub(super) const INLAY_HINTS: bool = false;
 

@@ -21,19 +21,20 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use gantrycd_language::eval::{Location, ValueEntry};
 use serde::Deserialize;
 
-use crate::language::eval::{Location, ValueEntry};
-
-pub(crate) use backend_config::{PassedArguments, is_environment_name};
+pub use backend_config::{PassedArguments, is_environment_name};
 pub(crate) use constants::constant_text;
-pub use globs::Globs;
-pub(crate) use globs::{InvalidGlob, compile_glob};
-pub(crate) use placeholders::{ENVIRONMENT_PLACEHOLDER, fill_placeholders};
-pub(crate) use problem::{SettingsFix, SettingsProblem};
-pub(crate) use scopes::{LabelIds, ScopeSetting, ScopeSource, ScopeValues, StackScopes};
-pub(crate) use stack_blocks::{StackBlocks, StackName, StackSettings, label_directory};
-pub(crate) use tree::read_tree;
+pub(crate) use globs::Globs;
+pub use globs::{InvalidGlob, compile_glob};
+pub use placeholders::{ENVIRONMENT_PLACEHOLDER, fill_placeholders};
+pub use problem::{SettingsFix, SettingsProblem};
+pub(crate) use scopes::StackScopes;
+pub use scopes::{LabelIds, ScopeSetting, ScopeSource, ScopeValues};
+pub(crate) use stack_blocks::StackBlocks;
+pub use stack_blocks::{StackName, StackSettings, label_directory};
+pub use tree::read_tree;
 pub(crate) use validate::{SettingsMap, SettingsValidator};
 
 /// Settings of one source, or of both merged.
@@ -44,7 +45,7 @@ pub struct Settings {
     /// How states are fetched, and how old they may be.
     pub states: StateSettings,
     /// Folders that are not read.
-    pub exclude: Globs,
+    pub(crate) exclude: Globs,
     /// The `stack` blocks.
     pub stack: StackBlocks,
     environment: BTreeMap<String, String>,
@@ -55,7 +56,7 @@ pub struct Settings {
     pub(crate) provider_files: Vec<String>,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
-    pub(crate) index: IndexSettings,
+    pub index: IndexSettings,
     #[serde(rename = "codeLens")]
     code_lens: OptionalFeature,
     #[serde(rename = "inlayHints")]
@@ -65,7 +66,7 @@ pub struct Settings {
     pub variables: Arc<[ValueEntry]>,
     /// Values of input variables; only from the file.
     #[serde(skip)]
-    pub(crate) file_variables: variables::FileVariables,
+    pub file_variables: variables::FileVariables,
     /// The valid settings as they were read: the basis for merging.
     #[serde(skip)]
     values: SettingsMap,
@@ -76,7 +77,7 @@ pub struct Settings {
 
 impl Settings {
     /// Whether stacks get the same inputs from both. The settings of checks do not reach them.
-    pub(crate) fn gives_same_inputs(&self, other: &Self) -> bool {
+    pub fn gives_same_inputs(&self, other: &Self) -> bool {
         let [own, others] =
             [self, other].map(|it| it.values.iter().filter(|(key, _)| *key != "checks"));
         own.eq(others) && self.stack == other.stack && self.file_variables == other.file_variables
@@ -94,7 +95,7 @@ impl Settings {
     }
 
     /// The environment variables of the Terragrunt unit with this name.
-    pub(crate) fn environment(&self, unit: &str) -> BTreeMap<&str, &str> {
+    pub fn environment(&self, unit: &str) -> BTreeMap<&str, &str> {
         let own = self.stack.find(&[unit]).into_iter();
         let variables = self
             .environment
@@ -112,7 +113,7 @@ impl Settings {
     }
 
     /// Whether both settings lead to the same findings.
-    pub(crate) fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
+    pub fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
         let is_same = |code: &&str| self.written_check(code) == other.written_check(code);
         self.states.max_age_days == other.states.max_age_days && codes.iter().all(is_same)
     }
@@ -122,18 +123,18 @@ impl Settings {
     }
 
     /// Whether both settings lead to the same code lenses and inlay hints.
-    pub(crate) fn has_same_decorations(&self, other: &Settings) -> bool {
+    pub fn has_same_decorations(&self, other: &Settings) -> bool {
         self.shows_code_lenses() == other.shows_code_lenses()
             && self.shows_inlay_hints() == other.shows_inlay_hints()
     }
 
     /// Whether editors show code lenses: lines above blocks.
-    pub(crate) fn shows_code_lenses(&self) -> bool {
+    pub fn shows_code_lenses(&self) -> bool {
         self.code_lens.enable.unwrap_or(keys::CODE_LENS)
     }
 
     /// Whether editors show inlay hints: identities after the headers of blocks.
-    pub(crate) fn shows_inlay_hints(&self) -> bool {
+    pub fn shows_inlay_hints(&self) -> bool {
         self.inlay_hints.enable.unwrap_or(keys::INLAY_HINTS)
     }
 }
@@ -145,7 +146,7 @@ pub struct IdentitySettings(BTreeMap<String, String>);
 
 impl IdentitySettings {
     /// Whether the identity rules of a provider are turned off.
-    pub(crate) fn is_off(&self, provider: &str) -> bool {
+    pub fn is_off(&self, provider: &str) -> bool {
         self.0.get(provider).is_some_and(|value| value == "off")
     }
 }
@@ -154,7 +155,7 @@ impl IdentitySettings {
 /// that out of the editor's settings first, because the URL can have a password.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(default)]
-pub(crate) struct IndexSettings {
+pub struct IndexSettings {
     pub repository: Option<String>,
     pub contact: Option<String>,
     pub hidden: bool,
@@ -218,14 +219,14 @@ pub struct StateSettings {
     #[serde(skip)]
     stack_blocks: StackBlocks,
     /// How many stacks are fetched at the same time.
-    pub(crate) parallelism: usize,
+    pub parallelism: usize,
     timeout_seconds: u64,
     /// Whether all Terraform workspaces of a directory are fetched if the command names none.
-    pub(crate) all_workspaces: bool,
+    pub all_workspaces: bool,
     /// Findings that depend on a state older than this mention its age.
-    pub(crate) max_age_days: Option<u64>,
+    pub max_age_days: Option<u64>,
     /// Whether saving a file fetches the states of its stacks.
-    pub(crate) refresh_on_save: bool,
+    pub refresh_on_save: bool,
     refresh_interval_minutes: u64,
     external: hcl::Map<String, ExternalSettings>,
 }
@@ -236,7 +237,7 @@ struct ExternalSettings {
     path: Option<String>,
 }
 
-const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+pub const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 impl Default for StateSettings {
     fn default() -> Self {
@@ -256,7 +257,7 @@ impl Default for StateSettings {
 
 impl StateSettings {
     /// The tool that is set for a stack, for its directory, or for all stacks.
-    pub(crate) fn tool(&self, stack: StackName) -> Option<Tool> {
+    pub fn tool(&self, stack: StackName) -> Option<Tool> {
         let StackName { full, directory } = stack;
         let tool = |names: &[&str]| self.stack_blocks.find(names)?.tool;
         let own = tool(&[full, directory]).or_else(|| tool(&[directory]));
@@ -270,89 +271,13 @@ impl StateSettings {
     }
 
     /// Time limit for fetching one stack. An `Instant` cannot hold any number of years.
-    pub(crate) fn timeout(&self) -> Duration {
+    pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_seconds).min(YEAR)
     }
 
     /// Interval at which all states are fetched.
-    pub(crate) fn refresh_interval(&self) -> Option<Duration> {
+    pub fn refresh_interval(&self) -> Option<Duration> {
         let minutes = Some(self.refresh_interval_minutes).filter(|minutes| *minutes > 0)?;
         Some(Duration::from_secs(minutes.saturating_mul(60)))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-    use crate::fixture::Fixture;
-
-    pub(super) fn named(full: &str) -> StackName<'_> {
-        let directory = label_directory(full);
-        StackName { full, directory }
-    }
-
-    /// The state settings of `gantrycd.hcl`, merged with those of an editor.
-    fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
-        let snapshot = Fixture::new(&format!("#- gantrycd.hcl\n{file}")).snapshot();
-        let (editor, _) = Settings::of_editor(editor);
-        Settings::merged(&snapshot, &editor).states
-    }
-
-    #[test]
-    fn the_tool_of_a_stack_wins_over_that_of_its_directory_and_of_all_stacks() {
-        let file = "states {\n  tool = \"terraform\"\n}\nstack \"a\" {\n  tool = \"tofu\"\n}\n\
-                    stack \"a@dev\" {\n  tool = \"terraform\"\n}\n";
-        let tool = |stack| states(file, &json!({})).tool(named(stack));
-        assert_eq!(tool("a"), Some(Tool::Tofu));
-        assert_eq!(tool("a@prod"), Some(Tool::Tofu));
-        assert_eq!(tool("a@dev"), Some(Tool::Terraform));
-        assert_eq!(tool("b"), Some(Tool::Terraform));
-        assert_eq!(states("", &json!({})).tool(named("a")), None);
-        let path = "stack \"a\" {\n  tool = \"./evil\"\n}\n";
-        assert_eq!(states(path, &json!({})).tool(named("a")), None);
-        let editor = json!({ "states": { "tool": "tofu" } });
-        assert_eq!(states(file, &editor).tool(named("b")), Some(Tool::Tofu));
-    }
-
-    #[test]
-    fn unset_keys_have_defaults_and_the_editor_wins_over_the_file() {
-        let none = states("", &json!({}));
-        assert_eq!((none.parallelism, none.timeout().as_secs()), (4, 120));
-        assert!(!none.all_workspaces);
-        let file =
-            "states {\n  parallelism = 8\n  timeout_seconds = 5\n  all_workspaces = true\n}\n";
-        let set = states(file, &json!({}));
-        assert_eq!((set.parallelism, set.timeout().as_secs()), (8, 5));
-        assert!(set.all_workspaces);
-        let editor = json!({ "states": { "parallelism": 2, "all_workspaces": false } });
-        let over = states(file, &editor);
-        assert_eq!((over.parallelism, over.timeout().as_secs()), (2, 5));
-        assert!(!over.all_workspaces);
-    }
-
-    #[test]
-    fn the_timeout_is_at_most_a_year() {
-        for seconds in [i64::MAX as u64, YEAR.as_secs() + 1] {
-            let file = format!("states {{\n  timeout_seconds = {seconds}\n}}\n");
-            let timeout = states(&file, &json!({})).timeout();
-            assert_eq!(timeout, YEAR);
-            assert!(std::time::Instant::now().checked_add(timeout).is_some());
-        }
-    }
-
-    #[test]
-    fn a_repository_cannot_turn_on_automatic_refresh() {
-        let file = "states {\n  refresh_on_save = true\n  refresh_interval_minutes = 1\n}\n";
-        let set = states(file, &json!({}));
-        assert!(!set.refresh_on_save && set.refresh_interval().is_none());
-        let editor =
-            json!({ "states": { "refresh_on_save": true, "refresh_interval_minutes": 2 } });
-        let set = states("", &editor);
-        assert!(set.refresh_on_save);
-        assert_eq!(set.refresh_interval(), Some(Duration::from_secs(120)));
-        let never = json!({ "states": { "refresh_interval_minutes": 0 } });
-        assert_eq!(states("", &never).refresh_interval(), None);
     }
 }

@@ -1,7 +1,7 @@
 //! The placeholders in the values of `backend_config`.
 
 /// Stands for the `NAME` of `DIRECTORY@NAME`.
-pub(crate) const ENVIRONMENT_PLACEHOLDER: &str = "{environment}";
+pub const ENVIRONMENT_PLACEHOLDER: &str = "{environment}";
 
 /// A part of a text with placeholders.
 enum ValuePart<'a> {
@@ -19,11 +19,7 @@ pub(super) fn find_invalid_placeholder(text: &str) -> Option<&str> {
 
 /// Replaces the placeholders of a text. `directory` is relative to the workspace root. `None` if
 /// the stack lacks a step or an environment that the text needs.
-pub(crate) fn fill_placeholders(
-    text: &str,
-    directory: &str,
-    environment: Option<&str>,
-) -> Option<String> {
+pub fn fill_placeholders(text: &str, directory: &str, environment: Option<&str>) -> Option<String> {
     let steps: Vec<_> = directory.split('/').collect();
     let index = |position: isize| match position {
         1.. => Some(position.unsigned_abs() - 1),

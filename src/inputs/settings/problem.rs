@@ -1,23 +1,23 @@
 //! A mistake in settings, and its correction.
 
-use crate::base::text::nearest::nearest;
-use crate::base::text::{Source, Span, capitalize, end_sentence};
-use crate::language::syntax::string_literal;
+use gantrycd_base::text::nearest::nearest;
+use gantrycd_base::text::{Source, Span, capitalize, end_sentence};
+use gantrycd_language::syntax::string_literal;
 
 /// A mistake in the settings. Its texts have no full stop.
 #[derive(Debug)]
 pub struct SettingsProblem {
     /// The text to underline.
     pub span: Span,
-    pub(crate) title: String,
+    pub title: String,
     /// Details of the mistake.
-    pub(crate) label: Option<String>,
+    pub label: Option<String>,
     /// Says which settings are lost, if the other settings count.
-    pub(crate) consequence: &'static str,
+    pub consequence: &'static str,
     /// Tells the user what to do.
-    pub(crate) help: Option<String>,
+    pub help: Option<String>,
     /// The first declaration of something that is declared twice.
-    pub(crate) first_declaration: Option<Span>,
+    pub first_declaration: Option<Span>,
     /// The correction, if there is only one.
     pub fix: Option<SettingsFix>,
 }
@@ -32,7 +32,7 @@ pub struct SettingsFix {
     /// The text to insert.
     pub new_text: String,
     /// Whether the user can have meant nothing else.
-    pub(crate) is_safe: bool,
+    pub is_safe: bool,
 }
 
 /// Whether a misspelt word is in quotes, and whether it has to be.
@@ -86,7 +86,7 @@ impl SettingsProblem {
     }
 
     /// The label and the help, as one text.
-    pub(crate) fn details(&self) -> String {
+    pub fn details(&self) -> String {
         let parts = self.label.iter().chain(&self.help);
         Vec::from_iter(parts.map(String::as_str)).join(": ")
     }

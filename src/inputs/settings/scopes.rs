@@ -8,21 +8,21 @@ use serde::{Deserialize, Serialize};
 use super::Settings;
 
 /// An id or a label for each key, such as `aws` or `aws.dns`. `None` turns the comparison off.
-pub(crate) type ScopeValues = BTreeMap<String, Option<String>>;
+pub type ScopeValues = BTreeMap<String, Option<String>>;
 
 /// The id that stacks show for a label, by provider and label.
-pub(crate) type LabelIds = BTreeMap<(Box<str>, Arc<str>), Arc<str>>;
+pub type LabelIds = BTreeMap<(Box<str>, Arc<str>), Arc<str>>;
 
 /// The scopes of one stack.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct StackScopes {
+pub struct StackScopes {
     by_key: BTreeMap<Box<str>, ScopeSetting>,
     label_ids: LabelIds,
 }
 
 /// The scope that the user sets for one provider configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct ScopeSetting {
+pub struct ScopeSetting {
     pub key: Box<str>,
     /// An id or a label. `None` turns the comparison off.
     pub value: Option<Arc<str>>,
@@ -31,7 +31,7 @@ pub(crate) struct ScopeSetting {
 
 /// Where the user sets a scope.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum ScopeSource {
+pub enum ScopeSource {
     Workspace,
     /// The `stack` block with this label.
     Block(Box<str>),
@@ -50,7 +50,7 @@ impl Settings {
     }
 
     /// All ids and labels in the file.
-    pub(crate) fn all_scopes(&self) -> impl Iterator<Item = &str> {
+    pub fn all_scopes(&self) -> impl Iterator<Item = &str> {
         let all = self.stack.all_scopes().chain([&self.scopes]);
         all.flat_map(|values| values.values().flatten().map(String::as_str))
     }
@@ -69,11 +69,11 @@ impl StackScopes {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.by_key.is_empty()
     }
 
-    pub(crate) fn get(&self, key: &str) -> Option<&ScopeSetting> {
+    pub fn get(&self, key: &str) -> Option<&ScopeSetting> {
         self.by_key.get(key)
     }
 
@@ -83,17 +83,17 @@ impl StackScopes {
         settings.any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
     }
 
-    pub(crate) fn has_label(&self, label: &str) -> bool {
+    pub fn has_label(&self, label: &str) -> bool {
         let mut settings = self.by_key.values();
         settings.any(|setting| setting.value.as_deref() == Some(label))
     }
 
-    pub(crate) fn label_id(&self, provider: &str, label: &Arc<str>) -> Option<&Arc<str>> {
+    pub fn label_id(&self, provider: &str, label: &Arc<str>) -> Option<&Arc<str>> {
         self.label_ids.get(&(provider.into(), label.clone()))
     }
 
     /// The same scopes with the ids of their labels.
-    pub(crate) fn with_label_ids(&self, all: &LabelIds) -> Self {
+    pub fn with_label_ids(&self, all: &LabelIds) -> Self {
         let used = all.iter().filter(|((_, label), _)| self.has_label(label));
         Self {
             by_key: self.by_key.clone(),
@@ -104,7 +104,7 @@ impl StackScopes {
 
 impl ScopeSetting {
     /// The argument for [`Settings::location`].
-    pub(crate) fn path(&self) -> Option<String> {
+    pub fn path(&self) -> Option<String> {
         match &self.source {
             ScopeSource::Workspace => Some(format!("scopes.{}", self.key)),
             ScopeSource::Block(label) => Some(format!("stack.{label}.scopes.{}", self.key)),

@@ -3,21 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::Name;
 use regex::Regex;
 use serde::Deserialize;
-
-use crate::base::text::Source;
-use crate::language::syntax::Name;
 
 use super::problem::Quotes;
 use super::{Globs, ScopeValues, SettingsProblem, Tool, compile_glob};
 
 /// The names by which a label can select a stack.
 #[derive(Clone, Copy)]
-pub(crate) struct StackName<'a> {
-    pub(crate) full: &'a str,
+pub struct StackName<'a> {
+    pub full: &'a str,
     /// The name without `@NAME`.
-    pub(crate) directory: &'a str,
+    pub directory: &'a str,
 }
 
 /// All `stack` blocks, in the order of the file.
@@ -45,14 +44,14 @@ pub struct StackSettings {
     scopes: Option<ScopeValues>,
     variables: Option<hcl::Value>,
     pub(super) tool: Option<Tool>,
-    pub(crate) environment: BTreeMap<String, String>,
+    pub environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
-    pub(crate) backend_files: Option<Vec<String>>,
+    pub backend_files: Option<Vec<String>>,
     /// The texts for `-backend-config=NAME=VALUE`. `None` removes that of an earlier block.
     pub(super) backend_config: BTreeMap<String, Option<String>>,
     pub(super) backend_environments: Option<Vec<String>>,
     /// The files for `-var-file`, relative to the stack's directory.
-    pub(crate) var_files: Option<Vec<String>>,
+    pub var_files: Option<Vec<String>>,
 }
 
 impl From<hcl::Map<String, StackSettings>> for StackBlocks {
@@ -90,7 +89,7 @@ impl StackSettings {
 
 impl StackSettings {
     /// Whether the label is a name, or a glob that matches it.
-    pub(crate) fn matches(&self, name: &str) -> bool {
+    pub fn matches(&self, name: &str) -> bool {
         self.label == name || self.names.is_match(name)
     }
 }
@@ -102,7 +101,7 @@ impl StackBlocks {
     }
 
     /// The labels that name exactly one environment of a directory, as `DIRECTORY@NAME`.
-    pub(crate) fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
+    pub fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
         let labels = self.blocks.iter().chain(&self.with_scopes);
         labels.map(|block| &*block.label).filter(move |label| {
             let name = label
@@ -140,12 +139,12 @@ impl StackBlocks {
     }
 
     /// Whether a block with `scopes` has exactly this label.
-    pub(crate) fn has_scopes_for(&self, label: &str) -> bool {
+    pub fn has_scopes_for(&self, label: &str) -> bool {
         self.with_scopes.iter().any(|block| block.label == label)
     }
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
-    pub(crate) fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
+    pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
         self.blocks.iter().filter(move |block| {
             block.label == directory
                 || block.names.is_match(directory)
@@ -155,7 +154,7 @@ impl StackBlocks {
 }
 
 /// A label without `@NAME`. The `@` can also belong to a folder, so callers try the whole label too.
-pub(crate) fn label_directory(name: &str) -> &str {
+pub fn label_directory(name: &str) -> &str {
     match name.rsplit_once('@') {
         Some((directory, rest)) if !rest.contains('/') => directory,
         _ => name,

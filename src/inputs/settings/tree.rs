@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::{
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{
     Body, EntryExpression, Expression, ExpressionKind, HclFile, KeyExpression, Name, NestedBlock,
     parse_expression,
 };
+
+use crate::config::ConfigFile;
 
 /// The attributes and blocks of an HCL file that have no syntax error.
 pub(super) fn read_valid_items(file: &ConfigFile) -> Body {
@@ -26,7 +27,7 @@ pub(super) fn read_valid_items(file: &ConfigFile) -> Body {
 
 /// The content of a file as one object, which is the same for HCL and YAML. In HCL, a block is the
 /// same as an object, and a label is a key around it.
-pub(crate) fn read_tree(file: &ConfigFile) -> Expression {
+pub fn read_tree(file: &ConfigFile) -> Expression {
     if let Some(yaml) = file.yaml() {
         return yaml.clone();
     }

@@ -3,17 +3,18 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Value, constant};
-use crate::language::syntax::Body;
+use gantrycd_language::eval::{Value, constant};
+use gantrycd_language::syntax::Body;
+
+use crate::config::ConfigFile;
 
 const KEY: &str = "variables";
 
 /// The value of each `variables = { … }`, in the order of the file. Text that may set variables but
 /// cannot be read is an unknown value.
 #[derive(Clone, Default, PartialEq, Debug)]
-pub(crate) struct FileVariables {
-    pub(crate) for_all_stacks: Vec<Value>,
+pub struct FileVariables {
+    pub for_all_stacks: Vec<Value>,
     by_label: HashMap<Box<str>, Vec<Value>>,
 }
 
@@ -35,12 +36,12 @@ impl FileVariables {
     }
 
     /// The values in the `stack` blocks with this label.
-    pub(crate) fn for_label(&self, label: &str) -> &[Value] {
+    pub fn for_label(&self, label: &str) -> &[Value] {
         self.by_label.get(label).map_or(&[], Vec::as_slice)
     }
 
     /// The variables that these values set.
-    pub(crate) fn names_for_label(&self, label: &str) -> BTreeSet<&str> {
+    pub fn names_for_label(&self, label: &str) -> BTreeSet<&str> {
         let entries = self.for_label(label).iter().flat_map(Value::entries);
         entries.map(|entry| &*entry.key).collect()
     }

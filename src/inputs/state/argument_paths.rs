@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_identity::Address;
+use gantrycd_identity::replacement::{ComparedArgument, RecordedArguments};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use super::kept_attributes::block_name;
-use crate::identity::Address;
-use crate::identity::replacement::{ComparedArgument, RecordedArguments};
 
 /// The sorted paths, by `TYPE` or `data.TYPE`.
 #[derive(Default, Serialize, Deserialize)]

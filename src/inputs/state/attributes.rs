@@ -8,19 +8,18 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use serde::de::{DeserializeSeed as _, MapAccess};
-use serde_json::{Number, Value as Json};
-use smallvec::SmallVec;
-
-use crate::base::text::split_at_byte;
-use crate::identity::mention::{IdFinder, KeyMeaning, PlainName, find_further_ids, has_objects};
-use crate::identity::overlap::OverlapType;
-use crate::identity::replacement::{ComparedArgument, FoundValue, RecordedArguments};
-use crate::identity::search::{FILTER_BLOCK, Property, TextHash};
-use crate::identity::{
+use gantrycd_base::text::split_at_byte;
+use gantrycd_identity::mention::{IdFinder, KeyMeaning, PlainName, find_further_ids, has_objects};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::replacement::{ComparedArgument, FoundValue, RecordedArguments};
+use gantrycd_identity::search::{FILTER_BLOCK, Property, TextHash};
+use gantrycd_identity::{
     Address, EndpointObject, IdSource, Mode, NamedTexts, ResourceType, RowAttributes,
     SensitiveAttributes, TagScheme,
 };
+use serde::de::{DeserializeSeed as _, MapAccess};
+use serde_json::{Number, Value as Json};
+use smallvec::SmallVec;
 
 use super::interner::Interner;
 use super::json::{Field, FromJson, Key};
@@ -274,7 +273,7 @@ impl CandidateAttributes {
     }
 
     /// Keeps only the values that the rules read for the resource at `address`.
-    pub fn select(
+    pub(crate) fn select(
         &self,
         address: &Address,
         identity: Field<TerraformIdentity>,

@@ -9,16 +9,15 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use serde::{Deserialize, Serialize};
-use smallvec::SmallVec;
-
-use crate::identity::mention::{NameForm, OwnName, Pointer};
-use crate::identity::replacement::RecordedArguments;
-use crate::identity::search::Property;
-use crate::identity::{
+use gantrycd_identity::mention::{NameForm, OwnName, Pointer};
+use gantrycd_identity::replacement::RecordedArguments;
+use gantrycd_identity::search::Property;
+use gantrycd_identity::{
     Address, IdHash, InstanceKey, Mention, MentionKind, MissingValues, Mode, ModulePath,
     RowAttributes, RowTags, StateRow,
 };
+use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use super::interner::Interner;
 use super::{

@@ -2,9 +2,8 @@
 
 use std::io;
 
+use gantrycd_base::files::DocumentError;
 use serde_json::error::Category;
-
-use crate::base::files::DocumentError;
 
 /// Why [`read`](super::read) returns no state.
 #[derive(Clone, PartialEq, Eq, Debug)]

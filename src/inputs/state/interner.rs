@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_identity::{ModulePath, NamedTexts, RowTags};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::secret_copies::SecretCopies;
-use crate::identity::{ModulePath, NamedTexts, RowTags};
 
 /// The values of one state so far.
 #[derive(Default)]

@@ -9,16 +9,15 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use serde::Deserialize as _;
-use serde::de::IgnoredAny;
-
-use crate::identity::mention::{NameForm, OwnName, Pointer};
-use crate::identity::replacement::ReplacementTable;
-use crate::identity::search::Property;
-use crate::identity::{
+use gantrycd_identity::mention::{NameForm, OwnName, Pointer};
+use gantrycd_identity::replacement::ReplacementTable;
+use gantrycd_identity::search::Property;
+use gantrycd_identity::{
     Address, IdHash, IdOrigin, Identity, Mention, MentionKind, Mode, NoIdentity, Realm, StateRow,
     TagScheme,
 };
+use serde::Deserialize as _;
+use serde::de::IgnoredAny;
 
 use super::argument_paths::ArgumentPaths;
 use super::attributes::{CandidateAttributes, ScalarMap, TerraformIdentity};
@@ -46,7 +45,7 @@ pub struct RowVerdict {
     /// For a data source: the identity of the object that it reads.
     pub looks_up: Option<Identity>,
     /// Whether the inventory has the row's attributes, and only an ignore comment decided.
-    pub(crate) is_by_comment: bool,
+    pub is_by_comment: bool,
 }
 
 impl RowVerdict {

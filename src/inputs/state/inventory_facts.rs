@@ -1,9 +1,8 @@
 //! The kinds of facts that an inventory can have. Each release may add one. A fact that the writer of
 //! an inventory did not know is unknown, not false.
 
+use gantrycd_identity::{IdSource, MissingValues, StateRow};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::{IdSource, MissingValues, StateRow};
 
 /// A kind of fact that not every inventory has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

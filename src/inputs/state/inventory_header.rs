@@ -15,13 +15,13 @@ use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use gantrycd_base::cache::Digest;
 use memchr::memmem;
 use serde::{Deserialize, Serialize};
 
 use super::inventory::Inventory;
 use super::rows::{RecordedRows, RowSource};
 use super::{State, StateFormat, TopLevelKeys, parse_bytes};
-use crate::base::cache::Digest;
 
 const DATE_KEY: &[u8] = b"{\"cached_at\":";
 
@@ -42,14 +42,14 @@ pub(crate) struct Freshness {
 
 /// The version of a state in its backend, when the inventory was made.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct SourceVersion {
+pub struct SourceVersion {
     /// An ETag, a generation, or the id of a state version.
     pub id: String,
     /// A digest of the program, the location and the settings.
     pub inputs: String,
 }
 
-pub(crate) struct InventoryHeader {
+pub struct InventoryHeader {
     /// It has no rows.
     pub state: State,
     pub row_count: usize,
@@ -64,13 +64,13 @@ struct HeaderFields {
 
 impl InventoryHeader {
     /// `None` if an older release wrote the file, or if it has changed since.
-    pub(crate) fn read(inventory: &[u8]) -> Option<Self> {
+    pub fn read(inventory: &[u8]) -> Option<Self> {
         Self::identify(inventory)?;
         Self::parse(inventory)
     }
 
     /// Like [`Self::read`]. It reads only the first line if that has the `known` [`State::header_digest`].
-    pub(crate) fn read_again(mut inventory: impl BufRead, known: Option<Digest>) -> Option<Self> {
+    pub fn read_again(mut inventory: impl BufRead, known: Option<Digest>) -> Option<Self> {
         let mut bytes = Vec::new();
         inventory.read_until(b'\n', &mut bytes).ok()?;
         let header = Self::parse(&bytes)?;
@@ -128,13 +128,13 @@ impl InventoryHeader {
     }
 
     /// Replaces the date and clears the flag, in an inventory that this build wrote.
-    pub(crate) fn renew(mut inventory: impl Write + Seek, date: SystemTime) -> io::Result<()> {
+    pub fn renew(mut inventory: impl Write + Seek, date: SystemTime) -> io::Result<()> {
         inventory.seek(SeekFrom::Start(DATE_KEY.len() as u64))?;
         inventory.write_all(&[format_date(date).as_bytes(), CURRENT_FLAG].concat())
     }
 
     /// Sets the flag. Returns false if the inventory has none.
-    pub(crate) fn mark_outdated(mut inventory: impl Read + Write + Seek) -> io::Result<bool> {
+    pub fn mark_outdated(mut inventory: impl Read + Write + Seek) -> io::Result<bool> {
         let position = SeekFrom::Start((DATE_KEY.len() + DATE_WIDTH) as u64);
         let mut flag = [0; CURRENT_FLAG.len()];
         inventory.seek(position)?;

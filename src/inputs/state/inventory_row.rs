@@ -7,12 +7,11 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
 
+use gantrycd_identity::mention::OwnName;
+use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
+use gantrycd_identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
 use serde::Serialize;
 use smallvec::SmallVec;
-
-use crate::identity::mention::OwnName;
-use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
-use crate::identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
 
 use super::{RowVerdict, identity_json};
 

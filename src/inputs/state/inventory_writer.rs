@@ -5,6 +5,8 @@ use std::io;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
+use gantrycd_identity::replacement::ReplacementTable;
+use gantrycd_identity::{Identity, NoIdentity, StateRow};
 use serde_json::{Value, json};
 
 use super::argument_paths::ArgumentPaths;
@@ -14,13 +16,11 @@ use super::{
     InventoryFact, InventoryHeader, OutputShapes, RowVerdict, SourceVersion, State, StoredAddress,
     binary, inventory, inventory_header,
 };
-use crate::identity::replacement::ReplacementTable;
-use crate::identity::{Identity, NoIdentity, StateRow};
 
 const USUAL_ROW_BYTES: usize = 800;
 
 /// Joins JSON objects. Other values are left out.
-pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
+pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
     let members = parts.into_iter().filter_map(|part| match part {
         Value::Object(members) => Some(members),
         _ => None,
@@ -29,7 +29,7 @@ pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
 }
 
 /// The id and the realm of an identity. Both are null without one.
-pub(crate) fn identity_json(identity: Option<&Identity>) -> Value {
+pub fn identity_json(identity: Option<&Identity>) -> Value {
     let realm = identity.and_then(|identity| identity.realm.as_ref());
     json!({
         "cloud_identity_id": identity.map(|identity| &*identity.id),
@@ -38,13 +38,13 @@ pub(crate) fn identity_json(identity: Option<&Identity>) -> Value {
 }
 
 /// The reason for a missing identity.
-pub(crate) fn no_identity_json(reason: &NoIdentity) -> Value {
+pub fn no_identity_json(reason: &NoIdentity) -> Value {
     json!({ "reason": reason.name(), "detail": reason.detail() })
 }
 
 /// A row with its identity. `looks_up` is the identity of the object that a data source reads, and
 /// `source` the location of its block.
-pub(crate) fn resource_json(
+pub fn resource_json(
     row: &StateRow,
     identity: Result<&Identity, &NoIdentity>,
     looks_up: Option<&Identity>,
@@ -64,12 +64,12 @@ pub(crate) fn resource_json(
 }
 
 /// The order of resources in JSON documents.
-pub(crate) fn resource_order(row: &StateRow) -> (String, Option<ArcStr>) {
+pub fn resource_order(row: &StateRow) -> (String, Option<ArcStr>) {
     (row.address.to_string(), row.deposed.clone())
 }
 
 /// An inventory to write.
-pub(crate) struct InventoryWriter<'a> {
+pub struct InventoryWriter<'a> {
     /// The name of the stack.
     pub name: &'a str,
     /// The directory of the stack, relative to the workspace root.
@@ -158,7 +158,7 @@ impl<'a> InventoryWriter<'a> {
 }
 
 /// The text of an inventory, and the values in it.
-pub(crate) struct WrittenInventory<'a> {
+pub struct WrittenInventory<'a> {
     pub json: Vec<u8>,
     rows: Vec<StoredRow<'a>>,
     output_shapes: Value,
@@ -197,9 +197,10 @@ impl WrittenInventory<'_> {
 mod tests {
     use std::time::{Duration, UNIX_EPOCH};
 
+    use gantrycd_identity::IdentityRegistry;
+
     use super::super::{Problem, ReadError, StateFormat, read, read_stream};
     use super::*;
-    use crate::identity::IdentityRegistry;
 
     const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
         "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
@@ -382,7 +383,8 @@ mod tests {
 
     #[test]
     fn the_binary_form_is_that_of_the_parsed_inventory() {
-        let tests = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+        let tests =
+            std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).join("tests");
         let files = ignore::Walk::new(tests).flatten();
         let texts = files.filter_map(|file| std::fs::read(file.path()).ok());
         let states = texts

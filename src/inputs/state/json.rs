@@ -25,12 +25,12 @@ pub(super) enum Field<T> {
 
 impl<T> Field<T> {
     /// The value. `None` if it is absent or malformed.
-    pub fn get(self) -> Option<T> {
+    pub(crate) fn get(self) -> Option<T> {
         self.optional().flatten()
     }
 
     /// Like [`Self::get`], by reference.
-    pub fn value(&self) -> Option<&T> {
+    pub(crate) fn value(&self) -> Option<&T> {
         match self {
             Field::Value(value) => Some(value),
             Field::Absent | Field::Malformed => None,
@@ -47,7 +47,7 @@ impl<T> Field<T> {
     }
 
     /// The value, or the default if it is absent. `None` if it is malformed.
-    pub fn or_default(self) -> Option<T>
+    pub(crate) fn or_default(self) -> Option<T>
     where
         T: Default,
     {
@@ -102,12 +102,12 @@ macro_rules! json_object {
             $($(#[$field_attribute])* $field: $type,)+
         }
 
-        impl $crate::inputs::state::json::FromJson for $name {
+        impl $crate::state::json::FromJson for $name {
             fn from_object<'de, A: serde::de::MapAccess<'de>>(
                 mut object: A,
             ) -> Result<Option<Self>, A::Error> {
                 let mut fields = Self::default();
-                while let Some($crate::inputs::state::json::Key(key)) = object.next_key()? {
+                while let Some($crate::state::json::Key(key)) = object.next_key()? {
                     #[allow(unreachable_patterns)] // the last field may take all other keys
                     match &*key {
                         $($key => fields.$field = object.next_value()?,)+

@@ -16,7 +16,7 @@ const MAX_DEPTH: usize = 128;
 
 /// The reason why the walk stopped. It never quotes the document.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum StreamError {
+pub enum StreamError {
     #[error("the file cannot be read: {0}")]
     Unreadable(#[from] io::Error),
     #[error("the file ends before its JSON does")]

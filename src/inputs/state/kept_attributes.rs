@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, Mode, ProviderRules, SENSITIVE, StateRow};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
-
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, Mode, ProviderRules, SENSITIVE, StateRow};
 
 const DATA_PREFIX: &str = "data.";
 

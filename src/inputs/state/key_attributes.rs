@@ -2,14 +2,14 @@
 //! lists, or attributes of nested blocks.
 
 use compact_str::{CompactString, ToCompactString as _};
+use gantrycd_identity::mention::{FoundId, IdFinder};
+use gantrycd_identity::template::split_path;
 use serde::de::{MapAccess, SeqAccess};
 use serde_json::Number;
 use smallvec::{SmallVec, smallvec};
 
 use super::json::{Field, FromJson, Key};
 use super::known_names::KnownNames;
-use crate::identity::mention::{FoundId, IdFinder};
-use crate::identity::template::split_path;
 
 /// A state writes a value without a fixed type as an object with these two members.
 const DYNAMIC_VALUE: &str = "value";

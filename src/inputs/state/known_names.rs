@@ -2,13 +2,12 @@
 
 use std::cell::Cell;
 
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{CLOUDS, ImportRule, ProviderRules, UserFile};
 use parking_lot::Mutex;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::identity::overlap::OverlapType;
-use crate::identity::search::{FILTER_BLOCK, SearchType};
-use crate::identity::template::split_path;
-use crate::identity::{CLOUDS, ImportRule, ProviderRules, UserFile};
 
 #[derive(Clone, Copy)]
 pub(super) enum NameKind {

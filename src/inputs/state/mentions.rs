@@ -2,16 +2,15 @@
 //! names.
 
 use compact_str::CompactString;
-use serde::de::MapAccess;
-use smallvec::SmallVec;
-
-use crate::identity::mention::{
+use gantrycd_identity::mention::{
     FoundId, IdFinder, RecordedTexts, ReferringType, can_mention, find_own_ids, has_objects,
     is_found_object, is_hint,
 };
-use crate::identity::naming::is_name_argument;
-use crate::identity::search::SearchType;
-use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, ResourceType, RowAttributes};
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Address, IdHash, Mention, MentionKind, Mode, ResourceType, RowAttributes};
+use serde::de::MapAccess;
+use smallvec::SmallVec;
 
 use super::interner::Interner;
 

@@ -27,7 +27,7 @@ mod packed_rows;
 mod properties;
 mod recognise;
 mod rows;
-pub(crate) mod saved_plan;
+pub mod saved_plan;
 mod secret_copies;
 mod sensitive;
 mod show_json;
@@ -44,26 +44,26 @@ use serde::{Deserialize, Serialize};
 use serde_json::Deserializer;
 
 pub use error::{Problem, ReadError};
-pub(crate) use inventory::RowVerdict;
-pub(crate) use inventory_facts::InventoryFact;
-pub(crate) use inventory_header::{Freshness, InventoryHeader, SourceVersion};
-pub(crate) use inventory_writer::{
-    InventoryWriter, WrittenInventory, identity_json, merge_objects, no_identity_json,
-    resource_json, resource_order,
+pub use inventory::RowVerdict;
+pub use inventory_facts::InventoryFact;
+pub(crate) use inventory_header::Freshness;
+pub use inventory_header::{InventoryHeader, SourceVersion};
+pub(crate) use inventory_writer::WrittenInventory;
+pub use inventory_writer::{
+    InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };
 
-pub(crate) use objects::ObjectSet;
-pub(crate) use outputs::{
-    NAMING_ATTRIBUTES, OutputShape, OutputShapes, PlannedShape, RowReference, SequenceKind,
-};
+pub use objects::ObjectSet;
+pub use outputs::{NAMING_ATTRIBUTES, OutputShape, OutputShapes, SequenceKind};
+pub(crate) use outputs::{PlannedShape, RowReference};
 pub(crate) use packed_rows::StateReader;
 pub(crate) use recognise::may_be_show_output;
-pub(crate) use rows::{LostRows, RecordedRows};
+pub use rows::{LostRows, RecordedRows};
 pub use saved_plan::read_whole_plan;
 
-use crate::base::cache::Digest;
-use crate::base::{files, text};
-use crate::identity::StateRow;
+use gantrycd_base::cache::Digest;
+use gantrycd_base::{files, text};
+use gantrycd_identity::StateRow;
 use inventory::Inventory;
 use json::{Field, FromJson, json_object};
 use outputs::ListedOutputs;
@@ -83,9 +83,9 @@ pub struct State {
     /// When the state was fetched. Only inventories have it.
     pub cached_at: Option<SystemTime>,
     /// When this serial of the state was fetched for the first time. Only inventories can have it.
-    pub(crate) first_cached_at: Option<SystemTime>,
+    pub first_cached_at: Option<SystemTime>,
     /// Whether `refresh` has found another state in the backend, or none, and kept this inventory.
-    pub(crate) is_outdated: bool,
+    pub is_outdated: bool,
     /// Where the backend stored the state. Only inventories can have it.
     pub address: Option<StoredAddress>,
     /// Whether the file only records that the backend had no state. Only inventories do.
@@ -95,22 +95,22 @@ pub struct State {
     /// The number of entries that are missing in `rows`, because they could not be read.
     pub malformed_rows: usize,
     /// Whether the id of a row may contain a sensitive name.
-    pub(crate) has_sensitive_names: bool,
+    pub has_sensitive_names: bool,
     /// The facts that the writer of an inventory did not know.
     pub missing_facts: Box<[InventoryFact]>,
     /// Whether the source keeps no digests of arguments: the organization index, or an inventory
     /// without that fact. The rows cannot show this, because many types have no compared argument.
-    pub(crate) lacks_digests: bool,
+    pub lacks_digests: bool,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
     pub outputs: Option<Box<[ArcStr]>>,
     /// The shapes of those outputs that are not sensitive.
-    pub(crate) output_shapes: OutputShapes,
+    pub output_shapes: OutputShapes,
     /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
     /// the stamp is too new to trust.
     pub(crate) digest: Option<Digest>,
     /// The digest of an inventory's first line. Set if the file is undamaged, and only that line
     /// was parsed.
-    pub(crate) header_digest: Option<Digest>,
+    pub header_digest: Option<Digest>,
 }
 
 impl State {
@@ -138,7 +138,7 @@ impl State {
     }
 
     /// The record that a backend has no state.
-    pub(crate) fn absent() -> Self {
+    pub fn absent() -> Self {
         Self {
             is_absent: true,
             ..Self::new(StateFormat::Inventory, Vec::new())
@@ -153,17 +153,17 @@ impl State {
     }
 
     /// Whether an older release stored this inventory, so that fetching it again adds facts.
-    pub(crate) fn is_from_older_release(&self) -> bool {
+    pub fn is_from_older_release(&self) -> bool {
         self.cached_at.is_some() && !self.missing_facts.is_empty()
     }
 
     /// Whether an older release stored the rows without a fact.
-    pub(crate) fn lacks(&self, fact: InventoryFact) -> bool {
+    pub fn lacks(&self, fact: InventoryFact) -> bool {
         self.cached_at.is_some() && !self.rows.is_empty() && self.missing_facts.contains(&fact)
     }
 
     /// Whether an older release left out facts that a current state must have.
-    pub(crate) fn lacks_required_facts(&self) -> bool {
+    pub fn lacks_required_facts(&self) -> bool {
         self.cached_at.is_some() && self.missing_facts.iter().any(|fact| fact.is_required())
     }
 }
@@ -221,7 +221,7 @@ impl RecordedRow {
 
     /// Whether an ignore comment opted the row out when the inventory was made. It counts only if the
     /// stack has no configuration here.
-    pub(crate) fn is_ignored_by_comment(&self) -> bool {
+    pub fn is_ignored_by_comment(&self) -> bool {
         let verdict = self.inventory_verdict.as_ref();
         verdict.is_some_and(|verdict| verdict.is_by_comment)
     }

@@ -1,20 +1,20 @@
 //! Compares the objects of two states if no lineage shows that they are versions of one state.
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Address, IdSource, Mode, StateRow};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::State;
-use crate::identity::{Address, IdSource, Mode, StateRow};
 
 /// The objects that a state manages.
-pub(crate) struct ObjectSet<'a> {
+pub struct ObjectSet<'a> {
     ids: FxHashSet<&'a str>,
     /// For each address, whether its row has an id.
     addresses: FxHashMap<&'a Address, bool>,
 }
 
 impl<'a> ObjectSet<'a> {
-    pub(crate) fn new(state: &'a State) -> Self {
+    pub fn new(state: &'a State) -> Self {
         let rows = state.managed_rows();
         Self {
             ids: rows.clone().filter_map(find_id).collect(),
@@ -25,7 +25,7 @@ impl<'a> ObjectSet<'a> {
     }
 
     /// Compares ids, because a resource can move. Without an id, the address decides.
-    pub(crate) fn contains(&self, row: &StateRow) -> bool {
+    pub fn contains(&self, row: &StateRow) -> bool {
         let has_id_at_address = self.addresses.get(&row.address);
         match find_id(row) {
             Some(id) => self.ids.contains(id) || has_id_at_address == Some(&false),
@@ -58,20 +58,20 @@ impl<'a> ObjectSet<'a> {
 
 impl State {
     /// The rows of managed resources, without deposed objects.
-    pub(crate) fn managed_rows(&self) -> impl Iterator<Item = &StateRow> + Clone {
+    pub fn managed_rows(&self) -> impl Iterator<Item = &StateRow> + Clone {
         let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         rows.filter(|row| row.address.mode == Mode::Managed && row.deposed.is_none())
     }
 
     /// The ids of the objects that its data sources have read.
-    pub(crate) fn read_ids(&self) -> FxHashSet<&str> {
+    pub fn read_ids(&self) -> FxHashSet<&str> {
         let rows = self.rows.unpack_all().iter().map(|record| &record.row);
         let readers = rows.filter(|row| row.address.mode == Mode::Data);
         readers.filter_map(find_id).collect()
     }
 
     /// Whether it has a managed resource or an output.
-    pub(crate) fn has_content(&self) -> bool {
+    pub fn has_content(&self) -> bool {
         self.managed_rows().next().is_some() || self.outputs.iter().flatten().next().is_some()
     }
 }

@@ -21,16 +21,18 @@ use super::json::{Field, FromJson, Key, json_object};
 
 pub(super) use addresses::forget_addresses;
 pub(super) use raw_value::RawValue;
-pub(crate) use references::{NAMING_ATTRIBUTES, RowReference};
+pub use references::NAMING_ATTRIBUTES;
+pub(crate) use references::RowReference;
 use references::{RowPart, RowReferences};
-pub(crate) use shape::{OutputShape, PlannedShape, SequenceKind};
+pub(crate) use shape::PlannedShape;
+pub use shape::{OutputShape, SequenceKind};
 
 /// The most values that the shapes of one state have together. Further outputs are unknown.
 const MAX_VALUES: usize = 10_000;
 
 /// The known shapes of the outputs of one state, sorted by name. Cheap to clone.
 #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct OutputShapes(Arc<[(ArcStr, OutputShape)]>);
+pub struct OutputShapes(Arc<[(ArcStr, OutputShape)]>);
 
 impl OutputShapes {
     /// `outputs` has the name, the value and the type of each output that is not sensitive.
@@ -55,22 +57,22 @@ impl OutputShapes {
         shapes.collect()
     }
 
-    pub(crate) fn get(&self, output: &str) -> Option<&OutputShape> {
+    pub fn get(&self, output: &str) -> Option<&OutputShape> {
         let position = self.0.binary_search_by_key(&output, |(name, _)| name);
         Some(&self.0[position.ok()?].1)
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// The positions of the rows whose ids or names an output has.
-    pub(crate) fn named_rows(&self, output: &str) -> BTreeSet<usize> {
+    pub fn named_rows(&self, output: &str) -> BTreeSet<usize> {
         list_references(self.get(output)).map(|it| it.row).collect()
     }
 
     /// The ids of which their rows keep only a hash, each with the position of its row.
-    pub(crate) fn short_ids(&self) -> impl Iterator<Item = (usize, &ArcStr)> {
+    pub fn short_ids(&self) -> impl Iterator<Item = (usize, &ArcStr)> {
         let references = list_references(self.iter().map(|(_, shape)| shape));
         references.filter_map(|reference| match &reference.part {
             RowPart::ShortId(id) => Some((reference.row, id)),
@@ -78,7 +80,7 @@ impl OutputShapes {
         })
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&ArcStr, &OutputShape)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&ArcStr, &OutputShape)> {
         self.0.iter().map(|(name, shape)| (name, shape))
     }
 }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::cache::StoredBytes;
+use gantrycd_base::work::Work;
+
 use super::binary::{self, ROWS_PER_CHUNK, RowChunks};
 use super::interner::Interner;
 use super::rows::{RecordedRows, RowSource};
 use super::{RecordedRow, State};
-use crate::base::cache::StoredBytes;
-use crate::base::work::Work;
 
 /// Reads the file of a state once more.
 pub(crate) type StateReader = Box<dyn Fn() -> Option<State> + Send + Sync>;
@@ -65,18 +66,28 @@ impl RowSource for PackedRows {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
-    use crate::fixture::state_json;
-    use crate::inputs::state::{LostRows, read};
+    use crate::state::{LostRows, read};
 
     const ROW_COUNT: usize = 3 * ROWS_PER_CHUNK + 1;
 
     fn state(name: &str) -> State {
-        let lines = (0..ROW_COUNT).map(|number| {
+        let resources = (0..ROW_COUNT).map(|number| {
             let arn = format!("arn:aws:sqs:eu-west-1:111122223333:{name}{number}");
-            format!("module.m{}.aws_sqs_queue.q{number} arn={arn}\n", number / 5)
+            json!({
+                "module": format!("module.m{}", number / 5),
+                "mode": "managed",
+                "type": "aws_sqs_queue",
+                "name": format!("q{number}"),
+                "provider": "provider.aws",
+                "instances": [{"attributes": {"arn": arn, "tags": {}, "tags_all": {}}}],
+            })
         });
-        read(state_json("a", &String::from_iter(lines)).as_bytes()).unwrap()
+        let resources = Vec::from_iter(resources);
+        let state = json!({"version": 4, "serial": 1, "lineage": "a", "resources": resources});
+        read(state.to_string().as_bytes()).unwrap()
     }
 
     /// The packed state of `old`, whose file now has the state of `new`.

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use serde_json::Value as Json;
-
-use crate::identity::search::{
+use gantrycd_identity::search::{
     FILTER_BLOCK, GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash,
     to_attribute_form,
 };
-use crate::identity::{Address, Mode, RowAttributes, TagScheme};
+use gantrycd_identity::{Address, Mode, RowAttributes, TagScheme};
+use serde_json::Value as Json;
 
 use super::json::FromJson;
 
@@ -89,7 +88,7 @@ impl FromJson for Property {
 mod tests {
     use serde_json::json;
 
-    use crate::inputs::state::read;
+    use crate::state::read;
 
     #[test]
     fn only_a_row_without_a_sensitive_tag_has_hashes() {

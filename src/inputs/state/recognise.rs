@@ -2,10 +2,10 @@
 
 use std::io::{BufRead as _, Read};
 
+use gantrycd_base::files;
 use memchr::memmem;
 
 use super::json_stream::{JsonStream, StreamError};
-use crate::base::files;
 
 /// Later versions of the tools may add keys. A file with more unknown keys than this is another
 /// kind of file.

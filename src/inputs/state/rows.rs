@@ -4,7 +4,7 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
-use crate::base::lazy_list::LazyList;
+use gantrycd_base::lazy_list::LazyList;
 
 use super::RecordedRow;
 
@@ -47,10 +47,10 @@ impl<F: Fn() -> Option<Vec<RecordedRow>> + Send + Sync> RowSource for F {
 #[error(
     "a state changed or became unreadable during this run, so there is no result: run it again"
 )]
-pub(crate) struct LostRows;
+pub struct LostRows;
 
 impl LostRows {
-    pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Self> {
+    pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Self> {
         catch_unwind(AssertUnwindSafe(work)).map_err(|payload| match payload.downcast() {
             Ok(lost) => *lost,
             Err(panic) => resume_unwind(panic),
@@ -109,7 +109,7 @@ impl RecordedRows {
     }
 
     /// A copy that frees the rows which it unpacks.
-    pub(crate) fn temporary(&self) -> Self {
+    pub fn temporary(&self) -> Self {
         if self.unpacked.has_all() {
             self.clone()
         } else {
@@ -118,14 +118,14 @@ impl RecordedRows {
     }
 
     /// A copy without unpacked rows, unless the state has no packed form.
-    pub(crate) fn packed(&self) -> Self {
+    pub fn packed(&self) -> Self {
         match &self.source {
             Some(source) => Self::new(self.count, source.clone()),
             None => self.clone(),
         }
     }
 
-    pub(crate) fn unpacked_count(&self) -> usize {
+    pub fn unpacked_count(&self) -> usize {
         self.unpacked.unpacked_count()
     }
 }

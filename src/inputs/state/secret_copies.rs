@@ -3,11 +3,11 @@
 //! `terraform_data` marks a sensitive `input`, but not its `output`. Another resource that takes this
 //! output then has the secret without a mark.
 
+use gantrycd_identity::IdHash;
+use gantrycd_identity::replacement::ValueDigest;
 use rustc_hash::FxHashSet;
 
 use super::RecordedRow;
-use crate::identity::IdHash;
-use crate::identity::replacement::ValueDigest;
 
 /// A state writes these beside each value without a fixed type.
 const TYPE_NAMES: [&str; 8] = [

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::{ID_ATTRIBUTES, find_own_ids};
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::replacement::{ComparedArgument, PathHash};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{
+    Address, IdHash, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme,
+};
 use serde::de::{MapAccess, SeqAccess};
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key, json_object};
 use super::known_names::{KnownNames, NameKind};
 use super::properties::hide_properties;
-use crate::identity::mention::{ID_ATTRIBUTES, find_own_ids};
-use crate::identity::naming::is_name_argument;
-use crate::identity::replacement::{ComparedArgument, PathHash};
-use crate::identity::template::split_path;
-use crate::identity::{
-    Address, IdHash, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme,
-};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and the tag or the nested attributes below it.
@@ -307,9 +307,8 @@ impl Field<SensitivityMarks> {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
     use serde_json::json;
-
-    use crate::identity::{IDENTITY_TAG, REALM_TAG};
 
     #[test]
     fn copies_of_a_sensitive_value_are_hidden_too() {
@@ -326,7 +325,7 @@ mod tests {
         let state = json!({ "version": 4, "resources": [
             { "mode": "managed", "type": "aws_osis_pipeline", "name": "p", "instances": [instance] },
         ] });
-        let state = crate::inputs::state::read(state.to_string().as_bytes()).unwrap();
+        let state = crate::state::read(state.to_string().as_bytes()).unwrap();
         let kept = format!("{:?}", state.rows.unpack_all()[0].row);
         assert!(
             kept.contains("public") && !kept.contains("secret"),

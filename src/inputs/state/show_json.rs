@@ -2,6 +2,7 @@
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_identity::{Address, InstanceKey, ModulePath, StateRow};
 
 use super::Problem;
 use super::attributes::{StateAttributes, TerraformIdentity};
@@ -11,7 +12,6 @@ use super::outputs::ListedOutputs;
 use super::rows::ReadRows;
 use super::sensitive::SensitivityMarks;
 use super::v4::{EntryMode, deposed_key, required_text};
-use crate::identity::{Address, InstanceKey, ModulePath, StateRow};
 
 json_object! {
     /// `values` of a state.

@@ -22,7 +22,7 @@ pub(super) fn replace_lone_ones(json: &[u8]) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use crate::inputs::state::read;
+    use crate::state::read;
 
     fn state(text: &str) -> String {
         format!(

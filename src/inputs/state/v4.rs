@@ -4,6 +4,9 @@ use std::mem;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_base::text::split_at_byte;
+use gantrycd_identity::overlap::PROVIDER_ATTRIBUTE;
+use gantrycd_identity::{Address, InstanceKey, Mode, ProviderRules, StateRow};
 use serde::de::SeqAccess;
 use serde_json::Number;
 
@@ -12,9 +15,6 @@ use super::interner::Interner;
 use super::json::{Field, FromJson, json_object};
 use super::rows::ReadRows;
 use super::sensitive::SensitivePaths;
-use crate::base::text::split_at_byte;
-use crate::identity::overlap::PROVIDER_ATTRIBUTE;
-use crate::identity::{Address, InstanceKey, Mode, ProviderRules, StateRow};
 
 /// The rows of `resources`. Each entry becomes rows as soon as it is read, because it needs far more
 /// memory than they do.

@@ -1,19 +1,19 @@
 //! Takes the digest of each value in the attributes of a resource, while another reader reads them.
 //!
 //! A state can name the type of a resource after its attributes. So all values get a digest, and
-//! [`RecordedArguments::select`](crate::identity::replacement::RecordedArguments::select) drops
+//! [`RecordedArguments::select`](gantrycd_identity::replacement::RecordedArguments::select) drops
 //! most of them.
 
 use std::borrow::Cow;
 use std::fmt;
 
+use gantrycd_base::text::secrets::NAMED_VALUES;
+use gantrycd_identity::mention::KeyMeaning;
+use gantrycd_identity::replacement::{FoundValue, PathHash, ValueDigest};
 use serde::de::value::{BorrowedStrDeserializer, StringDeserializer};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use super::json::Key;
-use crate::base::text::secrets::NAMED_VALUES;
-use crate::identity::mention::KeyMeaning;
-use crate::identity::replacement::{FoundValue, PathHash, ValueDigest};
 
 /// The position of a value, and the list that gets its digests.
 struct Tap<'a> {

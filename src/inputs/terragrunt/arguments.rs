@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::base::files::normalize;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Location, Value, ValueEntry, ValueOrigin};
+use gantrycd_base::files::normalize;
+use gantrycd_language::eval::{Location, Value, ValueEntry, ValueOrigin};
+
+use crate::config::ConfigFile;
 
 use super::context::UnitContext;
 use super::root_module::RootFiles;
@@ -12,7 +13,7 @@ use super::sections::{LabeledBlock, field, may_mention};
 
 /// An option of `plan` or `apply` that sets variables.
 #[derive(Clone, Debug)]
-pub(crate) enum VariableArgument {
+pub enum VariableArgument {
     File(Arc<ConfigFile>),
     /// `-var NAME=TEXT`
     Text(Box<str>, Value),

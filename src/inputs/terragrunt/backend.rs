@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::inputs::config::{BackendConfig, Module};
-use crate::language::eval::{Location, Value, value_to_json};
+use gantrycd_language::eval::{Location, Value, value_to_json};
+
+use crate::config::{BackendConfig, Module};
 
 use super::arguments::{CommandOption, find_options, read_passed_file};
 use super::context::UnitContext;

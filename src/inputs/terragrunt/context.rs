@@ -8,15 +8,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dashmap::DashMap;
+use gantrycd_base::files::{FileBoundary, file_name, is_encrypted, relative};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Source;
+use gantrycd_language::eval::{Budget, Location, Value};
 use rustc_hash::FxBuildHasher;
 
-use crate::base::files::{FileBoundary, file_name, is_encrypted, relative};
-use crate::base::limits::Limit;
-use crate::base::text::Source;
-use crate::inputs::config::{ConfigFile, Module};
-use crate::inputs::packages::PackageStore;
-use crate::inputs::settings::Settings;
-use crate::language::eval::{Budget, Location, Value};
+use crate::config::{ConfigFile, Module};
+use crate::packages::PackageStore;
+use crate::settings::Settings;
 
 use super::features::FeatureDefaults;
 use super::file::TerragruntFile;
@@ -55,7 +55,7 @@ fn entry_id(entry: &Arc<PathEntry>) -> EntryId {
 }
 
 /// The inputs of one update, and the results that its units share.
-pub(super) struct SharedContext<'a> {
+pub struct SharedContext<'a> {
     /// The root of the workspace.
     pub(super) root: &'a Path,
     /// Units read no file outside of this directory.
@@ -74,7 +74,7 @@ pub(super) struct SharedContext<'a> {
 }
 
 impl<'a> SharedContext<'a> {
-    pub(super) fn new(
+    pub fn new(
         [root, boundary]: [&'a Path; 2],
         settings: &'a Settings,
         files: &'a FileCache,
@@ -103,7 +103,7 @@ impl<'a> SharedContext<'a> {
 
 /// A directory that a stack file copies to another path.
 #[derive(Clone)]
-pub(super) struct Mount {
+pub struct Mount {
     pub(super) target: PathBuf,
     pub(super) source: Arc<Path>,
 }
@@ -149,7 +149,7 @@ impl Reads {
 }
 
 /// The evaluation of one unit or stack file.
-pub(super) struct UnitContext<'a> {
+pub struct UnitContext<'a> {
     pub(super) shared: &'a SharedContext<'a>,
     /// The directory in which Terragrunt runs.
     pub(super) directory: &'a Path,
@@ -168,11 +168,7 @@ pub(super) struct UnitContext<'a> {
 }
 
 impl<'a> UnitContext<'a> {
-    pub(super) fn new(
-        shared: &'a SharedContext<'a>,
-        directory: &'a Path,
-        mounts: &'a [Mount],
-    ) -> Self {
+    pub fn new(shared: &'a SharedContext<'a>, directory: &'a Path, mounts: &'a [Mount]) -> Self {
         Self {
             shared,
             directory,
@@ -340,7 +336,7 @@ impl<'a> UnitContext<'a> {
     }
 
     /// A file that other units may include or read too.
-    pub(super) fn shared_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<TerragruntFile>> {
+    pub fn shared_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<TerragruntFile>> {
         let file = self.config_file(entry);
         let parse = || Some(Arc::new(TerragruntFile::parse(&file?)));
         let parsed = self.shared.parsed.get_or_compute(entry_id(entry), parse);

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::{file_name, normalize};
-use crate::language::eval::{Location, Value};
+use gantrycd_base::files::{file_name, normalize};
+use gantrycd_language::eval::{Location, Value};
 
 use super::context::UnitContext;
 use super::dependent_inputs::DependentInput;
@@ -27,45 +27,45 @@ pub(super) struct UnitDependencies {
 
 /// A `dependency` block, or an entry of `dependencies.paths`.
 #[derive(Clone, Debug)]
-pub(crate) struct DeclaredDependency {
+pub struct DeclaredDependency {
     /// The directory of the other unit.
-    pub(crate) directory: Arc<Path>,
+    pub directory: Arc<Path>,
     /// The label of the block, and for a stack file also that of the unit. `None` for an entry of
     /// `paths`.
-    pub(crate) name: Option<Arc<str>>,
+    pub name: Option<Arc<str>>,
     /// The header of the block, or the entry.
-    pub(crate) location: Location,
+    pub location: Location,
     /// The text that gives the path.
-    pub(crate) path_location: Location,
+    pub path_location: Location,
     /// Whether Terragrunt asks the other unit for its outputs before each plan.
-    pub(crate) fetches_outputs: bool,
+    pub fetches_outputs: bool,
     pub(super) mocks: Mocks,
 }
 
 /// A use of the outputs of the unit in `directory` whose need only an evaluation shows.
 #[derive(Clone, Debug)]
-pub(crate) struct IndirectRead {
-    pub(crate) directory: Arc<Path>,
-    pub(crate) location: Location,
+pub struct IndirectRead {
+    pub directory: Arc<Path>,
+    pub location: Location,
     /// Whether all outputs escape as one value. Otherwise one output has a fallback.
-    pub(crate) is_whole: bool,
+    pub is_whole: bool,
     /// `None` if the expression around the reference cannot be evaluated again.
-    pub(crate) expression: Option<Arc<DependentInput>>,
+    pub expression: Option<Arc<DependentInput>>,
 }
 
 /// A reference to an output of the unit in `directory`.
 #[derive(Clone, Debug)]
-pub(crate) struct DependencyRead {
-    pub(crate) directory: Arc<Path>,
-    pub(crate) output: SelectedName,
-    pub(crate) need: OutputNeed,
+pub struct DependencyRead {
+    pub directory: Arc<Path>,
+    pub output: SelectedName,
+    pub need: OutputNeed,
     /// Whether a mock replaces the output if the other unit has no outputs at all.
-    pub(crate) is_mocked_without_outputs: bool,
+    pub is_mocked_without_outputs: bool,
 }
 
 /// When the apply of a unit fails without an output that it reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum OutputNeed {
+pub enum OutputNeed {
     Always,
     /// Whenever the dependency is on. Holds the expression of `enabled`.
     IfEnabled(Arc<str>),

@@ -6,11 +6,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::Span;
-use crate::language::eval::{
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{
     Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate_with_doubt,
 };
-use crate::language::syntax::{Body, EntryExpression, Expression, ExpressionKind, KeyExpression};
+use gantrycd_language::syntax::{Body, EntryExpression, Expression, ExpressionKind, KeyExpression};
 
 use super::Unit;
 use super::scope::FileScope;
@@ -19,8 +19,8 @@ use super::sections::Sections;
 /// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`. An interpolation in the
 /// `contents` of a `generate` block is an input without a name.
 #[derive(Clone, Debug)]
-pub(crate) struct DependentInput {
-    pub(crate) name: Arc<str>,
+pub struct DependentInput {
+    pub name: Arc<str>,
     key: Location,
     expression: Expression,
     /// The values of its other references, by their text.
@@ -56,7 +56,7 @@ impl DependentInput {
 
     /// Any expression of a Terragrunt file, with only its references to outputs. The other ones stay unknown,
     /// because their values have no marks for secrets here.
-    pub(crate) fn for_inspection(file: &Arc<Path>, expression: &Expression) -> Self {
+    pub fn for_inspection(file: &Arc<Path>, expression: &Expression) -> Self {
         Self {
             name: Arc::default(),
             key: Location::new(file, expression.span),
@@ -66,12 +66,12 @@ impl DependentInput {
     }
 
     /// The location of its expression.
-    pub(crate) fn location(&self) -> Location {
+    pub fn location(&self) -> Location {
         Location::new(&self.key.path, self.expression.span)
     }
 
     /// `outputs` finds the outputs of the unit in a directory. See [`evaluate_with_doubt`].
-    pub(crate) fn evaluate(
+    pub fn evaluate(
         &self,
         unit: &Unit,
         outputs: &dyn Fn(&Path) -> Option<Value>,
@@ -98,7 +98,7 @@ impl DependentInput {
 
 impl Unit {
     /// Whether mocks make the outputs of the unit in a directory unknown.
-    pub(crate) fn may_mock_outputs(&self, directory: &Path) -> bool {
+    pub fn may_mock_outputs(&self, directory: &Path) -> bool {
         let mut dependencies = self.dependencies.iter();
         dependencies
             .any(|it| *it.directory == *directory && it.mocks.apply(Value::unknown()).is_none())

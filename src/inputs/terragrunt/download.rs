@@ -6,13 +6,13 @@ use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use gantrycd_base::files::normalize;
+use gantrycd_language::eval::Value;
 use memchr::memmem;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use sha1::{Digest as _, Sha1};
 
-use crate::base::files::normalize;
-use crate::inputs::packages::split_query;
-use crate::language::eval::Value;
+use crate::packages::split_query;
 
 use super::context::{UnitContext, list_on_disk};
 use super::file::CACHE_DIRECTORY;
@@ -152,6 +152,6 @@ fn hash_query(query: &str) -> String {
     hash_text(&Vec::from_iter(encoded).join("&"))
 }
 
-pub(super) fn hash_text(text: &str) -> String {
+pub fn hash_text(text: &str) -> String {
     BASE64_URL_SAFE_NO_PAD.encode(Sha1::digest(text))
 }

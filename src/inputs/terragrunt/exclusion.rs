@@ -1,7 +1,7 @@
 //! Decides whether `skip` or `exclude` may keep a unit from being applied.
 
-use crate::language::eval::Value;
-use crate::language::syntax::Body;
+use gantrycd_language::eval::Value;
+use gantrycd_language::syntax::Body;
 
 use super::scope::FileScope;
 use super::sections::may_be_true;

@@ -3,7 +3,7 @@
 //! `--feature` can override the default of a feature, as `-var` overrides that of a variable. So a
 //! unit that reads a default is evaluated twice: without the defaults, and with them.
 
-use crate::language::eval::{Value, ValueData, ValueOrigin};
+use gantrycd_language::eval::{Value, ValueData, ValueOrigin};
 
 use super::file::label;
 use super::scope::FileScope;
@@ -26,7 +26,7 @@ pub(super) enum FeatureDefaults {
 impl FileScope<'_> {
     /// The merged sections of a unit. Defaults do not count for its source, its generated files and
     /// its options, because these decide what an apply destroys.
-    pub(super) fn unit_sections(&self, autoinclude: Option<Sections>) -> Sections {
+    pub fn unit_sections(&self, autoinclude: Option<Sections>) -> Sections {
         let certain = self.merged_sections(autoinclude.clone());
         if self.context.feature_defaults.get() != FeatureDefaults::Needed {
             return certain;

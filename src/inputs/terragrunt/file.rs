@@ -3,15 +3,16 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
-use crate::language::syntax::{Body, NestedBlock, parse_json_body};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Body, NestedBlock, parse_json_body};
+
+use crate::config::ConfigFile;
 
 /// The files that make a directory a unit. Terragrunt takes the first that exists.
-pub(crate) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
-pub(super) const STACK_FILE: &str = "terragrunt.stack.hcl";
+pub const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
+pub const STACK_FILE: &str = "terragrunt.stack.hcl";
 /// Terragrunt merges this file over each configuration beside it.
 pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
 /// The same for a stack file.
@@ -21,15 +22,15 @@ pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
 /// The directory in which Terragrunt builds the root module of a unit.
 pub(crate) const CACHE_DIRECTORY: &str = ".terragrunt-cache";
 /// The directory into which Terragrunt generates the units of a stack file.
-pub(crate) const STACK_DIRECTORY: &str = ".terragrunt-stack";
+pub const STACK_DIRECTORY: &str = ".terragrunt-stack";
 
 /// Whether Terragrunt starts at a file with this name: that of a unit, or a stack file.
-pub(crate) fn is_entry_file(name: &str) -> bool {
+pub fn is_entry_file(name: &str) -> bool {
     UNIT_FILES.contains(&name) || name == STACK_FILE
 }
 
 /// Whether a unit may include or read a file with this name. Hidden files belong to other tools.
-pub(crate) fn may_be_terragrunt_file(name: &str) -> bool {
+pub fn may_be_terragrunt_file(name: &str) -> bool {
     (name.ends_with(".hcl") || name.ends_with(".hcl.json")) && !name.starts_with('.')
 }
 
@@ -37,7 +38,7 @@ pub(crate) fn may_be_terragrunt_file(name: &str) -> bool {
 const MAX_TYPING_ERRORS: usize = 8;
 
 /// A parsed file of Terragrunt.
-pub(super) struct TerragruntFile {
+pub struct TerragruntFile {
     pub(super) path: Arc<Path>,
     pub(super) body: Body,
     pub(super) has_errors: bool,
@@ -93,7 +94,7 @@ fn is_one_item(text: &str) -> bool {
 }
 
 /// The arguments and blocks of a file, in either syntax.
-pub(crate) fn parse_body(file: &ConfigFile) -> Body {
+pub fn parse_body(file: &ConfigFile) -> Body {
     if file.syntax().is_some() {
         return file.whole_body();
     }

@@ -8,26 +8,26 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
 use dashmap::DashMap;
+use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
+use gantrycd_base::files::{FileBoundary, FileStamp, Overlay, file_name};
 use rustc_hash::FxBuildHasher;
 
-use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::base::files::{FileBoundary, FileStamp, Overlay, file_name};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::packages::PackageStore;
+use crate::config::ConfigFile;
+use crate::packages::PackageStore;
 
 use super::file::STACK_FILE;
 
 /// A file that the workspace has loaded, with the text of an editor if it is open.
 #[derive(Clone, Debug)]
 pub(crate) struct TrackedFile {
-    pub(crate) path: Arc<Path>,
+    pub path: Arc<Path>,
     /// `None` if the file cannot be read.
-    pub(crate) content: Option<Arc<ConfigFile>>,
+    pub content: Option<Arc<ConfigFile>>,
 }
 
 /// One path, as it was when a unit first asked for it.
 #[derive(Debug)]
-pub(super) struct PathEntry {
+pub struct PathEntry {
     pub(super) path: Arc<Path>,
     pub(super) kind: PathKind,
     is_outdated: AtomicBool,
@@ -46,7 +46,7 @@ pub(super) enum PathKind {
 
 /// The files of a workspace, and all other paths that units asked for.
 #[derive(Default)]
-pub(super) struct FileCache {
+pub struct FileCache {
     /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
     /// The number of stack files in `tracked`.

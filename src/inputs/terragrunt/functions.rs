@@ -6,7 +6,7 @@
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use crate::language::eval::{EvalError, EvalResult, Value, ValueEntry, constant, encode_json};
+use gantrycd_language::eval::{EvalError, EvalResult, Value, ValueEntry, constant, encode_json};
 
 use super::context::UnitContext;
 use super::file_cache::PathEntry;
@@ -133,7 +133,7 @@ fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult 
             // Terragrunt appends even an absolute name.
             let mut path = directory.join(name.trim_start_matches('/'));
             if name.contains('/') || name.starts_with('.') {
-                path = crate::base::files::normalize(&path);
+                path = gantrycd_base::files::normalize(&path);
             }
             match scope.context.entry(&path) {
                 Some(entry) if entry.exists() => return Ok(path_value(&path)),
@@ -154,7 +154,7 @@ fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     with_text(arguments, |name| {
         let value = scope.context.environment_variable(name);
         Ok(value.map_or_else(
-            || Value::unknown_of(crate::language::eval::Type::Text),
+            || Value::unknown_of(gantrycd_language::eval::Type::Text),
             |text| scope.hide_secrets(name, Value::text(text)),
         ))
     })

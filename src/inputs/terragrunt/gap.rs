@@ -1,8 +1,7 @@
 //! The reasons why the root module of a unit is not completely known.
 
+use gantrycd_base::limits::Limit;
 use serde::{Deserialize, Serialize};
-
-use crate::base::limits::Limit;
 
 /// Why a unit may have more blocks or values than were found. Its recorded resources are still
 /// compared, but the result of its next apply is unknown.
@@ -21,7 +20,7 @@ use crate::base::limits::Limit;
     Deserialize,
     thiserror::Error,
 )]
-pub(crate) enum UnitGap {
+pub enum UnitGap {
     #[error("the remote module is not downloaded; `gantrycd-ls refresh --modules` does it")]
     NotDownloaded,
     #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]

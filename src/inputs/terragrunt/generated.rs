@@ -8,9 +8,10 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use crate::base::text::Span;
-use crate::inputs::config::{Backend, BackendConfig, BlockRef, ConfigFile};
-use crate::language::eval::{Location, PieceText, TextPiece};
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{Location, PieceText, TextPiece};
+
+use crate::config::{Backend, BackendConfig, BlockRef, ConfigFile};
 
 use super::context::SharedContext;
 use super::functions::path_value;
@@ -24,16 +25,16 @@ const MAX_VARIANTS: usize = 128;
 
 /// A file that exists only in memory. Units that generate the same text share it.
 #[derive(Debug)]
-pub(crate) struct GeneratedFile {
+pub struct GeneratedFile {
     /// Its path lies below the file with the `generate` block, so no real file can have it.
-    pub(crate) file: Arc<ConfigFile>,
+    pub file: Arc<ConfigFile>,
     /// The pieces of its text, each with its span in `file`.
     pieces: Vec<(Span, TextPiece)>,
     /// Whether an unknown piece may add blocks or arguments.
     pub(super) may_have_more: bool,
     pub(super) backend: Option<Arc<BackendConfig>>,
     /// Such a file differs in each unit, so leaving it out lets units share their root module.
-    pub(crate) has_only_backend: bool,
+    pub has_only_backend: bool,
     possible_outputs: OnceLock<Option<BTreeSet<Box<str>>>>,
 }
 

@@ -1,7 +1,7 @@
 //! Visits the expressions of a file, and decides whether an error in one fails the whole file.
 
-use crate::language::eval::{Location, Value, try_evaluate};
-use crate::language::syntax::{Body, Expression, ExpressionKind, Guard, Part};
+use gantrycd_language::eval::{Location, Value, try_evaluate};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, Guard, Part};
 
 use super::scope::FileScope;
 

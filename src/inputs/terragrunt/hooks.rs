@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::language::eval::Value;
-use crate::language::syntax::NestedBlock;
+use gantrycd_base::files::file_name;
+use gantrycd_language::eval::Value;
+use gantrycd_language::syntax::NestedBlock;
 
 use super::file::label;
 use super::gap::UnitGap;

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use dashmap::DashMap;
+use gantrycd_base::text::secrets::{holds_secret, is_switch};
+use gantrycd_language::eval::{Location, Marks, Value};
+use gantrycd_language::syntax::Expression;
 use parking_lot::Mutex;
-
-use crate::base::text::secrets::{holds_secret, is_switch};
-use crate::language::eval::{Location, Marks, Value};
-use crate::language::syntax::Expression;
 
 use super::scope::FileScope;
 use super::unit::Unit;
@@ -18,7 +17,7 @@ const MIN_SECRET_LENGTH: usize = 4;
 
 /// The values that a user asks about.
 #[derive(Clone, Copy)]
-pub(crate) enum UnitQuestion<'a> {
+pub enum UnitQuestion<'a> {
     /// The merged `inputs`.
     Inputs,
     /// An expression of the file with this path.
@@ -29,7 +28,7 @@ pub(crate) enum UnitQuestion<'a> {
 type UnknownCall = (Box<str>, Location);
 
 /// The answer to a [`UnitQuestion`] in one unit.
-pub(crate) struct UnitAnswer {
+pub struct UnitAnswer {
     pub value: Value,
     /// The calls that make it unknown, sorted.
     pub unknown_calls: Vec<UnknownCall>,
@@ -101,7 +100,7 @@ impl<'a> UnitInspection<'a> {
 }
 
 /// The texts in the sensitive parts of a value that are long enough to search for.
-pub(crate) fn list_marked_texts(value: &Value) -> Vec<String> {
+pub fn list_marked_texts(value: &Value) -> Vec<String> {
     if !value.is_sensitive() {
         return value.children().flat_map(list_marked_texts).collect();
     }
@@ -121,7 +120,7 @@ fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {
 
 impl Unit {
     /// Terragrunt has no sensitive values, but the variables that get them are marked.
-    pub(crate) fn has_sensitive_variable(&self, name: &str) -> bool {
+    pub fn has_sensitive_variable(&self, name: &str) -> bool {
         let variable = self.module.variables.get(name);
         variable.is_some_and(|block| block.secret_mark().is_sensitive())
     }

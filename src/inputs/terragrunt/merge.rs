@@ -1,6 +1,6 @@
 //! Merges included files into a unit.
 
-use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
+use gantrycd_language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 
 use super::dependent_inputs::drop_merged_inputs;
 use super::file::AUTOINCLUDE_FILE;

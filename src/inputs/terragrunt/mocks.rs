@@ -1,6 +1,6 @@
 //! The `mock_outputs` of a `dependency` block, as they count for an apply.
 
-use crate::language::eval::{KeyLookup, Value};
+use gantrycd_language::eval::{KeyLookup, Value};
 
 use super::sections::{LabeledBlock, field, may_mention};
 

@@ -6,14 +6,14 @@
 
 mod arguments;
 mod backend;
-mod context;
+pub(crate) mod context;
 mod dependencies;
 mod dependent_inputs;
-mod download;
+pub(crate) mod download;
 mod exclusion;
 mod features;
-mod file;
-mod file_cache;
+pub(crate) mod file;
+pub(crate) mod file_cache;
 mod functions;
 mod gap;
 mod generated;
@@ -25,25 +25,23 @@ mod mocks;
 mod output_references;
 mod outputs;
 mod root_module;
-mod scope;
+pub(crate) mod scope;
 mod sections;
-mod stack_file;
-#[cfg(test)]
-mod tests;
-mod unit;
+pub(crate) mod stack_file;
+pub(crate) mod unit;
 mod units;
 
-pub(crate) use arguments::VariableArgument;
-pub(crate) use dependencies::{DeclaredDependency, OutputNeed};
-pub(crate) use dependent_inputs::DependentInput;
+pub use arguments::VariableArgument;
+pub use dependencies::{DeclaredDependency, OutputNeed};
+pub use dependent_inputs::DependentInput;
 pub(crate) use download::{VERSION_FILE, is_in_download};
-pub(crate) use file::{
-    CACHE_DIRECTORY, STACK_DIRECTORY, UNIT_FILES, is_entry_file, may_be_terragrunt_file, parse_body,
-};
+pub(crate) use file::CACHE_DIRECTORY;
+pub use file::{STACK_DIRECTORY, UNIT_FILES, is_entry_file, may_be_terragrunt_file, parse_body};
 pub(crate) use file_cache::TrackedFile;
-pub(crate) use gap::UnitGap;
-pub(crate) use generated::GeneratedFile;
-pub(crate) use inspection::{UnitAnswer, UnitQuestion, list_marked_texts};
-pub(crate) use outputs::UnreadOutputs;
-pub(crate) use unit::Unit;
-pub(crate) use units::{BrokenFile, UnitChanges, UnitFiles, Units};
+pub use gap::UnitGap;
+pub use generated::GeneratedFile;
+pub use inspection::{UnitAnswer, UnitQuestion, list_marked_texts};
+pub use outputs::UnreadOutputs;
+pub use unit::Unit;
+pub use units::{BrokenFile, UnitFiles};
+pub(crate) use units::{UnitChanges, Units};

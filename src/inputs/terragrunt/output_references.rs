@@ -4,9 +4,9 @@ use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::Span;
-use crate::language::eval::{Location, Value};
-use crate::language::syntax::{Body, Expression, ExpressionKind};
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind};
 
 use super::dependent_inputs::DependentInput;
 use super::functions::locate_config;
@@ -33,14 +33,14 @@ pub(super) struct OutputReference {
 
 /// The last name of a reference.
 #[derive(Clone, Debug)]
-pub(crate) struct SelectedName {
-    pub(crate) text: Arc<str>,
+pub struct SelectedName {
+    pub text: Arc<str>,
     /// Without quotes.
-    pub(crate) location: Location,
+    pub location: Location,
     /// The whole reference, in the same file.
-    pub(crate) reference: Span,
+    pub reference: Span,
     /// Whether the name is written at `location`, and not computed there.
-    pub(crate) is_literal: bool,
+    pub is_literal: bool,
 }
 
 /// A file with `dependency` blocks that `read_terragrunt_config` has evaluated.

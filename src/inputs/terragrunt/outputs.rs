@@ -5,11 +5,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use gantrycd_language::eval::TextPiece;
 use serde::{Deserialize, Serialize};
 
-use crate::inputs::config::{ConfigFile, is_configuration};
-use crate::inputs::packages::UnitSource;
-use crate::language::eval::TextPiece;
+use crate::config::{ConfigFile, is_configuration};
+use crate::packages::UnitSource;
 
 use super::context::UnitContext;
 use super::sections::Located;
@@ -19,17 +19,17 @@ const MAX_SOURCES: usize = 16;
 
 /// The outputs of a unit beyond those of its module.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct FurtherOutputs {
+pub struct FurtherOutputs {
     /// The outputs that some branch of an unknown condition declares.
-    pub(crate) names: BTreeSet<Box<str>>,
-    pub(crate) unread: Option<UnreadOutputs>,
+    pub names: BTreeSet<Box<str>>,
+    pub unread: Option<UnreadOutputs>,
     /// Whether an unknown part may declare any output.
-    pub(crate) is_unknown: bool,
+    pub is_unknown: bool,
 }
 
 /// A part of a unit that was not read, and may declare any output.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum UnreadOutputs {
+pub enum UnreadOutputs {
     /// The hook with this label may write files.
     Hook(Box<str>),
     /// Only some branches of `source` were read. Holds their conditions, as in ``if `local.dev` ``.

@@ -6,13 +6,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::base::files::file_name;
-use crate::base::limits::Limit;
-use crate::inputs::config::{
-    ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
-};
-use crate::inputs::packages::{RemoteSource, UnitSource};
-use crate::language::eval::{TextPiece, Value};
+use gantrycd_base::files::file_name;
+use gantrycd_base::limits::Limit;
+use gantrycd_language::eval::{TextPiece, Value};
+
+use crate::config::{ConfigFile, MissingFiles, Module, is_configuration, is_variables_file};
+use crate::packages::{RemoteSource, UnitSource};
 
 use super::context::UnitContext;
 use super::download::find_download;

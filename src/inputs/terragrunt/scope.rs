@@ -4,13 +4,13 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::normalize;
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
-use crate::language::eval::{
+use gantrycd_base::files::normalize;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{
     Budget, EvalResult, Location, Marks, ResolvedReference, Scope, Value, ValueEntry, evaluate,
 };
-use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
+use gantrycd_language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
 use super::context::UnitContext;
 use super::file::{TerragruntFile, VALUES_FILE, label};
@@ -22,7 +22,7 @@ use super::merge::MergeStrategy;
 use super::sections::Sections;
 
 /// One file in the evaluation of a unit.
-pub(super) struct FileScope<'a> {
+pub struct FileScope<'a> {
     pub(super) context: &'a UnitContext<'a>,
     pub(super) file: Arc<TerragruntFile>,
     /// The directory in which the file seems to lie. A stack file can copy it there.
@@ -55,7 +55,7 @@ pub(super) struct Include<'a> {
 
 impl<'a> FileScope<'a> {
     /// The scope of a unit's own file, or of a stack file.
-    pub(super) fn new(
+    pub fn new(
         context: &'a UnitContext<'a>,
         file: Arc<TerragruntFile>,
         directory: &Path,

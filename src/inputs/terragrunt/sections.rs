@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::language::eval::{Location, Value, ValueData, ValueEntry, ValueOrigin};
-use crate::language::syntax::{Body, NestedBlock};
+use gantrycd_language::eval::{Location, Value, ValueData, ValueEntry, ValueOrigin};
+use gantrycd_language::syntax::{Body, NestedBlock};
 
 use super::dependent_inputs::{DependentInput, find_dependent_inputs, find_dependent_pieces};
 use super::exclusion::UnitExclusion;
@@ -15,8 +15,8 @@ use super::scope::FileScope;
 
 /// A value, and the text that stands for it in the unit's own file.
 #[derive(Clone)]
-pub(super) struct Located {
-    pub(super) value: Value,
+pub struct Located {
+    pub value: Value,
     pub(super) location: Location,
 }
 
@@ -37,7 +37,7 @@ impl LabeledBlock {
 
 /// The parts of a configuration that decide what a unit applies. `None` means not set.
 #[derive(Clone, Default)]
-pub(super) struct Sections {
+pub struct Sections {
     pub(super) source: Option<Located>,
     pub(super) extra_arguments: Vec<LabeledBlock>,
     pub(super) inputs: Option<Value>,
@@ -51,7 +51,7 @@ pub(super) struct Sections {
     pub(super) remote_state: Option<Located>,
     pub(super) dependencies: Vec<LabeledBlock>,
     /// The lists in `dependencies` blocks.
-    pub(super) dependency_paths: Vec<Located>,
+    pub dependency_paths: Vec<Located>,
     pub(super) output_references: Vec<OutputReference>,
     pub(super) exclusion: UnitExclusion,
     pub(super) hooks: Vec<Hook>,
@@ -157,7 +157,7 @@ impl Sections {
 
     /// The object that `read_terragrunt_config` and an exposed `include` give. A section that is not
     /// set is unknown, because Terragrunt's versions differ there.
-    pub(super) fn to_value(&self, scope: &FileScope) -> Value {
+    pub fn to_value(&self, scope: &FileScope) -> Value {
         let by_label = |blocks: &[LabeledBlock], convert: fn(&Value) -> Value| {
             let entries = blocks.iter();
             let entries = entries.map(|it| ValueEntry::new(&it.label, convert(&it.value)));

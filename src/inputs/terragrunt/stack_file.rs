@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{file_name, normalize};
-use crate::base::limits::Limit;
-use crate::base::text::Span;
-use crate::inputs::packages::UnitSource;
-use crate::language::eval::{Location, Value, ValueEntry};
-use crate::language::syntax::NestedBlock;
+use gantrycd_base::files::{file_name, normalize};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{Location, Value, ValueEntry};
+use gantrycd_language::syntax::NestedBlock;
+
+use crate::packages::UnitSource;
 
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::file::{STACK_AUTOINCLUDE_FILE, STACK_DIRECTORY, STACK_FILE, UNIT_FILES, label};
@@ -41,8 +42,8 @@ struct Component {
 
 /// The units of a stack file and of all stack files below it.
 #[derive(Default)]
-pub(super) struct StackContents {
-    pub(super) units: Vec<UnitPlacement>,
+pub struct StackContents {
+    pub units: Vec<UnitPlacement>,
     /// The directories that are copied, and their copies. Neither are read by themselves.
     pub(super) copied_directories: Vec<Arc<Path>>,
     /// The blocks and files whose units are not known.
@@ -63,7 +64,7 @@ struct StackPlacement {
 struct UnreadStack(Location);
 
 impl StackContents {
-    pub(super) fn read(shared: &SharedContext, file: &Arc<Path>) -> Self {
+    pub fn read(shared: &SharedContext, file: &Arc<Path>) -> Self {
         let mut contents = Self::default();
         let top = StackPlacement {
             directory: file.parent().unwrap_or(file).to_owned(),

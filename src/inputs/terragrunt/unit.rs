@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
-use crate::base::cache::{Cache, Digest};
-use crate::base::files::file_name;
-use crate::base::text::{Source, Span};
-use crate::inputs::config::{BackendConfig, ConfigFile, MissingFiles, Module};
-use crate::inputs::packages::RemoteSource;
-use crate::language::eval::{Location, Value};
+use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{Location, Value};
+
+use crate::config::{BackendConfig, ConfigFile, MissingFiles, Module};
+use crate::packages::RemoteSource;
 
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::{find_backend, locate_backend_arguments};
@@ -31,66 +32,66 @@ use super::sections::Sections;
 /// The evaluated configuration of a unit. A unit equals only itself: it is reused until a file that
 /// it reads changes.
 #[derive(Clone, Debug)]
-pub(crate) struct Unit {
+pub struct Unit {
     /// The directory in which the user runs Terragrunt. That of a stack file's unit may not exist.
-    pub(crate) directory: Arc<Path>,
+    pub directory: Arc<Path>,
     /// The text that stands for the whole unit: its `source`, or the `include` that sets it.
-    pub(crate) location: Location,
+    pub location: Location,
     /// Its `remote_state` block, or the `include` that has it.
-    pub(crate) backend_location: Option<Location>,
+    pub backend_location: Option<Location>,
     /// The keys in the `config` of its `remote_state`.
-    pub(crate) backend_arguments: BTreeMap<Box<str>, Location>,
-    pub(crate) module: Arc<Module>,
-    pub(crate) generated: Vec<Arc<GeneratedFile>>,
-    pub(crate) gap: Option<UnitGap>,
+    pub backend_arguments: BTreeMap<Box<str>, Location>,
+    pub module: Arc<Module>,
+    pub generated: Vec<Arc<GeneratedFile>>,
+    pub gap: Option<UnitGap>,
     /// The text of `source`.
-    pub(crate) source: Option<Arc<str>>,
+    pub source: Option<Arc<str>>,
     /// Whether `source` is set, or may be, but its value is unknown.
-    pub(crate) has_unknown_source: bool,
+    pub has_unknown_source: bool,
     /// The directory that a local `source` names.
-    pub(crate) local_source: Option<Arc<Path>>,
-    pub(crate) remote_source: Option<Box<RemoteSource>>,
+    pub local_source: Option<Arc<Path>>,
+    pub remote_source: Option<Box<RemoteSource>>,
     /// The time of the download, for a stored copy of a branch or of a range of versions.
     pub(crate) current_at: Option<SystemTime>,
     /// The result of [`Self::with_outdated_download`].
     outdated: OnceLock<Arc<Self>>,
-    pub(crate) backend: Option<Arc<BackendConfig>>,
+    pub backend: Option<Arc<BackendConfig>>,
     /// An object, which may be known only in part.
-    pub(crate) inputs: Value,
+    pub inputs: Value,
     /// The same without the defaults of features. `None` if the unit reads no such default.
-    pub(crate) inputs_without_defaults: Option<Value>,
-    pub(crate) dependent_inputs: Box<[DependentInput]>,
+    pub inputs_without_defaults: Option<Value>,
+    pub dependent_inputs: Box<[DependentInput]>,
     /// Each `inputs` argument with unknown keys, the weakest first. `None` if it reads no outputs.
-    pub(crate) open_inputs: Box<[Option<DependentInput>]>,
+    pub open_inputs: Box<[Option<DependentInput>]>,
     /// The pieces of generated code that read outputs.
-    pub(crate) dependent_pieces: Box<[DependentInput]>,
+    pub dependent_pieces: Box<[DependentInput]>,
     /// The environment variables for Terraform, from the settings and from `extra_arguments`.
-    pub(crate) environment: Value,
+    pub environment: Value,
     /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
-    pub(crate) variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
-    pub(crate) arguments: Vec<VariableArgument>,
-    pub(crate) dependencies: Box<[DeclaredDependency]>,
+    pub variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
+    pub arguments: Vec<VariableArgument>,
+    pub dependencies: Box<[DeclaredDependency]>,
     /// The dependencies whose path or `enabled` is unknown.
-    pub(crate) unknown_dependencies: Box<[Location]>,
+    pub unknown_dependencies: Box<[Location]>,
     /// The outputs that it reads, also from dependencies that may be turned off.
-    pub(crate) output_reads: Box<[DependencyRead]>,
-    pub(crate) indirect_reads: Box<[IndirectRead]>,
+    pub output_reads: Box<[DependencyRead]>,
+    pub indirect_reads: Box<[IndirectRead]>,
     /// The units that it needs from a stack file that lacks them, with the directory of that file.
-    pub(crate) absent_units: Box<[(Arc<Path>, SelectedName)]>,
-    pub(crate) further_outputs: FurtherOutputs,
+    pub absent_units: Box<[(Arc<Path>, SelectedName)]>,
+    pub further_outputs: FurtherOutputs,
     /// Whether `skip`, `exclude` or `enabled` may keep it from being applied.
-    pub(crate) is_excluded: bool,
-    pub(crate) may_select_workspace: bool,
+    pub is_excluded: bool,
+    pub may_select_workspace: bool,
     /// The environment variables that it reads, and that the settings do not give. Sorted.
-    pub(crate) unknown_variables: Box<[Box<str>]>,
+    pub unknown_variables: Box<[Box<str>]>,
     /// The files in which a function asks for a path outside of the repository. Sorted.
-    pub(crate) outside_readers: Box<[Arc<Path>]>,
+    pub outside_readers: Box<[Arc<Path>]>,
     /// The files outside of the workspace's configuration in which its values have locations.
-    pub(crate) data_files: BTreeMap<Arc<Path>, Source>,
+    pub data_files: BTreeMap<Arc<Path>, Source>,
     /// The directory with its `terragrunt.hcl`. For a stack file, that is the source of its block.
     template: Arc<Path>,
     pub(super) code: UnitCode,
-    pub(crate) includes: Vec<Arc<Path>>,
+    pub includes: Vec<Arc<Path>>,
     /// The `path` of the block for each of the `includes`.
     include_locations: Box<[Location]>,
     pub(super) broken_files: Box<[TrackedFile]>,
@@ -116,11 +117,11 @@ pub(super) enum UnitCode {
 
 /// The position of a unit, and everything that a stack file gives it.
 #[derive(Default)]
-pub(super) struct UnitPlacement {
-    pub(super) directory: PathBuf,
-    pub(super) mounts: Vec<Mount>,
-    pub(super) values: Option<Value>,
-    pub(super) autoinclude: Option<Sections>,
+pub struct UnitPlacement {
+    pub directory: PathBuf,
+    pub mounts: Vec<Mount>,
+    pub values: Option<Value>,
+    pub autoinclude: Option<Sections>,
     /// The `source` of the `unit` block.
     pub(super) location: Option<Location>,
     /// Whether `enabled` of its block, or of a `stack` block above it, may be false.
@@ -298,7 +299,7 @@ impl Unit {
     }
 
     /// The paths that its evaluation has looked at, also those where nothing was.
-    pub(crate) fn read_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
+    pub fn read_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
         self.reads.iter().map(|entry| &entry.path)
     }
 
@@ -315,13 +316,13 @@ impl Unit {
     }
 
     /// The files among these paths.
-    pub(crate) fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+    pub fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
         let files = self.reads.iter().filter(|entry| entry.is_file());
         files.map(|entry| &entry.path)
     }
 
     /// Its `terragrunt.hcl`. For a stack file, that is the file in the source of its block.
-    pub(crate) fn own_file(&self) -> Option<&Arc<Path>> {
+    pub fn own_file(&self) -> Option<&Arc<Path>> {
         let own = self.read_files().filter(|path| {
             path.parent() == Some(&self.template) && UNIT_FILES.contains(&file_name(path))
         });
@@ -330,7 +331,7 @@ impl Unit {
     }
 
     /// The `path` of each `include` block, and the file that it names.
-    pub(crate) fn located_includes(&self) -> impl Iterator<Item = (&Location, &Arc<Path>)> {
+    pub fn located_includes(&self) -> impl Iterator<Item = (&Location, &Arc<Path>)> {
         self.include_locations.iter().zip(&self.includes)
     }
 
@@ -342,7 +343,7 @@ impl Unit {
 
     /// Whether a change of a file may change the unit: it reads the file, or copies it into its
     /// root module. The file may be deleted.
-    pub(crate) fn depends_on(&self, path: &Path) -> bool {
+    pub fn depends_on(&self, path: &Path) -> bool {
         let copied = [Some(&self.template), self.local_source.as_ref()];
         let is_copied = copied
             .into_iter()
@@ -355,7 +356,7 @@ impl Unit {
     }
 
     /// Whether Terragrunt reads a variables file, or passes it to Terraform.
-    pub(crate) fn uses(&self, file: &ConfigFile) -> bool {
+    pub fn uses(&self, file: &ConfigFile) -> bool {
         let is_file = |argument: &VariableArgument| matches!(argument, VariableArgument::File(passed) if passed.path == file.path);
         self.reads(&file.path) || self.arguments.iter().any(is_file)
     }
@@ -365,7 +366,7 @@ impl Unit {
     }
 }
 
-pub(super) fn find_own_file(context: &UnitContext) -> Option<Arc<PathEntry>> {
+pub fn find_own_file(context: &UnitContext) -> Option<Arc<PathEntry>> {
     let directory = context.entry(context.directory)?;
     let files = context.list(&directory, |name| UNIT_FILES.contains(&name));
     // The list is sorted, and the JSON form wins.

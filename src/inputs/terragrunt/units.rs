@@ -6,15 +6,15 @@ use std::hash::BuildHasher;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::files::{Overlay, file_name};
+use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use crate::base::files::{Overlay, file_name};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::packages::PackageStore;
-use crate::inputs::settings::Settings;
-use crate::language::eval::Location;
+use crate::config::ConfigFile;
+use crate::github::paths::find_repository_root;
+use crate::packages::PackageStore;
+use crate::settings::Settings;
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
@@ -26,11 +26,11 @@ use super::unit::{Unit, UnitCode, UnitPlacement};
 
 /// A file that Terragrunt must parse, and that is unreadable or has a syntax error.
 #[derive(Clone)]
-pub(crate) struct BrokenFile {
+pub struct BrokenFile {
     /// `None` if it is unreadable.
-    pub(crate) content: Option<Arc<ConfigFile>>,
+    pub content: Option<Arc<ConfigFile>>,
     /// The files of the units, and the stack files, that need it.
-    pub(crate) entry_files: BTreeSet<Arc<Path>>,
+    pub entry_files: BTreeSet<Arc<Path>>,
 }
 
 /// The units that one `terragrunt.hcl` or stack file stands for.
@@ -121,7 +121,7 @@ pub(crate) enum UnitChanges {
 
 /// The units of a workspace. Empty if it does not use Terragrunt.
 #[derive(Default)]
-pub(crate) struct Units {
+pub struct Units {
     files: FileCache,
     /// `None` until a new file is evaluated.
     entry_files: FxHashMap<Arc<Path>, Option<EntryFile>>,
@@ -270,7 +270,7 @@ impl Units {
         }
     }
 
-    pub(crate) fn broken_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
+    pub fn broken_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
         &self.broken_files
     }
 
@@ -290,12 +290,12 @@ impl Units {
     }
 
     /// The stack files, and the blocks in them, whose units are not known. Sorted.
-    pub(crate) fn unread_stacks(&self) -> &[Location] {
+    pub fn unread_stacks(&self) -> &[Location] {
         &self.unread_stacks
     }
 
     /// A cheap copy of the files, from which units can be evaluated again.
-    pub(crate) fn to_editable_copy(&self) -> UnitFiles {
+    pub fn to_editable_copy(&self) -> UnitFiles {
         UnitFiles {
             files: self.files.fork(),
             settings: self.settings.clone(),
@@ -305,7 +305,7 @@ impl Units {
 
 /// The files of a workspace at one moment.
 #[derive(Default)]
-pub(crate) struct UnitFiles {
+pub struct UnitFiles {
     files: FileCache,
     settings: Arc<Settings>,
 }
@@ -313,14 +313,14 @@ pub(crate) struct UnitFiles {
 impl UnitFiles {
     /// Whether Terragrunt finds a configuration at a path: a file, or a directory with the file of a
     /// unit or a stack. This includes files that the workspace excludes.
-    pub(crate) fn has_configuration(&self, path: &Path) -> bool {
+    pub fn has_configuration(&self, path: &Path) -> bool {
         let names = UNIT_FILES.into_iter().chain([STACK_FILE]);
         let mut paths = names.map(|name| path.join(name)).chain([path.to_owned()]);
         paths.any(|path| self.files.entry(&path).is_file())
     }
 
     /// The answer in each unit. `None` if the unit does not evaluate the file of the expression.
-    pub(crate) fn inspect(
+    pub fn inspect(
         &self,
         root: &Path,
         units: &[&Unit],
@@ -352,10 +352,7 @@ impl UnitFiles {
     }
 
     /// The same with other versions of some files.
-    pub(crate) fn with_files<'a>(
-        &self,
-        edited: impl IntoIterator<Item = &'a Arc<ConfigFile>>,
-    ) -> Self {
+    pub fn with_files<'a>(&self, edited: impl IntoIterator<Item = &'a Arc<ConfigFile>>) -> Self {
         let mut files = self.files.fork();
         for file in edited {
             let tracked = TrackedFile {
@@ -371,7 +368,7 @@ impl UnitFiles {
     }
 
     /// Evaluates a unit again, with these files.
-    pub(crate) fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
+    pub fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
         let shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
         let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);

@@ -1,17 +1,18 @@
-//! Counts the work and the memory of evaluations, and stops them at the [limits](crate::base::limits).
+//! Counts the work and the memory of evaluations, and stops them at the [limits](gantrycd_base::limits).
 
 use std::cell::Cell;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::work::Work;
+
 use super::functions::RegexCache;
 use super::value::Value;
-use crate::base::limits::Limit;
-use crate::base::work::Work;
 
 /// The bytes of text that one step reads.
-pub(crate) const BYTES_PER_STEP: usize = 128;
+pub const BYTES_PER_STEP: usize = 128;
 
 /// The bytes of YAML that one step parses.
-pub(crate) const YAML_BYTES_PER_STEP: usize = 8;
+pub const YAML_BYTES_PER_STEP: usize = 8;
 
 /// The bytes of call stack that must be free at each level. A level needs up to 8 KiB in a debug
 /// build, but it can also parse a block or walk a value.
@@ -79,7 +80,7 @@ impl Drop for Budget {
 
 impl Budget {
     /// Whether a quantity is within a limit.
-    pub(crate) fn check(&self, limit: Limit, quantity: usize) -> bool {
+    pub fn check(&self, limit: Limit, quantity: usize) -> bool {
         let is_allowed = limit.allows(quantity);
         if !is_allowed {
             self.refuse(limit);
@@ -88,12 +89,12 @@ impl Budget {
     }
 
     /// Notes that a limit makes a value unknown. The first limit is the cause of later ones.
-    pub(crate) fn refuse(&self, limit: Limit) {
+    pub fn refuse(&self, limit: Limit) {
         self.exceeded.set(self.exceeded.get().or(Some(limit)));
     }
 
     /// The limit that was exceeded since the last call.
-    pub(crate) fn take_exceeded(&self) -> Option<Limit> {
+    pub fn take_exceeded(&self) -> Option<Limit> {
         self.exceeded.take()
     }
 
@@ -103,7 +104,7 @@ impl Budget {
     }
 
     /// Runs `step` one level deeper. `None` if that is too deep.
-    pub(crate) fn descend<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
+    pub fn descend<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
         let depth = self.depth.get();
         if !self.check(Limit::EvaluationDepth, depth + 1) {
             return None;
@@ -165,7 +166,7 @@ impl Budget {
     }
 
     /// Takes steps for work outside of an expression.
-    pub(crate) fn spend_stack_steps(&self, steps: usize) -> bool {
+    pub fn spend_stack_steps(&self, steps: usize) -> bool {
         self.add(&self.stack_steps, Limit::StackSteps, steps)
     }
 
@@ -190,7 +191,7 @@ impl Budget {
     }
 
     /// Counts a value that stays in memory.
-    pub(crate) fn keep(&self, value: &Value) -> bool {
+    pub fn keep(&self, value: &Value) -> bool {
         let Some(values) = self.measure_for_stack(value) else {
             return false;
         };

@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::Span;
+
 use super::convert::{EvalError, EvalResult, convert};
 use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
@@ -12,8 +14,7 @@ use super::functions::{self, Function};
 use super::opaque::{join_peers, needs_opaque_content};
 use super::types::Type;
 use super::value::{Marks, Value, ValueData};
-use crate::base::text::Span;
-use crate::language::syntax::{Call, Expression, ExpressionKind};
+use crate::syntax::{Call, Expression, ExpressionKind};
 
 impl Evaluator<'_> {
     pub(super) fn eval_call(&self, call: &Call, span: Span, frame: Frame<'_>) -> EvalResult {

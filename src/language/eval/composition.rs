@@ -6,21 +6,21 @@
 use std::sync::Arc;
 
 use super::value::{Location, Value, ValueData};
-use crate::language::syntax::{Template, TemplatePart};
+use crate::syntax::{Template, TemplatePart};
 
 /// Branches with more pieces are dropped. Nested conditions can double their number.
 const MAX_BRANCH_PIECES: usize = 500;
 
 /// The pieces of a text, in order.
 #[derive(PartialEq, Debug)]
-pub(crate) struct Composition {
+pub struct Composition {
     /// Pieces of nested templates are part of this list.
-    pub pieces: Vec<TextPiece>,
+    pub(crate) pieces: Vec<TextPiece>,
 }
 
 /// A part of a text.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct TextPiece {
+pub struct TextPiece {
     /// The content.
     pub text: PieceText,
     /// The literal text in its template, or the expression in `${…}` or `%{…}`.
@@ -62,7 +62,7 @@ pub(super) fn has_branches(value: &Value) -> bool {
 
 /// The content of a [`TextPiece`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum PieceText {
+pub enum PieceText {
     /// Text of the template itself, after escapes and indents were removed.
     Literal(Arc<str>),
     /// The value of an interpolation, and where that value was written or computed.
@@ -98,7 +98,7 @@ impl TextPiece {
 
     /// The condition of the piece at `position`, and the whole text if it is true or false. `None`
     /// if the piece has no branches.
-    pub(crate) fn expand(pieces: &[Self], position: usize) -> Option<(&Location, [Vec<Self>; 2])> {
+    pub fn expand(pieces: &[Self], position: usize) -> Option<(&Location, [Vec<Self>; 2])> {
         let branches = pieces[position].branches.as_ref()?;
         let (before, after) = (&pieces[..position], &pieces[position + 1..]);
         let texts = branches.texts.each_ref();
@@ -107,7 +107,7 @@ impl TextPiece {
     }
 
     /// The text. `None` if it is unknown.
-    pub(crate) fn known_text(&self) -> Option<&str> {
+    pub fn known_text(&self) -> Option<&str> {
         match &self.text {
             PieceText::Literal(text) | PieceText::Value(text, _) => Some(text),
             PieceText::UnknownValue | PieceText::UnknownDirective => None,

@@ -6,14 +6,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_base::text::Span;
+
 use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches};
 use super::convert::{EvalError, EvalResult, convert, to_bool, with_unknown_type};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
 use super::unify::unify;
 use super::value::{KeyLookup, Marks, PartialObject, Value, ValueData, ValueOrigin};
-use crate::base::text::Span;
-use crate::language::syntax::{
+use crate::syntax::{
     BinaryOperator, EntryExpression, Expression, ExpressionKind, TemplatePart, UnaryOperator,
 };
 

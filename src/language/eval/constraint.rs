@@ -6,13 +6,14 @@ use std::cell::Cell;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::limits::Limit;
+
 use super::budget::Budget;
 use super::convert::convert;
 use super::evaluate::evaluate;
 use super::types::{Type, is_convertible};
 use super::value::{KeyLookup, Value, ValueData, ValueEntry};
-use crate::base::limits::Limit;
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+use crate::syntax::{EntryExpression, Expression, ExpressionKind};
 
 /// The `type` of a variable.
 #[derive(Clone, Debug)]
@@ -52,7 +53,7 @@ impl TypeConstraint {
     }
 
     /// The type of the converted values.
-    pub(crate) fn ty(&self) -> Type {
+    pub fn ty(&self) -> Type {
         match self.target() {
             Type::Any => Type::Unknown,
             ty => ty,
@@ -77,7 +78,7 @@ impl TypeConstraint {
     }
 
     /// Whether Terraform certainly refuses a value because of its types and keys.
-    pub(crate) fn refuses(&self, value: &Value) -> bool {
+    pub fn refuses(&self, value: &Value) -> bool {
         let is_sequence = matches!(
             value.data,
             ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..)

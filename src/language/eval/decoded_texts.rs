@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::base::text::Source;
+use gantrycd_base::text::Source;
 
 use super::budget::BudgetUse;
 use super::evaluate::Evaluator;

@@ -8,15 +8,16 @@ use std::cell::Cell;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Span;
+
 use super::budget::{BYTES_PER_STEP, Budget, ValueSize};
 use super::convert::{EvalError, EvalResult, convert};
 use super::number::Number;
 use super::scope::Scope;
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueEntry, ValueOrigin};
-use crate::base::limits::Limit;
-use crate::base::text::Span;
-use crate::language::syntax::{self, Expression, ExpressionKind, KeyExpression, Name};
+use crate::syntax::{self, Expression, ExpressionKind, KeyExpression, Name};
 
 /// Evaluates an expression of `file`. The result is unknown if Terraform reports an error for it.
 pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> Value {
@@ -24,16 +25,12 @@ pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) ->
 }
 
 /// Like [`evaluate`], but returns an error if Terraform certainly reports one.
-pub(crate) fn try_evaluate(
-    expression: &Expression,
-    scope: &dyn Scope,
-    file: &Arc<Path>,
-) -> EvalResult {
+pub fn try_evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> EvalResult {
     evaluate_with_doubt(expression, scope, file).0
 }
 
 /// Also returns whether Terraform may report an error, although the result is a value.
-pub(crate) fn evaluate_with_doubt(
+pub fn evaluate_with_doubt(
     expression: &Expression,
     scope: &dyn Scope,
     file: &Arc<Path>,

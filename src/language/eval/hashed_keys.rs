@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::KeyHash;
+
 use super::value::{KeyLookup, PartialObject, Value, ValueData, ValueEntry};
-use crate::base::text::KeyHash;
 
 /// All entries of an object, sorted by hash. The key of each [`ValueEntry`] is empty.
 #[derive(Clone, PartialEq, Hash, Debug)]
@@ -22,7 +23,7 @@ impl HashedEntries {
 
 impl Value {
     /// An object or a map with exactly these entries.
-    pub(crate) fn with_hashed_keys(entries: impl Iterator<Item = (KeyHash, Value)>) -> Self {
+    pub fn with_hashed_keys(entries: impl Iterator<Item = (KeyHash, Value)>) -> Self {
         let mut entries = Vec::from_iter(entries.map(|(hash, it)| (hash, ValueEntry::new("", it))));
         entries.sort_unstable_by_key(|(hash, _)| *hash);
         ValueData::Partial(Arc::new(PartialObject {

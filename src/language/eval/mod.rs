@@ -31,19 +31,15 @@ mod unify;
 mod unknown_calls;
 pub mod value;
 
-pub use budget::Budget;
-pub(crate) use budget::{BYTES_PER_STEP, YAML_BYTES_PER_STEP};
-pub(crate) use composition::{PieceText, TextPiece};
-pub(crate) use constraint::TypeConstraint;
-pub use constraint::parse_type_constraint;
-pub(crate) use convert::{EvalError, EvalResult};
-pub use evaluate::{constant, evaluate};
-pub(crate) use evaluate::{evaluate_with_doubt, try_evaluate};
-pub(crate) use functions::json::encode as encode_json;
-pub use functions::json::{json_to_value, value_to_json};
-pub use number::Number;
+pub use budget::{BYTES_PER_STEP, Budget, YAML_BYTES_PER_STEP};
+pub use composition::{PieceText, TextPiece};
+pub use constraint::{TypeConstraint, parse_type_constraint};
+pub use convert::{EvalError, EvalResult};
+pub use evaluate::{constant, evaluate, evaluate_with_doubt, try_evaluate};
+pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
 pub use scope::{ResolvedReference, Scope};
-pub(crate) use text_pattern::TextPattern;
+pub use text_pattern::TextPattern;
 pub use types::Type;
-pub use value::{KeyLookup, Marks, Value, ValueData};
-pub(crate) use value::{Location, ReferenceStep, ValueEntry, ValueOrigin};
+pub use value::{
+    KeyLookup, Location, Marks, ReferenceStep, Value, ValueData, ValueEntry, ValueOrigin,
+};

@@ -150,7 +150,7 @@ impl Number {
     }
 
     /// The number as an integer. `None` if it is not whole.
-    pub(crate) fn as_integer(self) -> Option<i64> {
+    pub fn as_integer(self) -> Option<i64> {
         (self.scale == 0).then_some(self.digits)
     }
 }

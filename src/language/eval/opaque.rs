@@ -36,29 +36,29 @@ const PASSING_FUNCTIONS: [&str; 6] = [
 ];
 
 impl Value {
-    pub(crate) fn opaque(name: &str) -> Self {
+    pub fn opaque(name: &str) -> Self {
         Self::opaque_after("", name)
     }
 
     /// A text with a known start.
-    pub(crate) fn opaque_after(start: &str, name: &str) -> Self {
+    pub fn opaque_after(start: &str, name: &str) -> Self {
         Self::text(&format!("{start}{MARK}{name}{MARK}"))
     }
 
     /// Whether it is a text with an opaque part.
-    pub(crate) fn is_opaque(&self) -> bool {
+    pub fn is_opaque(&self) -> bool {
         self.as_text()
             .is_some_and(|text| !text.is_ascii() && text.contains(MARK))
     }
 
     /// The text before its only opaque part, the name of that part, and the text after it.
-    pub(crate) fn split_opaque(&self) -> Option<[&str; 3]> {
+    pub fn split_opaque(&self) -> Option<[&str; 3]> {
         let [before, names, after] = self.split_at_marks()?;
         Some([before, names.split(PEER).next()?, after])
     }
 
     /// The names of the opaque texts that must all be known before this one is.
-    pub(crate) fn opaque_peers(&self) -> impl Iterator<Item = &str> {
+    pub fn opaque_peers(&self) -> impl Iterator<Item = &str> {
         self.opaque_names().skip(1)
     }
 

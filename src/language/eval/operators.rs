@@ -7,7 +7,7 @@ use super::opaque::can_compare;
 use super::set;
 use super::types::Type;
 use super::value::Value;
-use crate::language::syntax::{BinaryOperator, Expression, ExpressionKind, UnaryOperator};
+use crate::syntax::{BinaryOperator, Expression, ExpressionKind, UnaryOperator};
 
 impl Evaluator<'_> {
     pub(super) fn eval_unary(

@@ -1,6 +1,6 @@
 //! Writes a value on one line, for a user to read. It hides the marked parts.
 
-use crate::language::syntax::string_literal;
+use crate::syntax::string_literal;
 
 use super::composition::TextPiece;
 use super::value::{Value, ValueData};
@@ -11,7 +11,7 @@ const HIDDEN: &str = "sensitive";
 
 impl Value {
     /// The value in HCL. `unknown` and `sensitive` replace such parts, and `${…}` does so within a text.
-    pub(crate) fn preview(&self) -> String {
+    pub fn preview(&self) -> String {
         match &self.data {
             _ if self.is_sensitive() => HIDDEN.to_owned(),
             ValueData::Null(_) => "null".to_owned(),
@@ -37,7 +37,7 @@ impl Value {
     }
 
     /// Like [`Self::preview`], without the entries that all `versions` of the value have in common.
-    pub(crate) fn preview_differences(&self, versions: &[&Self]) -> String {
+    pub fn preview_differences(&self, versions: &[&Self]) -> String {
         self.without_common_entries(versions).preview()
     }
 

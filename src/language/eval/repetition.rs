@@ -9,7 +9,7 @@ use super::convert::{EvalError, EvalResult, convert, element_type, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueEntry};
-use crate::language::syntax::{Expression, ForExpression, Splat};
+use crate::syntax::{Expression, ForExpression, Splat};
 
 impl Evaluator<'_> {
     /// The keys and values of a collection, `None` if they are not all known.

@@ -3,11 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
+
 use super::budget::Budget;
 use super::convert::EvalResult;
 use super::value::{Marks, Value};
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
 
 /// Resolves references and reads files for the evaluator, which does no I/O itself.
 pub trait Scope {

@@ -5,8 +5,7 @@
 //! are marked as arguments. From there, the mark passes to all results, as that of Terraform does.
 
 use compact_str::CompactString;
-
-use crate::base::text::secrets::{
+use gantrycd_base::text::secrets::{
     NAMED_VALUES, contains_secret, holds_secret, is_secret_option, is_switch,
 };
 
@@ -64,7 +63,7 @@ impl Evaluator<'_> {
 
 impl Value {
     /// Marks its texts as sensitive if `name` says that they are secrets. Many modules forget that mark.
-    pub(crate) fn hidden_by_name(self, name: &str) -> Self {
+    pub fn hidden_by_name(self, name: &str) -> Self {
         let is_secret = holds_secret(name);
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         // In `["--password", "…"]`, the option is the name of the next element.
@@ -108,7 +107,7 @@ impl Value {
     }
 
     /// Marks the values of some keys as sensitive.
-    pub(crate) fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
+    pub fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match keys.next() {
             Some(key) if is_hidden(key) => child.clone().with_marks(Marks::SENSITIVE),
@@ -117,7 +116,7 @@ impl Value {
     }
 
     /// Marks the texts that have the form of a secret, or that contain one of the `known` secrets.
-    pub(crate) fn hidden_by_content(&self, known: &[String]) -> Self {
+    pub fn hidden_by_content(&self, known: &[String]) -> Self {
         let is_secret =
             |text: &str| contains_secret(text) || known.iter().any(|secret| text.contains(secret));
         self.map_all(&mut |part| {
@@ -145,7 +144,7 @@ impl Value {
     }
 
     /// Marks the parts to which some keys lead. `None` stands for any key or index.
-    pub(crate) fn hidden_at(self, path: &[Option<CompactString>]) -> Self {
+    pub fn hidden_at(self, path: &[Option<CompactString>]) -> Self {
         let Some((wanted, rest)) = path.split_first() else {
             return self.with_marks(Marks::SENSITIVE);
         };
@@ -157,7 +156,7 @@ impl Value {
     }
 
     /// Marks the parts that are sensitive in `marked`, another evaluation of the same expression.
-    pub(crate) fn hidden_like(self, marked: &Self) -> Self {
+    pub fn hidden_like(self, marked: &Self) -> Self {
         if self.entries().is_empty() || marked.entries().is_empty() {
             return self.with_marks(marked.all_marks().only_sensitive());
         }

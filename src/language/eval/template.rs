@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::text::{Source, Span};
 
 use super::budget::BYTES_PER_STEP;
 use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches, may_be_code};
@@ -15,8 +16,7 @@ use super::evaluate::{Evaluator, ForVariables, Frame};
 use super::scope::{ResolvedReference, Scope};
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
-use crate::base::text::{Source, Span};
-use crate::language::syntax::{Template, TemplatePart, parse_template};
+use crate::syntax::{Template, TemplatePart, parse_template};
 
 /// The text that a template has produced so far.
 #[derive(Default)]

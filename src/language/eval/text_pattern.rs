@@ -11,7 +11,7 @@ const MAX_LENGTH: usize = 4096;
 
 /// Known parts of a text, with gaps between them that can have any content.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct TextPattern(CompactString);
+pub struct TextPattern(CompactString);
 
 impl From<&str> for TextPattern {
     fn from(text: &str) -> Self {
@@ -21,19 +21,19 @@ impl From<&str> for TextPattern {
 
 impl TextPattern {
     /// Matches every text.
-    pub(crate) fn unknown() -> Self {
+    pub fn unknown() -> Self {
         Self(CompactString::from_iter([GAP]))
     }
 
-    pub(crate) fn push_text(&mut self, text: &str) {
+    pub fn push_text(&mut self, text: &str) {
         self.0.push_str(text);
     }
 
-    pub(crate) fn push_gap(&mut self) {
+    pub fn push_gap(&mut self) {
         self.0.push(GAP);
     }
 
-    pub(crate) fn append(&mut self, other: &Self) {
+    pub fn append(&mut self, other: &Self) {
         if self.0.len() + other.0.len() <= MAX_LENGTH {
             self.push_text(&other.0);
         } else {
@@ -41,7 +41,7 @@ impl TextPattern {
         }
     }
 
-    pub(crate) fn make_lowercase(&mut self) {
+    pub fn make_lowercase(&mut self) {
         self.0.make_ascii_lowercase();
         if !self.0.is_ascii() {
             *self = Self::unknown();
@@ -49,38 +49,38 @@ impl TextPattern {
     }
 
     /// The text, if it has no gaps.
-    pub(crate) fn as_whole_text(&self) -> Option<&str> {
+    pub fn as_whole_text(&self) -> Option<&str> {
         (!self.contains(GAP)).then_some(&self.0)
     }
 
     /// The reverse of [`Self::to_glob`].
-    pub(crate) fn from_glob(glob: &str) -> Self {
+    pub fn from_glob(glob: &str) -> Self {
         let characters = glob.chars().map(|it| if it == '*' { GAP } else { it });
         Self(characters.collect())
     }
 
     /// The text with `*` for each gap.
-    pub(crate) fn to_glob(&self) -> String {
+    pub fn to_glob(&self) -> String {
         self.0.replace(GAP, "*")
     }
 
     /// None of them is empty.
-    pub(crate) fn known_parts(&self) -> impl Iterator<Item = &str> {
+    pub fn known_parts(&self) -> impl Iterator<Item = &str> {
         self.0.split(GAP).filter(|part| !part.is_empty())
     }
 
     /// Whether a known part has this character.
-    pub(crate) fn contains(&self, character: char) -> bool {
+    pub fn contains(&self, character: char) -> bool {
         self.0.contains(character)
     }
 
     /// Whether the text is certainly neither empty nor null.
-    pub(crate) fn has_text(&self) -> bool {
+    pub fn has_text(&self) -> bool {
         self.0.contains(|character| character != GAP)
     }
 
     /// Whether some content of the gaps may give this text.
-    pub(crate) fn may_match(&self, text: &str) -> bool {
+    pub fn may_match(&self, text: &str) -> bool {
         // Unicode normalization can merge characters of two parts.
         !self.0.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
     }

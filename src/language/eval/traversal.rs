@@ -5,14 +5,14 @@
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
 use smallvec::SmallVec;
 
 use super::convert::{EvalError, EvalResult, convert};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
 use super::value::{KeyLookup, ReferenceStep, Value, ValueData};
-use crate::base::text::Span;
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::syntax::{Expression, ExpressionKind};
 
 /// The cost of resolving a reference.
 const STEPS_PER_REFERENCE: usize = 4;

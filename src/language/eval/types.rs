@@ -34,22 +34,22 @@ pub enum Type {
 
 impl Type {
     /// `list(element)`
-    pub fn list(element: Type) -> Self {
+    pub(crate) fn list(element: Type) -> Self {
         Type::List(Arc::new(element))
     }
 
     /// `set(element)`
-    pub fn set(element: Type) -> Self {
+    pub(crate) fn set(element: Type) -> Self {
         Type::Set(Arc::new(element))
     }
 
     /// `map(element)`
-    pub fn map(element: Type) -> Self {
+    pub(crate) fn map(element: Type) -> Self {
         Type::Map(Arc::new(element))
     }
 
     /// The type of an object's attribute.
-    pub fn attribute(&self, name: &str) -> Option<&Type> {
+    pub(crate) fn attribute(&self, name: &str) -> Option<&Type> {
         let Type::Object(attributes) = self else {
             return None;
         };
@@ -58,7 +58,7 @@ impl Type {
     }
 
     /// The types of elements and attributes.
-    pub fn children(&self) -> impl Iterator<Item = &Type> {
+    pub(crate) fn children(&self) -> impl Iterator<Item = &Type> {
         let (element, elements, attributes) = match self {
             Type::List(element) | Type::Set(element) | Type::Map(element) => {
                 (Some(&**element), &[][..], &[][..])
@@ -77,7 +77,7 @@ impl Type {
     }
 
     /// Whether values of it can have elements, as far as the type is known.
-    pub(crate) fn may_be_sequence(&self) -> bool {
+    pub fn may_be_sequence(&self) -> bool {
         matches!(
             self,
             Type::Unknown | Type::Any | Type::List(_) | Type::Set(_) | Type::Tuple(_)
@@ -85,7 +85,7 @@ impl Type {
     }
 
     /// Whether values of it can have keys, as far as the type is known.
-    pub(crate) fn may_be_object(&self) -> bool {
+    pub fn may_be_object(&self) -> bool {
         matches!(
             self,
             Type::Unknown | Type::Any | Type::Map(_) | Type::Object(_)

@@ -8,7 +8,7 @@ use super::value::{Value, ValueData};
 
 /// A value before its conversion to an unknown type. It fits into the padding of an origin.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Unconverted {
+pub enum Unconverted {
     Bool(bool),
     Number(u16),
     /// A conversion can reorder and merge the elements of other sequences.
@@ -45,7 +45,7 @@ impl Value {
     }
 
     /// Whether it is an empty tuple, list or set, but its type is unknown.
-    pub(crate) fn is_untyped_empty_sequence(&self) -> bool {
+    pub fn is_untyped_empty_sequence(&self) -> bool {
         let unconverted = self.origin.as_ref().and_then(|it| it.unconverted);
         unconverted == Some(Unconverted::EmptySequence) && !self.is_known()
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::composition::{Composition, PieceText, TextPiece};
 use super::evaluate::Evaluator;

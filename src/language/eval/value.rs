@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
@@ -17,7 +18,6 @@ use super::hashed_keys::HashedEntries;
 use super::number::Number;
 use super::types::Type;
 use super::unconverted::Unconverted;
-use crate::base::text::Span;
 
 /// The result of an expression.
 #[derive(Clone, PartialEq, Hash, Debug)]
@@ -39,10 +39,10 @@ impl Marks {
     pub const SENSITIVE: Self = Self(1);
 
     /// The value depends on a root variable whose value is unknown.
-    pub(crate) const UNKNOWN_INPUT: Self = Self(2);
+    pub const UNKNOWN_INPUT: Self = Self(2);
 
     /// The value depends on the unknown reference with this number. Only the first 62 have a mark.
-    pub(crate) fn unknown_reference(number: usize) -> Self {
+    pub fn unknown_reference(number: usize) -> Self {
         Self(4_u64.checked_shl(number as u32).unwrap_or(0))
     }
 
@@ -61,17 +61,17 @@ impl Marks {
         Self(self.0 & !Self::SENSITIVE.0)
     }
 
-    pub(crate) fn has_unknown_input(self) -> bool {
+    pub fn has_unknown_input(self) -> bool {
         self.0 & Self::UNKNOWN_INPUT.0 != 0
     }
 
     /// Whether the value depends on an unknown reference that has a mark.
-    pub(crate) fn has_references(self) -> bool {
+    pub fn has_references(self) -> bool {
         self.0 & !(Self::SENSITIVE.0 | Self::UNKNOWN_INPUT.0) != 0
     }
 
     /// The numbers of the unknown references that the value depends on.
-    pub(crate) fn reference_numbers(self) -> impl Iterator<Item = usize> {
+    pub fn reference_numbers(self) -> impl Iterator<Item = usize> {
         (0..62).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
     }
 }
@@ -127,7 +127,7 @@ pub enum ValueData {
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub struct PartialObject {
     /// Entries that certainly exist, sorted by key. Their values can be unknown.
-    pub entries: Arc<[ValueEntry]>,
+    pub(crate) entries: Arc<[ValueEntry]>,
     /// Other keys that may exist, sorted.
     pub(crate) possible_keys: Arc<[Arc<str>]>,
     /// Whether there may be keys that are in neither list.
@@ -138,7 +138,7 @@ pub struct PartialObject {
 
 impl PartialObject {
     /// Whether the entries are complete.
-    pub(crate) fn all_keys_known(&self) -> bool {
+    pub fn all_keys_known(&self) -> bool {
         !self.may_have_more && self.possible_keys.is_empty()
     }
 
@@ -189,13 +189,13 @@ pub struct ValueOrigin {
     /// The literal, without quotes unless it is empty, or the expression that computed the value.
     pub location: Location,
     /// The last reference that the value passed through.
-    pub(crate) last_reference: Option<Arc<ReferenceStep>>,
+    pub last_reference: Option<Arc<ReferenceStep>>,
     /// Whether an expression computed the value, so that it is written nowhere.
     pub is_computed: bool,
     /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
-    pub(crate) composition: Option<Arc<Composition>>,
+    pub composition: Option<Arc<Composition>>,
     /// The written value, if only its conversion to an unknown type has made it unknown.
-    pub(crate) unconverted: Option<Unconverted>,
+    pub unconverted: Option<Unconverted>,
 }
 
 /// Leaves out earlier references and pieces, which can be too many for a recursion.
@@ -313,12 +313,12 @@ impl Value {
     }
 
     /// A whole number.
-    pub(crate) fn integer(value: i64) -> Self {
+    pub fn integer(value: i64) -> Self {
         Number::integer(value).into()
     }
 
     /// `[a, b]`
-    pub(crate) fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
+    pub fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
         ValueData::Tuple(elements.into()).into()
     }
 
@@ -333,7 +333,7 @@ impl Value {
     }
 
     /// An object or a map with these entries and perhaps more.
-    pub(crate) fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
+    pub fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
         ValueData::Partial(Arc::new(PartialObject {
             entries: sort_entries(entries),
             possible_keys: Arc::default(),
@@ -344,7 +344,7 @@ impl Value {
     }
 
     /// Adds the entries of `defaults` that an object lacks. Any other value stays as it is.
-    pub(crate) fn with_default_entries(self, defaults: &Self) -> Self {
+    pub fn with_default_entries(self, defaults: &Self) -> Self {
         let ValueData::Object(own) = &self.data else {
             return self;
         };
@@ -357,7 +357,7 @@ impl Value {
     }
 
     /// The same value with another origin.
-    pub(crate) fn with_origin(self, origin: ValueOrigin) -> Self {
+    pub fn with_origin(self, origin: ValueOrigin) -> Self {
         Self {
             origin: Some(origin),
             ..self
@@ -374,7 +374,7 @@ impl Value {
     }
 
     /// The same value, but nothing in it is sensitive.
-    pub(crate) fn to_nonsensitive(&self) -> Self {
+    pub fn to_nonsensitive(&self) -> Self {
         self.map_all(&mut |value| Value {
             marks: value.marks.only_references(),
             ..value
@@ -400,7 +400,7 @@ impl Value {
     }
 
     /// Whether it is certainly a text, a number or a bool. It can be unknown.
-    pub(crate) fn is_primitive(&self) -> bool {
+    pub fn is_primitive(&self) -> bool {
         match &self.data {
             ValueData::Bool(_) | ValueData::Number(_) | ValueData::Text(_) => true,
             ValueData::Unknown(ty) => ty.is_primitive(),
@@ -409,7 +409,7 @@ impl Value {
     }
 
     /// Whether it certainly has elements or keys, perhaps none. It can be unknown.
-    pub(crate) fn is_collection(&self) -> bool {
+    pub fn is_collection(&self) -> bool {
         let may_be_null = matches!(
             self.data,
             ValueData::Null(_) | ValueData::Unknown(Type::Unknown | Type::Any)
@@ -435,13 +435,13 @@ impl Value {
     }
 
     /// The marks of it and of everything in it.
-    pub(crate) fn all_marks(&self) -> Marks {
+    pub fn all_marks(&self) -> Marks {
         self.children().map(Value::all_marks).collect::<Marks>() | self.marks
     }
 
     /// The marks of its unknown parts, and of the values around them. A known part can have the marks of an
     /// unknown value too, for example of the object that it was selected from.
-    pub(crate) fn marks_of_unknown_parts(&self) -> Marks {
+    pub fn marks_of_unknown_parts(&self) -> Marks {
         if self.is_wholly_known() {
             return Marks::default();
         }
@@ -451,7 +451,7 @@ impl Value {
 
     /// Replaces its unknown parts with those of `other`, another source for the same value. Secrets stay
     /// hidden.
-    pub(crate) fn completed_by(&self, other: &Self) -> Self {
+    pub fn completed_by(&self, other: &Self) -> Self {
         if matches!(self.data, ValueData::Unknown(_)) && other.is_known() {
             return other.clone().with_marks(self.marks);
         }
@@ -467,7 +467,7 @@ impl Value {
     }
 
     /// Its known texts, at any depth.
-    pub(crate) fn list_texts(&self) -> Vec<&str> {
+    pub fn list_texts(&self) -> Vec<&str> {
         let inner = self.children().flat_map(Value::list_texts);
         self.as_text().into_iter().chain(inner).collect()
     }
@@ -479,7 +479,7 @@ impl Value {
     }
 
     /// The location of its text, or else that of its first element.
-    pub(crate) fn first_location(&self) -> Option<&Location> {
+    pub fn first_location(&self) -> Option<&Location> {
         let own = self.origin.as_ref().map(|origin| &origin.location);
         own.or_else(|| self.children().find_map(Self::first_location))
     }
@@ -529,7 +529,7 @@ impl Value {
     }
 
     /// The value of a key that certainly exists.
-    pub(crate) fn entry_value(&self, key: &str) -> Option<&Value> {
+    pub fn entry_value(&self, key: &str) -> Option<&Value> {
         match self.get(key) {
             KeyLookup::Entry(entry) => Some(&entry.value),
             KeyLookup::Absent | KeyLookup::Unknown => None,
@@ -545,7 +545,7 @@ impl Value {
     }
 
     /// The value as a text, converted if necessary. `None` if it is sensitive.
-    pub(crate) fn to_visible_text(&self) -> Option<Arc<str>> {
+    pub fn to_visible_text(&self) -> Option<Arc<str>> {
         if let ValueData::Text(text) = &self.data {
             return (!self.is_sensitive()).then(|| text.clone());
         }
@@ -561,7 +561,7 @@ impl Value {
     }
 
     /// The value as a whole number, converted from text if necessary.
-    pub(crate) fn as_integer(&self) -> Option<i64> {
+    pub fn as_integer(&self) -> Option<i64> {
         match &self.data {
             ValueData::Number(number) => number.as_integer(),
             ValueData::Text(text) => text.parse().ok(),
@@ -570,7 +570,7 @@ impl Value {
     }
 
     /// Its type.
-    pub(crate) fn ty(&self) -> Type {
+    pub fn ty(&self) -> Type {
         match &self.data {
             ValueData::Null(ty) | ValueData::Unknown(ty) => ty.clone(),
             ValueData::Bool(_) => Type::Bool,
@@ -593,7 +593,7 @@ impl Value {
     }
 
     /// Applies `change` to everything in the value, then to the value itself.
-    pub(crate) fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
+    pub fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
         let data = self.map_children(&mut |child| child.map_all(change));
         change(self.with_data(data))
     }
@@ -650,7 +650,7 @@ impl ValueEntry {
     }
 
     /// The same key with another value.
-    pub(crate) fn with_value(&self, value: Value) -> Self {
+    pub fn with_value(&self, value: Value) -> Self {
         Self {
             key: self.key.clone(),
             key_location: self.key_location.clone(),

@@ -5,22 +5,21 @@
 
 use std::collections::HashSet;
 
+use gantrycd_base::text::Span;
 use unicode_segmentation::UnicodeSegmentation;
-
-use crate::base::text::Span;
 
 use super::lexer::Lexer;
 use super::string_text::heredoc_start;
 
 /// The spaces before a `=` or a comment, and the number that the formatter writes there.
-pub(crate) struct Gap {
+pub struct Gap {
     pub span: Span,
     pub spaces: usize,
 }
 
 /// The gaps of the HCL text `new` that an edit of `old` has misaligned, in order. Lines that were
 /// misaligned before keep the layout of their author.
-pub(crate) fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
+pub fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
     let old_columns = find_misaligned_columns(old);
     let kept = HashSet::<_>::from_iter(old_columns.iter().flatten().map(|cell| cell.line));
     let mut gaps = Vec::new();
@@ -36,7 +35,7 @@ pub(crate) fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
 }
 
 /// `new` without the gaps of [`find_misaligned_gaps`].
-pub(crate) fn realign(old: &str, new: &str) -> String {
+pub fn realign(old: &str, new: &str) -> String {
     let mut text = new.to_owned();
     for gap in find_misaligned_gaps(old, new).iter().rev() {
         text.replace_range(gap.span.range(), &" ".repeat(gap.spaces));

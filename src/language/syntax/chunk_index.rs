@@ -3,7 +3,7 @@
 
 use std::num::NonZeroU8;
 
-use crate::base::text::{Source, Span};
+use gantrycd_base::text::{Source, Span};
 
 use super::header;
 use super::lexer::Lexer;

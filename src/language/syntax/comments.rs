@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::lexer::{Lexer, LexerObserver, StopReason};
 use super::{BlockId, HclFile, header};
@@ -40,7 +40,7 @@ impl HclFile {
 
     /// The comments in and around the item at byte `offset`. If no item is there, the last item
     /// before it counts.
-    pub(crate) fn comments_near(&self, offset: u32) -> Vec<Comment> {
+    pub fn comments_near(&self, offset: u32) -> Vec<Comment> {
         let count = self.index.count_started(offset);
         self.comments_of_items(count.saturating_sub(1)..count)
     }

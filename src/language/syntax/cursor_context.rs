@@ -1,7 +1,7 @@
 //! Finds the open brackets and the words around a cursor, for completion. Only reads the text
 //! before the cursor, because text that is being typed has unclosed brackets and no syntax tree.
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::lexer::{Lexer, StopReason};
 use super::string_text::heredoc_start;
@@ -11,16 +11,16 @@ use super::{HclFile, header};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CursorContext {
     /// The open brackets, outermost first.
-    pub(crate) open_brackets: Vec<OpenBracket>,
+    pub open_brackets: Vec<OpenBracket>,
     /// The words before the cursor in the current item.
-    pub(crate) words_before: Vec<CursorWord>,
+    pub words_before: Vec<CursorWord>,
     /// The word that the cursor touches, or an empty word.
     pub word: CursorWord,
 }
 
 /// An open bracket.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct OpenBracket {
+pub struct OpenBracket {
     /// `(`, `[` or `{`.
     pub bracket: u8,
     /// The words before it in its item.
@@ -181,8 +181,9 @@ impl CursorScanner<'_> {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_base::text::Source;
+
     use super::*;
-    use crate::base::text::Source;
 
     /// The open brackets and words before a cursor at `|`, and the word that it touches.
     fn context_at(text: &str) -> Option<(String, String)> {

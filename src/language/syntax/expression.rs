@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use compact_str::CompactString;
-
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::SyntaxError;
 
@@ -46,12 +45,12 @@ pub struct NestedBlock {
 }
 
 impl NestedBlock {
-    pub(crate) fn is_dynamic(&self) -> bool {
+    pub fn is_dynamic(&self) -> bool {
         *self.keyword.text == *"dynamic" && self.labels.len() == 1
     }
 
     /// Its keyword, or that of the blocks that it creates if it is a `dynamic` block.
-    pub(crate) fn effective_keyword(&self) -> &str {
+    pub fn effective_keyword(&self) -> &str {
         match &self.labels[..] {
             [label] if self.is_dynamic() => &label.text,
             _ => &self.keyword.text,
@@ -129,7 +128,7 @@ pub struct EntryExpression {
 
 /// An entry together with its object.
 #[derive(Clone, Debug)]
-pub(crate) struct EntryRef {
+pub struct EntryRef {
     /// The object.
     pub object: Expression,
     /// The index of the entry.
@@ -168,7 +167,7 @@ pub struct Template {
     /// The text between the quotes, or the lines between the markers of a heredoc.
     pub inner: Span,
     /// Whether it is a heredoc.
-    pub(crate) is_heredoc: bool,
+    pub is_heredoc: bool,
 }
 
 /// One part of a template.
@@ -279,7 +278,7 @@ impl Body {
     }
 
     /// The object entry whose key or value has exactly this span, also in nested blocks.
-    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         let mut attributes = self.attributes.iter();
         let found = attributes.find_map(|attribute| attribute.value.entry_at(span));
         found.or_else(|| {
@@ -290,7 +289,7 @@ impl Body {
     }
 
     /// Appends all syntax errors, including those of nested blocks.
-    pub(crate) fn collect_errors(&self, errors: &mut Vec<SyntaxError>) {
+    pub fn collect_errors(&self, errors: &mut Vec<SyntaxError>) {
         errors.extend(&self.errors);
         for block in &self.blocks {
             block.body.collect_errors(errors);
@@ -354,7 +353,7 @@ pub(super) fn unreadable(span: Span) -> Expression {
 
 impl Expression {
     /// See [`Body::entry_at`].
-    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         if !self.span.contains(span) {
             return None;
         }
@@ -395,7 +394,7 @@ impl Expression {
     }
 
     /// The call, if it is one of the function with this name.
-    pub(crate) fn call_of(&self, name: &str) -> Option<&Call> {
+    pub fn call_of(&self, name: &str) -> Option<&Call> {
         match &self.kind {
             ExpressionKind::Call(call) if *call.name.text == *name => Some(call),
             _ => None,
@@ -403,7 +402,7 @@ impl Expression {
     }
 
     /// Whether it may test for an attribute, so that the read of a missing one is skipped.
-    pub(crate) fn may_test_presence(&self) -> bool {
+    pub fn may_test_presence(&self) -> bool {
         let is_test = |call: &Call| matches!(&*call.name.text, "can" | "try" | "lookup" | "keys");
         matches!(&self.kind, ExpressionKind::Call(call) if is_test(call))
             || self.children().into_iter().any(Self::may_test_presence)

@@ -7,7 +7,7 @@ use super::expression::{BinaryOperator, Call, Expression, ExpressionKind, Name, 
 
 /// A condition under which the errors of some parts count.
 #[derive(Clone, Copy)]
-pub(crate) enum Guard<'a> {
+pub enum Guard<'a> {
     /// The expression has this value.
     Equals(&'a Expression, bool),
     /// The collection has an element. It is not listed as a part of its own, because its value
@@ -23,14 +23,14 @@ pub(crate) enum Guard<'a> {
     Fallback,
 }
 
-pub(crate) enum Part<'a> {
+pub enum Part<'a> {
     Plain(&'a Expression),
     Guarded(Guard<'a>, Vec<Part<'a>>),
 }
 
 impl Expression {
     /// Its [children](Self::children), with their guards.
-    pub(crate) fn parts(&self) -> Vec<Part<'_>> {
+    pub fn parts(&self) -> Vec<Part<'_>> {
         match &self.kind {
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
@@ -80,7 +80,7 @@ impl Expression {
 
 impl Call {
     /// One part for each argument.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = Part<'_>> {
+    pub fn parts(&self) -> impl Iterator<Item = Part<'_>> {
         let function = self.name.text.trim_start_matches("core::");
         let arguments = self.arguments.iter().enumerate();
         arguments.map(move |(position, argument)| match function {

@@ -3,7 +3,7 @@
 //! The keywords below have no meaning here. They only show where the next block of a broken text
 //! starts. Valid text is never split by them.
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::string_text::find_string_stop;
 use super::{LabelSpans, Labels, SyntaxError};

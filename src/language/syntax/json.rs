@@ -3,13 +3,12 @@
 //! See <https://developer.hashicorp.com/terraform/language/syntax/json>. Only the schema of a
 //! resource decides whether a property is an argument or a nested block, so bodies have it as both.
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::{CollectOptions, CommentCollectionStrategy, ParseOptions, parse_to_ast};
 use smallvec::SmallVec;
-
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
 
 use super::expression::{
     Attribute, Body, EntryExpression, Expression, ExpressionKind, KeyExpression, Name, NestedBlock,
@@ -19,7 +18,7 @@ use super::{JsonSize, SyntaxError, parse_expression, parse_template};
 
 /// A top-level block of a JSON file.
 #[derive(Debug)]
-pub(crate) struct JsonBlock {
+pub struct JsonBlock {
     /// The block. Its header is the name of its last label, with quotes.
     pub block: NestedBlock,
     /// From the header to the end of the object.
@@ -72,7 +71,7 @@ impl StringSyntax {
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub(crate) fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
+pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let properties = root.properties.iter();
@@ -87,7 +86,7 @@ pub(crate) fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, Synta
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub(crate) fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
+pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let attributes =
@@ -100,7 +99,7 @@ pub(crate) fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, S
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub(crate) fn parse_json_body(
+pub fn parse_json_body(
     source: &Source,
     label_count: fn(&str) -> Option<usize>,
 ) -> Result<Body, SyntaxError> {
@@ -133,10 +132,8 @@ struct JsonConfigReader<'a> {
     is_labeled: fn(&str) -> bool,
 }
 
-impl Span {
-    fn from_range(range: Range) -> Self {
-        Span::new(range.start, range.end)
-    }
+fn to_span(range: Range) -> Span {
+    Span::new(range.start, range.end)
 }
 
 impl<'a> JsonConfigReader<'a> {
@@ -225,7 +222,7 @@ impl<'a> JsonConfigReader<'a> {
                 }
                 continue;
             }
-            let header = Span::from_range(header.name.range());
+            let header = to_span(header.name.range());
             let block = NestedBlock {
                 keyword: keyword.clone(),
                 labels: labels.to_vec(),
@@ -280,7 +277,7 @@ impl<'a> JsonConfigReader<'a> {
             }
         };
         Expression {
-            span: Span::from_range(value.range()),
+            span: to_span(value.range()),
             kind,
         }
     }
@@ -306,7 +303,7 @@ impl<'a> JsonConfigReader<'a> {
             // a byte order mark is not part of a `Source`, and an unpaired surrogate is not valid
             // text
             if decoded.text() != text.value || offsets.len() != all.len() + 1 {
-                return unreadable(Span::from_range(text.range));
+                return unreadable(to_span(text.range));
             }
             let mut expression = parse(&decoded, all);
             expression.remap_spans(&|span| {
@@ -314,7 +311,7 @@ impl<'a> JsonConfigReader<'a> {
             });
             expression
         };
-        expression.span = Span::from_range(text.range);
+        expression.span = to_span(text.range);
         expression
     }
 }
@@ -377,7 +374,7 @@ fn between_quotes(range: Range) -> Span {
 fn literal(text: &str, range: Range) -> Expression {
     let template = Template::literal(text, between_quotes(range), false);
     Expression {
-        span: Span::from_range(range),
+        span: to_span(range),
         kind: ExpressionKind::Template(template),
     }
 }

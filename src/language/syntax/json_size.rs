@@ -4,9 +4,9 @@
 #[derive(Default, PartialEq, Debug)]
 pub(crate) struct JsonSize {
     /// The number of values. An empty list or object counts twice.
-    pub(crate) values: usize,
+    pub values: usize,
     /// The offset of the first bracket that is nested too deeply.
-    pub(crate) too_deep_at: Option<usize>,
+    pub too_deep_at: Option<usize>,
 }
 
 impl JsonSize {

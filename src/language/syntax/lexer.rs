@@ -5,9 +5,8 @@
 //! The lexer has its own stack instead of recursion, so it supports any depth of nesting. It reads
 //! every byte once, except for text that it first took for a part of an unclosed heredoc.
 
+use gantrycd_base::text::Span;
 use memchr::{memchr, memchr_iter, memmem, memrchr};
-
-use crate::base::text::Span;
 
 use super::string_text::{
     byte_set, find_heredoc_stop, find_string_stop, heredoc_end, heredoc_start,
@@ -112,7 +111,7 @@ pub(super) struct Lexer<'a, N> {
 }
 
 impl<'a, N: LexerObserver> Lexer<'a, N> {
-    pub fn new(text: &'a [u8], pos: usize, observer: N) -> Self {
+    pub(crate) fn new(text: &'a [u8], pos: usize, observer: N) -> Self {
         Self {
             text,
             pos,
@@ -177,7 +176,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         self.error.get_or_insert(error);
     }
 
-    pub fn run(&mut self) -> StopReason {
+    pub(crate) fn run(&mut self) -> StopReason {
         loop {
             let stop = match self.stack.last().map(|delimiter| delimiter.kind) {
                 Some(DelimiterKind::Quote) => self.scan_string(),

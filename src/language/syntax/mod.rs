@@ -24,34 +24,29 @@ mod yaml;
 mod yaml_cursor;
 mod yaml_spaces;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
 use smallvec::SmallVec;
-
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
 
 use chunk_index::ChunkIndex;
 
-pub(crate) use alignment::{find_misaligned_gaps, realign};
-pub(crate) use comments::Comment;
-pub use comments::CommentPosition;
-pub(crate) use cursor_context::{CursorContext, CursorWord, WordKind};
+pub use alignment::{find_misaligned_gaps, realign};
+pub use comments::{Comment, CommentPosition};
+pub use cursor_context::{CursorContext, CursorWord, WordKind};
 pub use expression::{
-    Attribute, BinaryOperator, Body, Call, Expression, ExpressionKind, KeyExpression, Name, Splat,
-    Template, TemplatePart, UnaryOperator,
+    Attribute, BinaryOperator, Body, Call, EntryExpression, EntryRef, Expression, ExpressionKind,
+    ForExpression, KeyExpression, Name, NestedBlock, Splat, Template, TemplatePart, UnaryOperator,
 };
-pub(crate) use expression::{EntryExpression, EntryRef, ForExpression, NestedBlock};
-pub(crate) use guards::{Guard, Part};
-pub(crate) use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
+pub use guards::{Guard, Part};
+pub use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
 pub(crate) use json_size::JsonSize;
 pub use parser::parse_expression;
 pub(crate) use parser::parse_template;
 pub use string_literal::{string_literal, yaml_string};
-pub(crate) use syntax_path::SyntaxPath;
-pub(crate) use yaml::IgnoredYaml;
+pub use syntax_path::SyntaxPath;
 pub(crate) use yaml::parse_yaml_without_merging;
-pub use yaml::{find_ignored_yaml, parse_yaml};
-pub use yaml_cursor::yaml_key_path;
-pub(crate) use yaml_cursor::{KeyPath, LIST_ITEM};
+pub use yaml::{IgnoredYaml, find_ignored_yaml, parse_yaml};
+pub use yaml_cursor::{KeyPath, LIST_ITEM, yaml_key_path};
 
 /// An HCL text and the spans of its chunks.
 #[derive(Clone, Debug)]
@@ -66,7 +61,7 @@ pub struct BlockId(u32);
 
 impl BlockId {
     /// The block at `index` of a JSON file, which has no chunks.
-    pub(crate) fn from_json_index(index: usize) -> Self {
+    pub fn from_json_index(index: usize) -> Self {
         Self(index as u32)
     }
 
@@ -251,7 +246,7 @@ impl HclFile {
     }
 
     /// Whether splitting found no syntax error.
-    pub(crate) fn is_well_formed(&self) -> bool {
+    pub fn is_well_formed(&self) -> bool {
         self.index.is_well_formed()
     }
 
@@ -271,7 +266,7 @@ impl HclFile {
     }
 
     /// Whether the file has a block with this id.
-    pub(crate) fn has_block(&self, id: BlockId) -> bool {
+    pub fn has_block(&self, id: BlockId) -> bool {
         self.index.block(id.index()).is_some()
     }
 
@@ -288,7 +283,7 @@ impl HclFile {
 
     /// The keyword, the labels and the whole header of a block. Faster than [`Self::block`].
     #[inline]
-    pub(crate) fn header(&self, id: BlockId) -> (Span, Labels, Span) {
+    pub fn header(&self, id: BlockId) -> (Span, Labels, Span) {
         self.index.plain_header(id.index()).unwrap_or_else(|| {
             let block = self.block(id);
             (block.keyword, block.labels, block.header)
@@ -297,7 +292,7 @@ impl HclFile {
 
     /// The keyword and the two labels of a block. `None` if its header has another or an unusual form.
     #[inline]
-    pub(crate) fn plain_words(&self, id: BlockId) -> Option<[&str; 3]> {
+    pub fn plain_words(&self, id: BlockId) -> Option<[&str; 3]> {
         let [keyword, first, second] = self.index.plain_words(id.index())?;
         let source = &self.source;
         Some([
@@ -313,7 +308,7 @@ impl HclFile {
     }
 
     /// The span of the item at `index`, if it is a block in which splitting found no syntax error.
-    pub(crate) fn well_formed_block_span(&self, index: usize) -> Option<Span> {
+    pub fn well_formed_block_span(&self, index: usize) -> Option<Span> {
         let (span, _, error) = self.index.block(index)?;
         error.is_none().then_some(span)
     }
@@ -328,7 +323,7 @@ impl HclFile {
     }
 
     /// If byte `offset` is in the space before a block: that block.
-    pub(crate) fn block_after_space(&self, offset: u32) -> Option<BlockId> {
+    pub fn block_after_space(&self, offset: u32) -> Option<BlockId> {
         let next = self.index.count_started(offset);
         self.index.block(next)?;
         let previous = next.checked_sub(1).map(|index| self.index.span(index));

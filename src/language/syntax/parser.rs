@@ -11,9 +11,9 @@ mod template;
 
 use std::sync::Arc;
 
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
-use crate::base::work::Work;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_base::work::Work;
 
 use super::expression::{Body, Expression, Name, unreadable};
 use super::lexer::{Lexer, StopReason};
@@ -55,7 +55,7 @@ impl HclFile {
     }
 
     /// The value of an argument of a block. Parses only the items up to that argument.
-    pub(crate) fn parse_argument(&self, id: BlockId, name: &str) -> Option<Arc<Expression>> {
+    pub fn parse_argument(&self, id: BlockId, name: &str) -> Option<Arc<Expression>> {
         let (_, span, error) = self.index.block(id.index())?;
         let mut parser = Parser::new(&self.source, span?).with_split_error(error);
         let body = parser.parse_items_until(true, Some(name));
@@ -90,10 +90,7 @@ impl HclFile {
     }
 
     /// Like [`Self::syntax_errors`], for a caller that has parsed some bodies already.
-    pub(crate) fn syntax_errors_with(
-        &self,
-        body: impl Fn(BlockId) -> Arc<Body>,
-    ) -> Vec<SyntaxError> {
+    pub fn syntax_errors_with(&self, body: impl Fn(BlockId) -> Arc<Body>) -> Vec<SyntaxError> {
         let mut errors = self.top_level().errors;
         for index in 0..=self.index.len() {
             let space = self.index.space_before(&self.source, index);

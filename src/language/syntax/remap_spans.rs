@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::expression::{Body, Expression, ExpressionKind, KeyExpression, Name, TemplatePart};
 
 impl Body {
     /// Replaces every span, except those of syntax errors, with the result of `remap`.
-    pub(crate) fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
+    pub fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
         for attribute in &mut self.attributes {
             attribute.name.remap_span(remap);
             Arc::make_mut(&mut attribute.value).remap_spans(remap);
@@ -25,7 +25,7 @@ impl Body {
 
 impl Expression {
     /// Replaces every span in the expression with the result of `remap`.
-    pub(crate) fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
+    pub fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
         self.span = remap(self.span);
         match &mut self.kind {
             ExpressionKind::Null

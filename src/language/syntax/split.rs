@@ -1,8 +1,7 @@
 //! Splits a text into top-level chunks, even if it is broken.
 
+use gantrycd_base::text::{Source, Span};
 use memchr::{memchr, memmem, memrchr};
-
-use crate::base::text::{Source, Span};
 
 use super::header::{self, HeaderEnd, ItemHeader};
 use super::lexer::{Lexer, StopReason};

@@ -45,7 +45,7 @@ fn quote(text: &str) -> String {
 
 impl WordKind {
     /// The text that completion inserts for a string: with the quotes that are still missing.
-    pub(crate) fn complete_string(self, text: &str) -> String {
+    pub fn complete_string(self, text: &str) -> String {
         let literal = string_literal(text);
         match self {
             WordKind::Text(true) => literal[1..literal.len() - 1].to_owned(),

@@ -4,9 +4,8 @@
 //! Both may hold templates, `${ … }` and `%{ … }`. `$${` and `%%{` are escapes for the marks
 //! themselves.
 
+use gantrycd_base::text::Span;
 use memchr::{memchr, memchr3};
-
-use crate::base::text::Span;
 
 use super::header::word_at;
 

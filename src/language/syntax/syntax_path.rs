@@ -3,7 +3,7 @@
 
 use std::ptr;
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::expression::{
     Attribute, Body, Expression, ExpressionKind, Name, NestedBlock, TemplatePart, add_children,
@@ -11,7 +11,7 @@ use super::expression::{
 
 /// The way from a body to one expression in it.
 #[derive(Clone, Debug)]
-pub(crate) struct SyntaxPath<'a> {
+pub struct SyntaxPath<'a> {
     /// The outermost is first.
     pub blocks: Vec<&'a NestedBlock>,
     pub attribute: &'a Attribute,
@@ -21,7 +21,7 @@ pub(crate) struct SyntaxPath<'a> {
 }
 
 /// A `for` expression, or a `for` directive of a template.
-pub(crate) struct Loop<'a> {
+pub struct Loop<'a> {
     key: Option<&'a Name>,
     pub value: &'a Name,
     pub collection: &'a Expression,
@@ -31,7 +31,7 @@ pub(crate) struct Loop<'a> {
 
 impl Body {
     /// The values of all arguments, also in nested blocks.
-    pub(crate) fn argument_paths(&self) -> Vec<SyntaxPath<'_>> {
+    pub fn argument_paths(&self) -> Vec<SyntaxPath<'_>> {
         let own = self.attributes.iter().map(|attribute| SyntaxPath {
             blocks: Vec::new(),
             attribute,
@@ -48,7 +48,7 @@ impl Body {
     }
 
     /// The innermost expression at byte `offset`. On the name of an argument, it is the whole value.
-    pub(crate) fn path_at(&self, offset: u32) -> Option<SyntaxPath<'_>> {
+    pub fn path_at(&self, offset: u32) -> Option<SyntaxPath<'_>> {
         let mut path = self.argument_paths().into_iter().find(|path| {
             path.attribute.name.span.touches(offset) || path.expression.span.touches(offset)
         })?;
@@ -61,7 +61,7 @@ impl Body {
     }
 
     /// All uses of a first name such as `var`, also where a loop declares that name.
-    pub(crate) fn find_variables(&self, name: &str) -> Vec<SyntaxPath<'_>> {
+    pub fn find_variables(&self, name: &str) -> Vec<SyntaxPath<'_>> {
         let is_wanted = |expression: &Expression| expression.variable() == Some(name);
         let arguments = self.argument_paths().into_iter();
         arguments.flat_map(|it| it.find(&is_wanted)).collect()
@@ -156,7 +156,7 @@ impl Loop<'_> {
 
 impl NestedBlock {
     /// For a `dynamic` block: the name of the variable that has the current element.
-    pub(crate) fn iterator_name(&self) -> &str {
+    pub fn iterator_name(&self) -> &str {
         let custom = self.body.attribute("iterator").and_then(|it| it.variable());
         custom.unwrap_or_else(|| self.effective_keyword())
     }
@@ -164,7 +164,7 @@ impl NestedBlock {
 
 impl Expression {
     /// The name, if it is the first name of a reference.
-    pub(crate) fn variable(&self) -> Option<&str> {
+    pub fn variable(&self) -> Option<&str> {
         match &self.kind {
             ExpressionKind::Variable(name) => Some(name),
             _ => None,
@@ -172,7 +172,7 @@ impl Expression {
     }
 
     /// The loops whose parts are its direct children, the outermost first.
-    pub(crate) fn loops(&self) -> Vec<Loop<'_>> {
+    pub fn loops(&self) -> Vec<Loop<'_>> {
         match &self.kind {
             ExpressionKind::For(parts) => {
                 let optional = parts.result_key.iter().chain(&parts.condition);

@@ -5,10 +5,9 @@
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Tag};
-
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
 
 use super::SyntaxError;
 use super::expression::{

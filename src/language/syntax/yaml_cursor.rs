@@ -15,7 +15,7 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Stands for an item of a list in [`KeyPath::keys`].
-pub(crate) const LIST_ITEM: &str = "-";
+pub const LIST_ITEM: &str = "-";
 
 /// The way from the top level of a file to a cursor.
 #[derive(PartialEq, Eq, Debug)]
@@ -23,7 +23,7 @@ pub struct KeyPath<'a> {
     /// The keys and lists around the cursor, outermost first.
     pub keys: Vec<&'a str>,
     /// Whether the cursor is at the value of the last key. Otherwise a key can follow.
-    pub(crate) is_value: bool,
+    pub is_value: bool,
 }
 
 /// The path to the end of a YAML text. `None` within comments and block texts, and behind a value.

@@ -3,7 +3,7 @@
 //! Their parsers accept any indentation between brackets and between quotes, and a comment directly
 //! after a bracket, a quote or `|`. Spaces at these positions change no value.
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 /// A text may get this many spaces for each of its bytes.
 const MAX_GROWTH: usize = 16;
@@ -248,9 +248,10 @@ impl SpaceScanner<'_> {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_base::text::Source;
+
     use super::*;
-    use crate::base::text::Source;
-    use crate::language::syntax::parse_yaml;
+    use crate::syntax::parse_yaml;
 
     #[test]
     fn values_keep_their_spans() {

@@ -2,15 +2,15 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use gantrycd_base::durations::adjustable;
+use gantrycd_network::organization_index::{
+    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
+};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 use tower_lsp::ls_types::MessageType;
 
-use crate::base::durations::adjustable;
-use crate::lsp::session::Session;
-use crate::network::organization_index::{
-    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
-};
+use crate::session::Session;
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -22,7 +22,7 @@ const LONGEST_RETRY: Duration = Duration::from_secs(10 * 60);
 
 /// The member `index` of `gantrycd/status`. Times are seconds since 1970.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::lsp) struct IndexStatus {
+pub(crate) struct IndexStatus {
     state: Box<str>,
     since: Option<u64>,
     answered_at: Option<u64>,

@@ -6,12 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
-use crate::engine::checks::format_age;
-use crate::inputs::project::StackId;
-use crate::lsp::run_blocking;
-use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
-use crate::network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+use gantrycd_analysis::{MAX_ACTIVE_STACKS, Snapshot};
+use gantrycd_checks::format_age;
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use gantrycd_network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+
+use crate::run_blocking;
 
 pub(super) struct WorkspaceAnswers {
     checkout: IndexedCheckout,

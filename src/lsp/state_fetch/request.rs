@@ -1,16 +1,16 @@
 //! The argument of `gantrycd.refresh`, and the stacks that it selects.
 
-use serde::Deserialize as _;
-use serde_json::Value;
-
-use crate::engine::analysis::Snapshot;
-use crate::inputs::settings::{Settings, StateSettings};
-use crate::lsp::command_error::CommandError;
-use crate::lsp::view::AnalysisView;
-use crate::network::fetch::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_network::fetch::{
     FetchTarget, PackageRequest, StackFilter, TargetSelection, WorkspaceFilter,
     find_package_requests, select_targets,
 };
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use crate::command_error::CommandError;
+use crate::view::AnalysisView;
 
 pub(super) struct FetchRequest {
     stacks: StackFilter,
@@ -69,7 +69,7 @@ impl FetchRequest {
         let mut workspace_targets = Vec::new();
         let mut last_error = None;
         for snapshot in view.snapshots() {
-            let settings = Settings::merged(snapshot, &view.editor_settings);
+            let settings = snapshot.merged_settings(&view.editor_settings);
             let default = if settings.states.all_workspaces {
                 WorkspaceFilter::All
             } else {

@@ -2,9 +2,8 @@
 
 use std::fmt;
 
+use gantrycd_network::fetch::{FetchFailure, FetchSummary, PackageSummary};
 use serde_json::{Value, json};
-
-use crate::network::fetch::{FetchFailure, FetchSummary, PackageSummary};
 
 pub(super) struct RefreshSummary {
     pub(super) states: FetchSummary,

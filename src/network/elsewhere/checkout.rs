@@ -5,15 +5,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::{StackDefinition, normalize, relative};
-use crate::network::git::{Git, RemoteUrl};
-use crate::network::organization_index::Commit;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::project::{StackDefinition, normalize, relative};
+
+use crate::git::{Git, RemoteUrl};
+use crate::organization_index::Commit;
 
 /// A workspace in its repository.
 #[derive(Clone)]
-pub(crate) struct IndexedCheckout {
+pub struct IndexedCheckout {
     workspace: Arc<Path>,
     /// The root of the repository. Without Git, it is the workspace.
     root: PathBuf,
@@ -26,7 +27,7 @@ pub(crate) struct IndexedCheckout {
 }
 
 impl IndexedCheckout {
-    pub(crate) fn find(workspace: &Arc<Path>) -> Self {
+    pub fn find(workspace: &Arc<Path>) -> Self {
         let root = find_repository_root(workspace);
         let urls = root.map(|root| Git::new(root).written_remotes());
         let urls = urls.unwrap_or_default();
@@ -44,14 +45,14 @@ impl IndexedCheckout {
     }
 
     /// The name of the repository: the setting, else the remote.
-    pub(crate) fn repository(&self, snapshot: &Snapshot) -> Option<String> {
+    pub fn repository(&self, snapshot: &Snapshot) -> Option<String> {
         let setting = snapshot.settings().index.repository.as_deref();
         let setting = setting.map(normalize_repository_name);
         setting.filter(|it| !it.is_empty()).or(self.origin.clone())
     }
 
     /// The name of a stack, relative to the root of the repository.
-    pub(crate) fn stack_name(&self, stack: &StackDefinition) -> String {
+    pub fn stack_name(&self, stack: &StackDefinition) -> String {
         let path = self.relative(&normalize(&self.workspace.join(stack.base_name())));
         match stack.origin.suffix() {
             Some(suffix) => format!("{path}@{suffix}"),
@@ -72,7 +73,7 @@ impl IndexedCheckout {
     }
 
     /// The commit that is checked out.
-    pub(crate) fn commit(&self) -> Option<Commit> {
+    pub fn commit(&self) -> Option<Commit> {
         let arguments = ["log", "-1", "--no-show-signature", "--format=%H %ct"];
         let line = self.git().read_line(&arguments).ok()?;
         let (id, seconds) = line.split_once(' ')?;
@@ -114,7 +115,7 @@ impl IndexedCheckout {
 }
 
 /// Accepts the name of a repository, or the URL of its remote.
-pub(crate) fn normalize_repository_name(text: &str) -> String {
+pub fn normalize_repository_name(text: &str) -> String {
     name_of_remote(text).unwrap_or_else(|| text.trim().trim_end_matches('/').to_lowercase())
 }
 

@@ -4,21 +4,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{IndexSubject, RowRef};
+use gantrycd_identity::Mode;
+use gantrycd_inputs::project::StateAddress;
+use gantrycd_inputs::published::{IndexKey, IndexUsage};
+use gantrycd_plan::{Doubt, Stack};
 use regex::Regex;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IndexSubject, RowRef};
-use crate::engine::plan::{Doubt, Stack};
-use crate::identity::Mode;
-use crate::inputs::project::StateAddress;
-use crate::inputs::published::{IndexKey, IndexUsage};
-use crate::network::organization_index::{RowToPublish, StackToPublish};
+use crate::organization_index::{RowToPublish, StackToPublish};
 
 use super::publication::sort_rows;
 
 /// The reasons why the new rows of a stack may lack readers.
 #[derive(Default)]
-pub(crate) struct ReaderDoubts {
+pub struct ReaderDoubts {
     /// The doubt about code that may read any output.
     unread_code: Option<Doubt>,
     /// The doubt about a data source that may read any state besides `known_states`.
@@ -32,7 +32,7 @@ pub(crate) struct ReaderDoubts {
 }
 
 /// The readers that a publication takes from the index.
-pub(crate) struct KeptReaders {
+pub struct KeptReaders {
     pub count: usize,
     /// The reason for the first one.
     pub doubt: Doubt,
@@ -40,7 +40,7 @@ pub(crate) struct KeptReaders {
 
 impl ReaderDoubts {
     /// `None` if all readers of the stack were evaluated, or if it is destroyed.
-    pub(crate) fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
+    pub fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
         if snapshot.claims.facts(stack.id).has_empty_state {
             return None;
         }
@@ -98,7 +98,7 @@ impl ReaderDoubts {
 
     /// Adds the rows of `published` that may still be true. They replace the guesses of this
     /// checkout.
-    pub(crate) fn keep(
+    pub fn keep(
         &self,
         stack: &mut StackToPublish,
         published: Vec<RowToPublish>,

@@ -8,17 +8,17 @@ mod pruning;
 mod publication;
 mod question;
 
-pub(crate) use checkout::{IndexedCheckout, normalize_repository_name};
-pub(crate) use kept_readers::{KeptReaders, ReaderDoubts};
-pub(crate) use own_stack::OwnStackKeys;
-pub(crate) use pruning::{PruneRule, is_leftover};
-pub(crate) use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};
-pub(crate) use question::{IndexFacts, IndexQuestion};
+pub use checkout::{IndexedCheckout, normalize_repository_name};
+pub use kept_readers::{KeptReaders, ReaderDoubts};
+pub use own_stack::OwnStackKeys;
+pub use pruning::{PruneRule, is_leftover};
+pub use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};
+pub use question::{IndexFacts, IndexQuestion};
 
-use crate::engine::claims::IndexSubject;
-use crate::engine::plan::Stack;
-use crate::identity::SENSITIVE;
-use crate::inputs::published::IndexKey;
+use gantrycd_claims::IndexSubject;
+use gantrycd_identity::SENSITIVE;
+use gantrycd_inputs::published::IndexKey;
+use gantrycd_plan::Stack;
 
 /// Whether a subject means the same in all repositories. In emulators, unrelated repositories have
 /// equal ids. The keys of overlaps follow this rule already.

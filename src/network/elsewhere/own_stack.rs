@@ -4,17 +4,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::IndexSubject;
-use crate::engine::plan::LazyStack;
-use crate::inputs::published::{IndexKey, IndexRow};
-use crate::network::organization_index::{IndexAnswers, PublishedVersion};
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::IndexSubject;
+use gantrycd_inputs::published::{IndexKey, IndexRow};
+use gantrycd_plan::LazyStack;
+
+use crate::organization_index::{IndexAnswers, PublishedVersion};
 
 use super::IndexedCheckout;
 
 /// The keys under which the index may know a stack of this workspace.
 #[derive(Clone, Copy)]
-pub(crate) struct OwnStackKeys {
+pub struct OwnStackKeys {
     /// `None` if the repository has no name.
     pub(super) stack: Option<IndexKey>,
     /// `None` without a lineage.
@@ -24,7 +25,7 @@ pub(crate) struct OwnStackKeys {
 }
 
 impl OwnStackKeys {
-    pub(crate) fn new(
+    pub fn new(
         snapshot: &Snapshot,
         checkout: &IndexedCheckout,
         repository: Option<&str>,
@@ -44,7 +45,7 @@ impl OwnStackKeys {
     }
 
     /// Whether a published state is a version of this stack's state, and not a copy of it.
-    pub(crate) fn has_state(&self, version: &PublishedVersion) -> bool {
+    pub fn has_state(&self, version: &PublishedVersion) -> bool {
         self.state == Some(version.state_key)
             && match self.backend.zip(version.backend_key) {
                 Some((own, published)) => own == published,

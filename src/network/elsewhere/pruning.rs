@@ -4,21 +4,21 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use serde::Deserialize;
-
-use crate::base::files;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files;
+use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackDefinition, StackOrigin, find_root, normalize,
 };
-use crate::inputs::state::StateFormat;
-use crate::network::organization_index::PrunableStack;
+use gantrycd_inputs::state::StateFormat;
+use serde::Deserialize;
+
+use crate::organization_index::PrunableStack;
 
 use super::IndexedCheckout;
 use super::publication::is_excluded;
 
 /// Whether only an inventory is left of a stack. A fresh clone would not have the stack.
-pub(crate) fn is_leftover(stack: &StackDefinition) -> bool {
+pub fn is_leftover(stack: &StackDefinition) -> bool {
     let state = stack.local_state();
     let Some(inventory) = state.filter(|it| it.file.format == StateFormat::Inventory) else {
         return false;
@@ -40,7 +40,7 @@ fn is_from_default_workspace(inventory: &Path) -> bool {
 
 /// Decides whether a published stack is gone from the workspace. Its paths and names are relative
 /// to the root of the repository.
-pub(crate) struct PruneRule<'a> {
+pub struct PruneRule<'a> {
     snapshot: &'a Snapshot,
     checkout: &'a IndexedCheckout,
     /// The directories of the stacks that are published.
@@ -52,7 +52,7 @@ pub(crate) struct PruneRule<'a> {
 impl<'a> PruneRule<'a> {
     /// # Errors
     /// The checkout may lack stacks that exist. The error gives the reason.
-    pub(crate) fn new(
+    pub fn new(
         snapshot: &'a Snapshot,
         checkout: &'a IndexedCheckout,
     ) -> Result<Self, &'static str> {
@@ -81,7 +81,7 @@ impl<'a> PruneRule<'a> {
     }
 
     /// A directory keeps all its Terraform workspaces, because a fresh checkout does not know them.
-    pub(crate) fn is_gone(&self, stack: &PrunableStack) -> bool {
+    pub fn is_gone(&self, stack: &PrunableStack) -> bool {
         let origin = StackOrigin::parse(&stack.name, |it| self.directories.contains(it));
         let directory = origin.directory().unwrap_or(&stack.name);
         let path = normalize(&self.checkout.root().join(directory));

@@ -3,25 +3,25 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use aho_corasick::{AhoCorasick, BuildError};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
-use crate::engine::plan::Stack;
-use crate::engine::plan::uses::{FutureUse, future_use};
-use crate::identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow};
-use crate::inputs::project::{StackDefinition, WORKSPACE_FILE};
-use crate::inputs::published::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
+use gantrycd_identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow};
+use gantrycd_inputs::project::{StackDefinition, WORKSPACE_FILE};
+use gantrycd_inputs::published::{
     IndexKey, IndexUsage, NameHash, PublishedLifecycle, PublishedObject, RowDetails,
 };
-use crate::inputs::state::StateFormat;
-use crate::language::eval::Location;
-use crate::network::organization_index::{PublishSource, RowToPublish, StackToPublish};
+use gantrycd_inputs::state::StateFormat;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::Stack;
+use gantrycd_plan::uses::{FutureUse, future_use};
+
+use crate::organization_index::{PublishSource, RowToPublish, StackToPublish};
 
 use super::{IndexedCheckout, is_comparable};
 
 /// Why a stack has nothing to publish.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum UnpublishedReason {
+pub enum UnpublishedReason {
     /// `index.exclude` matches it, or it belongs to another workspace.
     Excluded,
     NoState,
@@ -32,14 +32,14 @@ pub(crate) enum UnpublishedReason {
 }
 
 impl UnpublishedReason {
-    pub(crate) fn lacks_state(self) -> bool {
+    pub fn lacks_state(self) -> bool {
         matches!(self, Self::NoState | Self::IncompleteState)
     }
 }
 
 /// # Errors
 /// The stack is not published.
-pub(crate) fn stack_to_publish(
+pub fn stack_to_publish(
     snapshot: &Snapshot,
     checkout: &IndexedCheckout,
     publisher: &PublishSource,
@@ -83,7 +83,7 @@ pub(crate) fn stack_to_publish(
 }
 
 /// Replaces each id that contains a sensitive name of any stack of the workspace. Its key stays.
-pub(crate) fn hide_sensitive_names(
+pub fn hide_sensitive_names(
     snapshot: &Snapshot,
     stacks: &mut [StackToPublish],
 ) -> Result<(), BuildError> {
@@ -288,6 +288,6 @@ fn position(
         .position(span.start, Default::default());
     let path = snapshot.resolve_symlink(&path);
     let is_committed =
-        path.starts_with(checkout.root()) && crate::inputs::project::is_editable(path);
+        path.starts_with(checkout.root()) && gantrycd_inputs::project::is_editable(path);
     is_committed.then(|| (checkout.relative(path).into(), position.line + 1))
 }

@@ -8,23 +8,23 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use rayon::prelude::*;
-
-use crate::engine::analysis::{Analyzer, Snapshot};
-use crate::engine::claims::{IndexSubject, OtherStack, OtherStacks, OtherUse};
-use crate::engine::plan::LazyStack;
-use crate::inputs::project::{
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_claims::{IndexSubject, OtherStack, OtherStacks, OtherUse};
+use gantrycd_inputs::project::{
     PublishedRows, SameState, SameStateReason, StackId, StateIdentity, Workspace,
 };
-use crate::inputs::published::{IndexKey, IndexRow, IndexStack};
-use crate::inputs::settings::label_directory;
-use crate::network::organization_index::{IndexAnswers, IndexQuery};
+use gantrycd_inputs::published::{IndexKey, IndexRow, IndexStack};
+use gantrycd_inputs::settings::label_directory;
+use gantrycd_plan::LazyStack;
+use rayon::prelude::*;
+
+use crate::organization_index::{IndexAnswers, IndexQuery};
 
 use super::own_stack::{OwnStackKeys, StatelessStack};
 use super::{IndexedCheckout, is_comparable};
 
 /// Everything that the selected stacks of one snapshot want to know.
-pub(crate) struct IndexQuestion {
+pub struct IndexQuestion {
     repository: Option<String>,
     /// The names of its Git remotes.
     remotes: Vec<String>,
@@ -48,22 +48,22 @@ pub(crate) struct IndexQuestion {
 
 /// The inputs of the analysis that come from the index.
 #[derive(PartialEq, Default, Debug)]
-pub(crate) struct IndexFacts {
+pub struct IndexFacts {
     /// For the stacks of this workspace that have no state. Their keys need another question.
     pub own_rows: PublishedRows,
-    pub others: Arc<OtherStacks>,
+    pub(crate) others: Arc<OtherStacks>,
 }
 
 impl IndexFacts {
     /// Gives them to the next update of the analyzer.
-    pub(crate) fn apply(&self, workspace: &mut Workspace, analyzer: &mut Analyzer) {
+    pub fn apply(&self, workspace: &mut Workspace, analyzer: &mut Analyzer) {
         workspace.set_published_rows(&self.own_rows);
         analyzer.set_other_stacks(workspace, &self.others);
     }
 }
 
 impl IndexQuestion {
-    pub(crate) fn new(
+    pub fn new(
         snapshot: &Snapshot,
         checkout: &IndexedCheckout,
         selected: &BTreeSet<StackId>,
@@ -134,7 +134,7 @@ impl IndexQuestion {
     }
 
     /// The keys that have no answer since `since`. An answer can lead to more keys.
-    pub(crate) fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
+    pub fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
         let keys = self.subjects.keys().copied();
         let stacks = self.wanted_stacks(answers).flat_map(|(_, keys)| keys);
         let stacks = BTreeSet::from_iter(stacks).into_iter();
@@ -189,7 +189,7 @@ impl IndexQuestion {
     }
 
     /// The time of the oldest answer to this question.
-    pub(crate) fn answered_at(&self, answers: &IndexAnswers) -> Option<SystemTime> {
+    pub fn answered_at(&self, answers: &IndexAnswers) -> Option<SystemTime> {
         let known = self
             .subjects
             .keys()
@@ -198,7 +198,7 @@ impl IndexQuestion {
     }
 
     /// `outdated_by` is the age of the answers in words, if the index no longer answers.
-    pub(crate) fn facts(&self, answers: &IndexAnswers, outdated_by: Option<String>) -> IndexFacts {
+    pub fn facts(&self, answers: &IndexAnswers, outdated_by: Option<String>) -> IndexFacts {
         let own_rows = self
             .wanted_stacks(answers)
             .filter_map(|(stack, candidates)| {

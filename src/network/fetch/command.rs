@@ -14,7 +14,7 @@ use tokio::process::Command;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::network::organization_index::SECRET_VARIABLES;
+use crate::organization_index::SECRET_VARIABLES;
 
 use super::CancelToken;
 use super::pull::FailureKind;

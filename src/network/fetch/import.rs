@@ -3,9 +3,9 @@
 use std::io;
 use std::path::Path;
 
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::state::{self, ObjectSet, ReadError, State, StateFormat};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_inputs::state::{self, ObjectSet, ReadError, State, StateFormat};
 
 use super::inventories::write_inventory;
 use super::pull::{FailureKind, FetchFailure, FetchOutcome};
@@ -16,7 +16,7 @@ use super::targets::{FetchTarget, find_target};
 ///
 /// # Errors
 /// If the stack does not exist, the state cannot be read, or the cache cannot be written.
-pub(crate) fn import_state(
+pub fn import_state(
     snapshot: &Snapshot,
     names: &[Box<str>],
     file: Option<&Path>,

@@ -4,13 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
+use gantrycd_inputs::config::BackendConfig;
+use gantrycd_inputs::project::{BACKEND_RECORD, StackInput, WorkspaceScheme, recorded_backend};
+use gantrycd_inputs::settings::Tool;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 use tokio::time::Instant;
-
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{BACKEND_RECORD, StackInput, WorkspaceScheme, recorded_backend};
-use crate::inputs::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
 use super::command::{StdoutReader, ToolCommand};

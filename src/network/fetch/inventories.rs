@@ -2,12 +2,12 @@
 
 use std::time::SystemTime;
 
-use crate::base::cache::Cache;
-use crate::base::pool::run_in_pool;
-use crate::engine::analysis::Snapshot;
-use crate::identity::Mode;
-use crate::inputs::project::cache_inventory;
-use crate::inputs::state::{self, RowVerdict, SourceVersion, State};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Cache;
+use gantrycd_base::pool::run_in_pool;
+use gantrycd_identity::Mode;
+use gantrycd_inputs::project::cache_inventory;
+use gantrycd_inputs::state::{self, RowVerdict, SourceVersion, State};
 
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
 use super::store::{self, ReplacementRefusal};

@@ -4,7 +4,7 @@
 //! [`command`] has all commands that are ever run; none of them changes an existing state. Only
 //! the attributes that identity needs are written to disk.
 
-mod backend_copy;
+pub(crate) mod backend_copy;
 mod command;
 mod direct;
 pub(crate) mod https;
@@ -28,16 +28,16 @@ mod unit_backend;
 mod workspaces;
 
 pub(crate) use command::REPOSITORY_VARIABLES;
-pub(crate) use import::import_state;
-pub(crate) use packages::{
+pub use import::import_state;
+pub use packages::{
     PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
     find_package_requests, find_stacks,
 };
-pub(crate) use pull::{FetchFailure, FetchOutcome};
-pub(crate) use run::{FetchProgress, FetchRun, FetchSummary};
-pub(crate) use status::stack_states_json;
-pub(crate) use store::write_private;
-pub(crate) use targets::{
+pub use pull::{FetchFailure, FetchOutcome};
+pub use run::{FetchProgress, FetchRun, FetchSummary};
+pub use status::stack_states_json;
+pub use store::write_private;
+pub use targets::{
     FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, select_targets,
 };
 /// Cancels a fetch. All programs that it has started end.

@@ -4,10 +4,10 @@
 //! analysis does not see the environment, so it would take the state in `dev/b`, or its absence, for
 //! that of the stack.
 
-use crate::base::text::join_names;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_names;
+use gantrycd_inputs::config::BackendConfig;
+use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackInput, StateAddress, WORKSPACE_FILE, recorded_backend,
 };
 

@@ -5,15 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Cache;
+use gantrycd_base::text::{MAX_NAMES, join_first};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
+use gantrycd_inputs::settings::Tool;
+use gantrycd_inputs::state::{self, ReadError, SourceVersion, State};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
-
-use crate::base::cache::Cache;
-use crate::base::text::{MAX_NAMES, join_first};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
-use crate::inputs::settings::Tool;
-use crate::inputs::state::{self, ReadError, SourceVersion, State};
 
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::direct::{self, DirectError, DirectRead, ServiceClient, SharedBuckets};
@@ -56,7 +55,7 @@ pub(super) struct FetchContext {
 
 /// The result of fetching one stack.
 #[derive(Debug)]
-pub(crate) struct StackResult {
+pub struct StackResult {
     /// The stack's name.
     pub name: Box<str>,
     /// What happened to its state.
@@ -71,7 +70,7 @@ pub(crate) struct StackResult {
 
 /// What happened to the state of a stack.
 #[derive(Debug)]
-pub(crate) enum FetchOutcome {
+pub enum FetchOutcome {
     /// The state is cached.
     Fetched {
         /// The absolute path of the inventory.
@@ -98,13 +97,13 @@ pub(crate) enum FetchOutcome {
 
 /// Why a state could not be fetched.
 #[derive(Clone, Debug)]
-pub(crate) struct FetchFailure {
+pub struct FetchFailure {
     /// The kind of failure.
     pub kind: FailureKind,
     /// What is wrong and what to do, without a full stop.
-    pub message: String,
+    pub(crate) message: String,
     /// The tool's own message, without secrets. Can be empty.
-    pub tool_message: String,
+    pub(crate) tool_message: String,
     /// Whether the backend has another state than the cached one, or none.
     pub(super) contradicts_copy: bool,
 }
@@ -122,7 +121,7 @@ impl std::fmt::Display for FetchFailure {
 /// The kinds of failures.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[allow(missing_docs)] // the names say it
-pub(crate) enum FailureKind {
+pub enum FailureKind {
     NotInitialised,
     NoCredentials,
     TimedOut,

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Cache;
+use gantrycd_base::text::count_noun;
+use gantrycd_inputs::settings::StateSettings;
 use tokio::sync::Semaphore;
-
-use crate::base::cache::Cache;
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::settings::StateSettings;
 
 use super::direct::{BodyBuffers, MAX_DOWNLOADS, ServiceClient, SharedBuckets};
 use super::inventories::mark_if_contradicted;
@@ -31,7 +30,7 @@ use super::{CancelToken, tool_errors};
 const DOWNLOADS_PER_TOOL: usize = 4;
 
 /// The parameters of one run.
-pub(crate) struct FetchRun {
+pub struct FetchRun {
     /// The workspace.
     pub snapshot: Snapshot,
     /// The stacks whose states are fetched.
@@ -47,7 +46,7 @@ pub(crate) struct FetchRun {
 }
 
 /// The progress of a run.
-pub(crate) struct FetchProgress<'a> {
+pub struct FetchProgress<'a> {
     /// How many stacks are done.
     pub done: usize,
     /// How many stacks there are.
@@ -60,7 +59,7 @@ pub(crate) struct FetchProgress<'a> {
 
 /// The result of a run.
 #[derive(Debug)]
-pub(crate) struct FetchSummary {
+pub struct FetchSummary {
     /// Sorted by the names of the stacks.
     pub results: Vec<StackResult>,
 }
@@ -159,12 +158,12 @@ impl FetchSummary {
     }
 
     /// How many states were fetched.
-    pub(crate) fn fetched_count(&self) -> usize {
+    pub fn fetched_count(&self) -> usize {
         self.count(|outcome| matches!(outcome, FetchOutcome::Fetched { .. }))
     }
 
     /// The names of the stacks that failed, and why.
-    pub(crate) fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
+    pub fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
         self.results
             .iter()
             .filter_map(|result| match &result.outcome {
@@ -178,7 +177,7 @@ impl FetchSummary {
     }
 
     /// Whether the run was cancelled before all stacks were done.
-    pub(crate) fn is_cancelled(&self) -> bool {
+    pub fn is_cancelled(&self) -> bool {
         self.cancelled_count() > 0
     }
 }

@@ -7,15 +7,14 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::{BufReader, Read};
 use std::path::PathBuf;
 
-use parking_lot::Mutex;
-use serde::Deserialize;
-use tokio::time::Instant;
-
-use crate::identity::TagScheme;
-use crate::inputs::project::{
+use gantrycd_identity::TagScheme;
+use gantrycd_inputs::project::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     locked_providers,
 };
+use parking_lot::Mutex;
+use serde::Deserialize;
+use tokio::time::Instant;
 
 use super::command::{StdoutReader, ToolCommand};
 use super::pull::{FetchContext, FetchFailure, FetchOutcome, run_stack_tool};

@@ -3,9 +3,8 @@
 
 use std::collections::HashSet;
 
+use gantrycd_base::cache::Digest;
 use parking_lot::Mutex;
-
-use crate::base::cache::Digest;
 
 use super::direct::DirectError;
 use super::pull::{FailureKind, FetchFailure, FetchOutcome};

@@ -2,17 +2,16 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::{AddressGap, StackState};
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_inputs::state::merge_objects;
+use gantrycd_plan::Stack;
+use gantrycd_views::report::json::state_json;
 use serde_json::{Value, json};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
-use crate::inputs::project::{AddressGap, StackState};
-use crate::inputs::settings::StateSettings;
-use crate::inputs::state::merge_objects;
-use crate::views::report::json::state_json;
-
 /// The state of each stack at a time, sorted by stack.
-pub(crate) fn stack_states_json(
+pub fn stack_states_json(
     snapshot: &Snapshot,
     settings: &StateSettings,
     now: SystemTime,

@@ -7,10 +7,9 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Component, Path, PathBuf};
 
+use gantrycd_base::files;
+use gantrycd_inputs::state;
 use serde_json::{Map, Value};
-
-use crate::base::files;
-use crate::inputs::state;
 
 /// The cache directory in the root of the workspace.
 const CACHE_DIRECTORY: &str = ".gantrycd";
@@ -127,7 +126,7 @@ pub(super) fn mark_outdated(root: &Path, path: &Path) -> io::Result<bool> {
 ///
 /// # Errors
 /// If the file cannot be written, or if a directory on its path is a link.
-pub(crate) fn write_private(
+pub fn write_private(
     root: &Path,
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,

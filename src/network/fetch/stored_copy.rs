@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::BufReader;
 use std::time::SystemTime;
 
-use crate::base::cache::{Digest, DigestBuilder, program_digest};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::state::{InventoryHeader, SourceVersion};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::{Digest, DigestBuilder, program_digest};
+use gantrycd_inputs::state::{InventoryHeader, SourceVersion};
 
 use super::inventories::not_written;
 use super::pull::FetchOutcome;

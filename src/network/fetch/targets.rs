@@ -5,24 +5,23 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use tempfile::TempDir;
-
-use crate::base::text::secrets::is_secret_name;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::LazyStack;
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_inputs::config::BackendConfig;
+use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
 };
-use crate::inputs::settings::{InvalidGlob, StackName, StateSettings, Tool, compile_glob};
-use crate::inputs::state::{StateFormat, StoredAddress};
-use crate::views::report::suggest_stacks_in;
+use gantrycd_inputs::settings::{InvalidGlob, StackName, StateSettings, Tool, compile_glob};
+use gantrycd_inputs::state::{StateFormat, StoredAddress};
+use gantrycd_plan::LazyStack;
+use gantrycd_views::report::suggest_stacks_in;
+use tempfile::TempDir;
 
 use super::tool_errors;
 
 /// The stacks that the user selects.
 #[derive(Clone, Debug)]
-pub(crate) enum StackFilter {
+pub enum StackFilter {
     /// Stacks that match these names or globs, or are below these paths. Paths are absolute, or
     /// relative to the workspace root.
     Named(Vec<String>),
@@ -35,7 +34,7 @@ pub(crate) enum StackFilter {
 
 /// The Terraform workspaces that the user selects.
 #[derive(Clone, Debug, Default)]
-pub(crate) enum WorkspaceFilter {
+pub enum WorkspaceFilter {
     /// The default workspace and those with a cached state.
     #[default]
     Known,
@@ -47,7 +46,7 @@ pub(crate) enum WorkspaceFilter {
 
 /// The states that the user selects.
 #[derive(Clone, Debug)]
-pub(crate) struct TargetSelection {
+pub struct TargetSelection {
     /// The selected stacks.
     pub stacks: StackFilter,
     /// The selected Terraform workspaces of these stacks.
@@ -56,13 +55,13 @@ pub(crate) struct TargetSelection {
 
 /// A stack whose state is fetched.
 #[derive(Clone)]
-pub(crate) struct FetchTarget {
+pub struct FetchTarget {
     /// The stack's name.
-    pub name: Box<str>,
+    pub(crate) name: Box<str>,
     /// Its absolute directory.
     pub directory: Arc<Path>,
     /// Its Terraform workspace.
-    pub workspace: Box<str>,
+    pub(crate) workspace: Box<str>,
     pub(super) scheme: WorkspaceScheme,
     /// Whether the user named the workspace.
     pub(super) is_requested: bool,
@@ -134,7 +133,7 @@ impl FetchTarget {
 
 /// Why a name or a glob selects no stack.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TargetError {
+pub enum TargetError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
     #[error("{0} has no configuration, so its backend is not known")]
@@ -149,7 +148,7 @@ pub(crate) enum TargetError {
 }
 
 /// The selected stacks, sorted by name.
-pub(crate) fn select_targets(
+pub fn select_targets(
     snapshot: &Snapshot,
     settings: &StateSettings,
     selection: &TargetSelection,

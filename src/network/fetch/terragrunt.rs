@@ -2,12 +2,11 @@
 
 use std::io::Read;
 
+use gantrycd_inputs::project::WorkspaceScheme;
+use gantrycd_inputs::state::{self, ReadError, State};
 use memchr::memmem;
 use serde::Deserialize;
 use tokio::time::Instant;
-
-use crate::inputs::project::WorkspaceScheme;
-use crate::inputs::state::{self, ReadError, State};
 
 use super::command::{StdoutReader, ToolCommand};
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, run_program};

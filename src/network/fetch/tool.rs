@@ -8,9 +8,10 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::inputs::project::{lock_file_tool, version_file_tool};
-use crate::inputs::settings::Tool;
-use crate::network::organization_index::SECRET_VARIABLES;
+use gantrycd_inputs::project::{lock_file_tool, version_file_tool};
+use gantrycd_inputs::settings::Tool;
+
+use crate::organization_index::SECRET_VARIABLES;
 
 pub(super) struct InstalledTools {
     /// The installed tools, in the order of `PATH`.

@@ -5,10 +5,9 @@
 
 use std::sync::LazyLock;
 
+use gantrycd_base::text::secrets::{SECRET_WORDS, is_secret_name};
+use gantrycd_base::text::shorten;
 use regex::{Captures, Regex};
-
-use crate::base::text::secrets::{SECRET_WORDS, is_secret_name};
-use crate::base::text::shorten;
 
 use super::pull::FailureKind;
 

@@ -2,12 +2,11 @@
 
 use std::sync::LazyLock;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::{self, file_name};
+use gantrycd_inputs::project::StackInput;
 use regex::Regex;
 use serde_json::{Map, json};
-
-use crate::base::files::{self, file_name};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackInput;
 
 use super::backend_copy::{CopiedFile, takes_path};
 

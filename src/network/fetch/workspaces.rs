@@ -6,10 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, stream};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
+use gantrycd_inputs::state::StateFormat;
 use tokio::time::Instant;
-
-use crate::inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
-use crate::inputs::state::StateFormat;
 
 use super::command::ToolCommand;
 use super::direct::{self, DirectError};

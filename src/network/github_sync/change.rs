@@ -2,17 +2,17 @@
 
 use std::fmt;
 
+use gantrycd_base::text::escape_control_characters;
 use serde::Serialize;
 
-use crate::base::text::escape_control_characters;
+use gantrycd_inputs::github::file::{FieldDiff, SettingPath};
+use gantrycd_inputs::github::scope::SettingScope;
 
 use super::kinds::KindId;
-use crate::inputs::github::file::{FieldDiff, SettingPath};
-use crate::inputs::github::scope::SettingScope;
 
 /// The creation, update or deletion of one environment or variable.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct SettingChange {
+pub struct SettingChange {
     pub kind: KindId,
     pub action: ChangeAction,
     /// The owner. Environments belong to the repository.
@@ -25,7 +25,7 @@ pub(crate) struct SettingChange {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ChangeAction {
+pub enum ChangeAction {
     Create,
     Update,
     Delete,

@@ -3,8 +3,8 @@
 //! [`plan`] compares the file with GitHub, for each of the [`kinds`] of settings. They reach GitHub
 //! through the trait in [`service`], which [`api`] implements with HTTP.
 
-pub(crate) mod api;
-pub(crate) mod change;
-pub(crate) mod kinds;
-pub(crate) mod plan;
+pub mod api;
+pub mod change;
+pub mod kinds;
+pub mod plan;
 pub(crate) mod service;

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use gantrycd_inputs::github::file::{RepositorySettings, max_variables};
+use gantrycd_inputs::github::scope::SettingScope;
+
 use super::change::{ChangeAction, SettingChange};
 use super::kinds::{KindId, Prune, registry};
 use super::service::{ApiError, ApiResult, SettingsApi, read_each};
-use crate::inputs::github::file::{RepositorySettings, max_variables};
-use crate::inputs::github::scope::SettingScope;
 
 /// The changes that make GitHub match a settings file.
-pub(crate) struct SettingsPlan<'a> {
+pub struct SettingsPlan<'a> {
     settings: &'a RepositorySettings,
     /// In the order in which they are applied.
     pub changes: Vec<SettingChange>,
@@ -19,13 +20,13 @@ pub(crate) struct SettingsPlan<'a> {
 }
 
 /// The numbers of settings that GitHub deletes with an environment.
-pub(crate) struct EnvironmentContents {
+pub struct EnvironmentContents {
     pub variables: usize,
     pub secrets: usize,
 }
 
 /// The change at which an apply stopped. All changes before it are applied, and none after it.
-pub(crate) struct FailedChange {
+pub struct FailedChange {
     /// The position in [`SettingsPlan::changes`].
     pub index: usize,
     pub error: ApiError,
@@ -65,7 +66,7 @@ impl<'a> SettingsPlan<'a> {
     }
 
     /// The number of requests that apply the plan, including those for branch patterns.
-    pub(crate) fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
+    pub fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
         let mut count = self.changes.len();
         if self
             .changes

@@ -1,10 +1,9 @@
 //! The operations that planning and applying need from GitHub.
 
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_inputs::github::file::{Environment, Variable};
+use gantrycd_inputs::github::scope::SettingScope;
 use rayon::prelude::*;
-
-use crate::base::text::escape_control_characters;
-use crate::inputs::github::file::{Environment, Variable};
-use crate::inputs::github::scope::SettingScope;
 
 /// GitHub limits clients that send many requests at the same time.
 const MAX_PARALLEL_READS: usize = 4;

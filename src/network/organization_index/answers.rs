@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use etcetera::BaseStrategy as _;
+use gantrycd_base::files;
 use serde::{Deserialize, Serialize};
 
-use crate::base::files;
+use gantrycd_inputs::published::{IndexKey, IndexRow};
 
 use super::IndexServer;
-use crate::inputs::published::{IndexKey, IndexRow};
 
 /// An answer that was not renewed for this long is dropped.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -39,17 +39,17 @@ pub struct IndexAnswers {
 #[derive(Clone, Serialize, Deserialize)]
 pub struct IndexAnswer {
     pub rows: Arc<[IndexRow]>,
-    pub(crate) answered_at: SystemTime,
+    pub answered_at: SystemTime,
 }
 
 impl IndexQuery {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.keys.is_empty() && self.stacks.is_empty()
     }
 }
 
 impl IndexAnswers {
-    pub(crate) fn merge(&mut self, newer: Self) {
+    pub fn merge(&mut self, newer: Self) {
         self.by_key.extend(newer.by_key);
         self.by_stack.extend(newer.by_stack);
     }
@@ -67,12 +67,12 @@ impl IndexAnswers {
     }
 
     /// The time of the latest answer.
-    pub(crate) fn answered_at(&self) -> Option<SystemTime> {
+    pub fn answered_at(&self) -> Option<SystemTime> {
         let answers = self.by_key.values().chain(self.by_stack.values());
         answers.map(|answer| answer.answered_at).max()
     }
 
-    pub(crate) fn drop_old(&mut self) {
+    pub fn drop_old(&mut self) {
         for answers in [&mut self.by_key, &mut self.by_stack] {
             answers.retain(|_, answer| answer.answered_at.elapsed().unwrap_or_default() < MAX_AGE);
         }
@@ -81,11 +81,11 @@ impl IndexAnswers {
 
 /// The file with the last answers of one database for one workspace.
 #[derive(Clone)]
-pub(crate) struct AnswerFile(PathBuf);
+pub struct AnswerFile(PathBuf);
 
 impl AnswerFile {
     /// `None` if the user has no cache directory.
-    pub(crate) fn new(server: &IndexServer, workspace: &Path) -> Option<Self> {
+    pub fn new(server: &IndexServer, workspace: &Path) -> Option<Self> {
         let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
         let workspace = IndexKey::new([&*workspace.to_string_lossy()]);
         let path = cache.join(format!(
@@ -96,11 +96,11 @@ impl AnswerFile {
     }
 
     /// `None` if the file is missing, damaged, or from a version with another format.
-    pub(crate) fn read(&self) -> Option<IndexAnswers> {
+    pub fn read(&self) -> Option<IndexAnswers> {
         serde_json::from_slice(&files::read(&self.0).ok()?).ok()
     }
 
-    pub(crate) fn write(&self, answers: &IndexAnswers) -> io::Result<()> {
+    pub fn write(&self, answers: &IndexAnswers) -> io::Result<()> {
         let mut builder = DirBuilder::new();
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
+use gantrycd_inputs::published::sanitize;
+use gantrycd_inputs::published::{IndexKey, IndexRow, STATE_TYPE};
 use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use super::lookup::{decode_backend_key, decode_rows};
 use super::{IndexConnection, IndexError};
-use crate::inputs::published::sanitize;
-use crate::inputs::published::{IndexKey, IndexRow, STATE_TYPE};
 
 /// A stack in the list of all stacks.
-pub(crate) struct ListedStack {
+pub struct ListedStack {
     pub repository: Box<str>,
     pub is_hidden: bool,
     /// With the instance, if it has one.
@@ -57,7 +57,7 @@ fn claims_statement(has_backends: bool) -> String {
 
 impl IndexConnection {
     /// All stacks, sorted by repository and name.
-    pub(crate) async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
+    pub async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
         let has_backends = self.knows_backends().await?;
         let statement = stacks_statement(if has_backends {
             "located_stack"

@@ -3,6 +3,8 @@
 use std::error::Error as _;
 use std::time::Duration;
 
+use gantrycd_base::durations::adjustable;
+use gantrycd_inputs::published::sanitize;
 use rustls::CertificateError;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
@@ -11,8 +13,6 @@ use tokio_postgres::{Client, Row};
 
 use super::IndexServer;
 use super::login::{SocketTask, log_in, tls_error};
-use crate::base::durations::adjustable;
-use crate::inputs::published::sanitize;
 
 /// The values of a statement, with their types.
 pub(super) type Parameters<'a> = &'a [(&'a (dyn ToSql + Sync), Type)];
@@ -48,7 +48,7 @@ pub enum IndexError {
 
 impl IndexError {
     /// The state of the index in JSON output.
-    pub(crate) fn state(&self) -> &'static str {
+    pub fn state(&self) -> &'static str {
         match self {
             Self::Denied(_) => "denied",
             _ => "unreachable",
@@ -109,7 +109,7 @@ impl IndexConnection {
         })
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    pub fn is_closed(&self) -> bool {
         self.client.is_closed()
     }
 

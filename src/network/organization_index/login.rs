@@ -35,7 +35,7 @@ pub(super) async fn log_in(server: &IndexServer) -> Result<(Client, SocketTask),
         .dbname(&server.database)
         .user(&server.user)
         .channel_binding(server.channel_binding)
-        .application_name(env!("CARGO_PKG_NAME"));
+        .application_name("gantrycd-ls");
     let mut passwords = server.passwords().into_iter();
     loop {
         if let Some(password) = passwords.next() {

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use gantrycd_inputs::published::sanitize;
+use gantrycd_inputs::published::{IndexKey, IndexRow, IndexStack, PublishedObject, RowDetails};
 use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use super::{IndexAnswer, IndexAnswers, IndexConnection, IndexError, IndexQuery};
-use crate::inputs::published::sanitize;
-use crate::inputs::published::{IndexKey, IndexRow, IndexStack, PublishedObject, RowDetails};
 
 /// The most keys in one statement.
 const MAX_KEYS: usize = 10_000;
@@ -22,10 +22,10 @@ const MAX_ROWS: usize = 20_000;
 const MAX_STACKS: usize = 40;
 
 /// The serial that a stack has published for a state.
-pub(crate) struct PublishedVersion {
-    pub stack_key: IndexKey,
+pub struct PublishedVersion {
+    pub(crate) stack_key: IndexKey,
     pub state_key: IndexKey,
-    pub backend_key: Option<IndexKey>,
+    pub(crate) backend_key: Option<IndexKey>,
     pub serial: u64,
 }
 
@@ -40,7 +40,7 @@ impl IndexQuery {
     }
 
     /// Splits a large query into at most `count` queries, for as many connections.
-    pub(crate) fn split(self, count: usize) -> Vec<Self> {
+    pub fn split(self, count: usize) -> Vec<Self> {
         let statements = self.keys.len().div_ceil(MAX_KEYS);
         let count = statements
             .max(self.stacks.len().div_ceil(MAX_STACKS))
@@ -94,7 +94,7 @@ impl IndexConnection {
 
     /// All published versions of some states, also those of their copies. It needs
     /// [`Self::knows_backends`].
-    pub(crate) async fn find_versions(
+    pub async fn find_versions(
         &self,
         states: &[IndexKey],
     ) -> Result<Vec<PublishedVersion>, IndexError> {

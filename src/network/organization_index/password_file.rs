@@ -10,7 +10,7 @@ pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
     if std::os::unix::fs::MetadataExt::mode(&path.metadata().ok()?) & 0o077 != 0 {
         return None;
     }
-    find_in_text(&crate::base::files::read_text(&path).ok()?, login)
+    find_in_text(&gantrycd_base::files::read_text(&path).ok()?, login)
 }
 
 /// The file that a variable names, else the one below the home directory, or on Windows below

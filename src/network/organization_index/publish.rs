@@ -6,11 +6,11 @@ mod tables;
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
+use gantrycd_inputs::published::{IndexKey, PublishedObject, RowDetails};
 use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use super::{IndexConnection, IndexError};
-use crate::inputs::published::{IndexKey, PublishedObject, RowDetails};
 use tables::ResourceTable;
 
 /// The checkout from which stacks are published.
@@ -80,7 +80,7 @@ pub enum PublishOutcome {
 
 impl StackToPublish {
     /// The number of objects that the stack manages.
-    pub(crate) fn object_count(&self) -> usize {
+    pub fn object_count(&self) -> usize {
         self.rows.iter().filter(|row| row.is_claim()).count()
     }
 

@@ -1,10 +1,10 @@
 //! Removes stacks and repositories from the index.
 
+use gantrycd_inputs::published::IndexKey;
 use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 
 use super::{IndexConnection, IndexError, PublishSource};
-use crate::inputs::published::IndexKey;
 
 /// The stacks that a checkout may prune: those of its instance, and not from a newer commit.
 const PRUNABLE: &str = "repository_id in (select id from gantrycd_index.repository where name = $1) \
@@ -21,16 +21,16 @@ where r.id = s.repository_id and r.name <> $1 and s.instance = $2
 returning s.name || ' in ' || r.name";
 
 /// A published stack that a checkout may prune.
-pub(crate) struct PrunableStack {
+pub struct PrunableStack {
     pub name: String,
     pub state_key: IndexKey,
     pub serial: i64,
     /// Whether a backend file in Git defined the stack.
-    pub has_backend_file: bool,
+    pub(crate) has_backend_file: bool,
 }
 
 impl IndexConnection {
-    pub(crate) async fn list_prunable(
+    pub async fn list_prunable(
         &self,
         publisher: &PublishSource,
     ) -> Result<Vec<PrunableStack>, IndexError> {
@@ -54,7 +54,7 @@ impl IndexConnection {
     }
 
     /// Removes some stacks of the publisher, and returns the names of those that it has removed.
-    pub(crate) async fn prune(
+    pub async fn prune(
         &self,
         publisher: &PublishSource,
         names: &[&str],
@@ -71,7 +71,7 @@ impl IndexConnection {
 
     /// Removes the stacks that a renamed repository has left behind. Returns `STACK in REPOSITORY`
     /// for each. It needs [`Self::knows_backends`].
-    pub(crate) async fn prune_old_names(
+    pub async fn prune_old_names(
         &self,
         publisher: &PublishSource,
     ) -> Result<Vec<String>, IndexError> {
@@ -98,11 +98,7 @@ impl IndexConnection {
     }
 
     /// Removes all instances of a stack, or a whole repository. Returns whether the index had it.
-    pub(crate) async fn forget(
-        &self,
-        repository: &str,
-        stack: Option<&str>,
-    ) -> Result<bool, IndexError> {
+    pub async fn forget(&self, repository: &str, stack: Option<&str>) -> Result<bool, IndexError> {
         self.require_writable_schema().await?;
         let statement = match stack {
             None => "delete from gantrycd_index.repository where name = $1 returning id",

@@ -10,7 +10,7 @@ const MIGRATIONS: [&str; 2] = [
     include_str!("migrations/002.sql"),
 ];
 
-pub(crate) const SCHEMA_VERSION: i32 = MIGRATIONS.len() as i32;
+pub const SCHEMA_VERSION: i32 = MIGRATIONS.len() as i32;
 
 /// The first version with the views `current_stack` and `visible_state`.
 const VERSION_WITH_BACKENDS: i32 = 2;
@@ -19,7 +19,7 @@ const VERSION_WITH_BACKENDS: i32 = 2;
 const ROLES: [&str; 3] = ["gantrycd_reader", "gantrycd_publisher", "gantrycd_auditor"];
 
 /// The SQL that creates the roles and the schema on a new server.
-pub(crate) fn setup_script() -> String {
+pub fn setup_script() -> String {
     let roles = ROLES.map(create_role).concat();
     format!("{roles}\nbegin;\n\n{}\ncommit;\n", MIGRATIONS.join("\n"))
 }
@@ -30,7 +30,7 @@ fn create_role(name: &str) -> String {
 
 impl IndexConnection {
     /// Runs the missing migrations in one transaction. Returns the version before them.
-    pub(crate) async fn migrate(&self) -> Result<i32, IndexError> {
+    pub async fn migrate(&self) -> Result<i32, IndexError> {
         let version = match self.schema_version().await {
             Err(IndexError::NoSchema) => 0,
             version => version?,
@@ -51,12 +51,12 @@ impl IndexConnection {
         Ok(version)
     }
 
-    pub(crate) async fn schema_version(&self) -> Result<i32, IndexError> {
+    pub async fn schema_version(&self) -> Result<i32, IndexError> {
         self.read_version("version").await
     }
 
     /// Whether the index knows which stacks have one state. Otherwise it needs `index init`.
-    pub(crate) async fn knows_backends(&self) -> Result<bool, IndexError> {
+    pub async fn knows_backends(&self) -> Result<bool, IndexError> {
         Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
     }
 

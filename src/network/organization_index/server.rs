@@ -7,16 +7,16 @@ use std::net::IpAddr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use gantrycd_inputs::published::IndexKey;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
 use tokio_postgres::config::ChannelBinding;
 
 use super::password_file::find_password;
 use super::tls::{RootSource, TlsMode};
-use crate::inputs::published::IndexKey;
 
 /// The environment variable with the URL.
-pub(crate) const SERVER_VARIABLE: &str = "GANTRYCD_LS_INDEX";
+pub const SERVER_VARIABLE: &str = "GANTRYCD_LS_INDEX";
 const PASSWORD_VARIABLE: &str = "GANTRYCD_LS_INDEX_PASSWORD";
 
 /// No child process may inherit these.
@@ -68,7 +68,7 @@ pub enum ServerUrlError {
 
 impl IndexServer {
     /// The server of the environment. `None` if no index is configured.
-    pub(crate) fn from_environment() -> Result<Option<Self>, ServerUrlError> {
+    pub fn from_environment() -> Result<Option<Self>, ServerUrlError> {
         let url = std::env::var_os(SERVER_VARIABLE).unwrap_or_default();
         let server = Self::parse(url.to_str().ok_or(ServerUrlError::Part("encoding"))?)?;
         Ok(server.map(|server| Self {
@@ -113,7 +113,7 @@ impl IndexServer {
     }
 
     /// The same server for a command that fails without it, and so waits longer.
-    pub(crate) fn into_required(mut self) -> Self {
+    pub fn into_required(mut self) -> Self {
         self.connect_timeout.get_or_insert(REQUIRED_CONNECT_TIMEOUT);
         self
     }
@@ -141,7 +141,7 @@ impl IndexServer {
         IndexKey::new([&*self.host, &self.port.to_string(), &self.database])
     }
 
-    pub(crate) fn host(&self) -> &str {
+    pub fn host(&self) -> &str {
         &self.host
     }
 }
@@ -250,7 +250,7 @@ impl<'a> UrlParts<'a> {
 
 /// Empties the value of each `server` or `index` member in a text of JSON that is a URL of PostgreSQL or can
 /// have a password. The JSON may be broken.
-pub(crate) fn hide_server_urls(json: &str) -> Cow<'_, str> {
+pub fn hide_server_urls(json: &str) -> Cow<'_, str> {
     static MEMBER: LazyLock<Regex> = LazyLock::new(|| {
         let characters = r#"(?:[^"\\]|\\.)*"#;
         let value = format!("{characters}(?:postgres|password|@){characters}");

@@ -2,8 +2,10 @@
 
 use std::fmt::Write;
 
-use crate::base::text::escape_control_characters;
-use crate::views::report::{OutputSyntax, escape_output};
+use gantrycd_base::text::escape_control_characters;
+
+use crate::report::uses::describe_link;
+use crate::report::{OutputSyntax, escape_output};
 
 use super::{Graph, timing_name};
 
@@ -38,7 +40,10 @@ pub(super) fn render(graph: &Graph) -> String {
             let identity = graph.snapshot.object_of(read);
             identity.map_or_else(|| read.kind().to_owned(), ToString::to_string)
         });
-        let uses = dependency.uses.iter().map(|it| it.describe(graph.snapshot));
+        let uses = dependency
+            .uses
+            .iter()
+            .map(|it| describe_link(it, graph.snapshot));
         _ = writeln!(
             out,
             "  {} -> {} [label=\"{}\", edgetooltip=\"{}\"{}{}{}]",

@@ -1,14 +1,15 @@
 //! Renders the graph as JSON, for programs and for the HTML page. The format is stable.
 
+use gantrycd_checks::Finding;
+use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack};
+use gantrycd_inputs::state::merge_objects;
 use serde_json::{Value, json};
 
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Duplicate, LinkEnd, RowOrStack};
-use crate::inputs::state::merge_objects;
-use crate::views::report::MissingOwner;
-use crate::views::report::json::{
+use crate::report::MissingOwner;
+use crate::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
 };
+use crate::report::uses::{link_object_json, locate_end};
 
 use super::neighbours::node_id;
 use super::overlaps::overlap_json;
@@ -112,7 +113,7 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
             "reader": end_json(graph, &used.user),
             "owner": end_json(graph, &used.owner),
         });
-        merge_objects([fields, used.object_json(graph.snapshot)])
+        merge_objects([fields, link_object_json(used, graph.snapshot)])
     });
     json!({
         "reader": graph.name(dependency.reader),
@@ -126,9 +127,7 @@ fn end_json(graph: &Graph, end: &LinkEnd) -> Value {
     let Some(block) = &end.block else {
         return row_json(graph, end.party);
     };
-    let source = end
-        .location(graph.snapshot)
-        .map(|it| location_json(graph.snapshot, &it));
+    let source = locate_end(end, graph.snapshot).map(|it| location_json(graph.snapshot, &it));
     json!({ "address": block.address, "source": source })
 }
 

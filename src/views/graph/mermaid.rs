@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::base::text::escape_control_characters;
+use gantrycd_base::text::escape_control_characters;
 
 use super::Graph;
 

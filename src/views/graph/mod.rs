@@ -2,7 +2,7 @@
 
 mod dot;
 mod json;
-mod layout;
+pub(crate) mod layout;
 mod mermaid;
 mod neighbours;
 mod overlaps;
@@ -15,25 +15,25 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
-pub(crate) use page::DEFAULT_LINKS;
-pub(crate) use selection::{DEFAULT_DEPTH, Selection, SelectionError};
+use gantrycd_analysis::{Snapshot, configured_uses, find_second_matches};
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::{self as checks, Finding, Findings};
+use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Stack;
+pub use page::DEFAULT_LINKS;
+pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 use serde::{Deserialize, Serialize};
 
-use crate::base::text::count_noun;
-use crate::engine::analysis::{Snapshot, configured_uses, find_second_matches};
-use crate::engine::checks::{self, Finding, Findings};
-use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
-use crate::engine::plan::Stack;
-use crate::inputs::project::StackId;
-use crate::views::report;
-use crate::views::setup::{Advisor, CoverageReport};
+use crate::report;
+use crate::setup::{Advisor, CoverageReport};
 
 use unowned_readers::UnownedReader;
 
 /// The formats of a graph. The comments of the variants are help texts of the command line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum GraphFormat {
+pub enum GraphFormat {
     /// For Graphviz
     Dot,
     /// For Mermaid, for example in GitHub comments
@@ -65,19 +65,19 @@ const MAX_FULLY_JOINED: usize = 6;
 
 /// The stacks of a workspace and the lines between them. The same snapshot always gives the same
 /// graph.
-pub(crate) struct Graph<'a> {
+pub struct Graph<'a> {
     snapshot: &'a Snapshot,
     claims: &'a ClaimIndex,
     /// The harm that the next applies do to the stacks or that they do, the worst first.
-    pub harms: Vec<Finding>,
+    pub(crate) harms: Vec<Finding>,
     /// Sorted by name.
     pub stacks: Vec<GraphNode>,
     /// Sorted by reader and owner.
     pub dependencies: Vec<GraphDependency>,
     /// Objects that several of the stacks manage, sorted by id.
-    pub duplicates: Vec<&'a Duplicate>,
+    pub(crate) duplicates: Vec<&'a Duplicate>,
     /// Sorted by their cause.
-    pub overlaps: Vec<&'a Conflict>,
+    pub(crate) overlaps: Vec<&'a Conflict>,
     /// The pairs of stacks with duplicates, sorted, and then those with only overlaps, sorted.
     pub duplicate_lines: Vec<DuplicateLine>,
     /// The cycles that contain one of the stacks, each with the names of all its stacks.
@@ -85,23 +85,23 @@ pub(crate) struct Graph<'a> {
     /// How many stacks of the workspace are not in the graph.
     pub left_out: usize,
     /// The coverage of the whole workspace.
-    pub coverage: CoverageReport,
+    pub(crate) coverage: CoverageReport,
     unowned_readers: OnceLock<Vec<UnownedReader>>,
 }
 
 /// A stack of the graph.
 #[derive(Debug)]
-pub(crate) struct GraphNode {
+pub struct GraphNode {
     pub stack: StackId,
     /// How many rows of its state claim an object.
-    pub claims: usize,
+    pub(crate) claims: usize,
     /// An index in [`Graph::cycles`].
     pub cycle: Option<usize>,
 }
 
 /// A stack reads or uses objects that another stack owns, or reads its state.
 #[derive(Debug)]
-pub(crate) struct GraphDependency {
+pub struct GraphDependency {
     /// An index in [`Graph::stacks`].
     pub reader: usize,
     /// An index in [`Graph::stacks`].
@@ -109,9 +109,9 @@ pub(crate) struct GraphDependency {
     /// An index in [`Graph::cycles`].
     pub cycle: Option<usize>,
     /// The data sources and the rows that they read, sorted.
-    pub reads: Vec<StackDependency>,
+    pub(crate) reads: Vec<StackDependency>,
     /// Sorted by user. A line with only uses is in no cycle, and orders nothing.
-    pub uses: Vec<Link>,
+    pub(crate) uses: Vec<Link>,
 }
 
 impl GraphDependency {
@@ -146,13 +146,13 @@ type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Ve
 
 /// Two stacks manage the same objects, or overlap.
 #[derive(Debug)]
-pub(crate) struct DuplicateLine {
+pub struct DuplicateLine {
     /// Indices in [`Graph::stacks`], the smaller one first.
     pub stacks: [usize; 2],
     /// Indices in [`Graph::duplicates`].
     pub duplicates: Vec<usize>,
     /// Indices in [`Graph::overlaps`].
-    pub overlaps: Vec<usize>,
+    pub(crate) overlaps: Vec<usize>,
 }
 
 impl<'a> Graph<'a> {
@@ -211,7 +211,7 @@ impl<'a> Graph<'a> {
     }
 
     /// Renders the graph. `links` is the template for links to sources in an HTML page.
-    pub(crate) fn render(&self, format: GraphFormat, links: &str) -> String {
+    pub fn render(&self, format: GraphFormat, links: &str) -> String {
         match format {
             GraphFormat::Dot => dot::render(self),
             GraphFormat::Mermaid => mermaid::render(self),
@@ -318,7 +318,7 @@ impl<'a> Graph<'a> {
     }
 
     /// A stack by its index in [`Graph::stacks`]. `None` for one of another repository.
-    pub fn stack(&self, at: usize) -> Option<&'a Stack> {
+    pub(crate) fn stack(&self, at: usize) -> Option<&'a Stack> {
         self.snapshot
             .stacks
             .get(self.stacks[at].stack)
@@ -425,6 +425,3 @@ fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
         cycle: None,
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::published::IndexRow;
 use serde_json::{Value, json};
-
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackId;
-use crate::inputs::published::IndexRow;
 
 use super::Graph;
 

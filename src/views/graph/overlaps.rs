@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_claims::{ClaimIndex, Conflict};
+use gantrycd_inputs::project::StackId;
 use serde_json::{Value, json};
-
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ClaimIndex, Conflict};
-use crate::inputs::project::StackId;
 
 use super::json::stack_and_row_json;
 use super::{DuplicateLine, Graph, Selection};

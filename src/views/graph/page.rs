@@ -10,8 +10,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use crate::views::report::{OutputSyntax, escape_output};
-use crate::views::setup::RefreshScope;
+use crate::report::{OutputSyntax, escape_output};
+use crate::setup::RefreshScope;
 
 use super::Graph;
 use super::json::graph_json;
@@ -37,7 +37,7 @@ const STYLE: &str = concat!(
 
 /// The default template for links to sources. `{path}` is absolute, `{relative}` is relative to the
 /// workspace root, `{line}` and `{column}` count from 1.
-pub(crate) const DEFAULT_LINKS: &str = "file://{path}";
+pub const DEFAULT_LINKS: &str = "file://{path}";
 
 /// Renders the page. `links` is the template for links to sources.
 pub(super) fn render(graph: &Graph, links: &str) -> String {

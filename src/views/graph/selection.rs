@@ -2,19 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::Realm;
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::settings::{InvalidGlob, compile_glob};
 use globset::GlobMatcher;
 
-use crate::engine::analysis::Snapshot;
-use crate::identity::Realm;
-use crate::inputs::project::StackId;
-use crate::inputs::settings::{InvalidGlob, compile_glob};
-
 /// The default of `depth`.
-pub(crate) const DEFAULT_DEPTH: usize = 1;
+pub const DEFAULT_DEPTH: usize = 1;
 
 /// Selects a part of a workspace's graph. The default selects everything.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Selection {
+pub struct Selection {
     /// Globs for the names of stacks. Without any, all stacks are selected.
     stacks: Vec<GlobMatcher>,
     /// The longest distance of other stacks from a selected one, in lines.
@@ -22,12 +21,12 @@ pub(crate) struct Selection {
     /// Only lines about objects of this realm. An empty text stands for objects without a realm.
     realm: Option<Box<str>>,
     /// Whether the direct neighbours in other repositories are selected too.
-    pub(crate) has_neighbours: bool,
+    pub has_neighbours: bool,
 }
 
 /// Why nothing can be selected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum SelectionError {
+pub enum SelectionError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
     #[error("no stack is called {0}")]

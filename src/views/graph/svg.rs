@@ -5,11 +5,12 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use crate::base::text::{count_noun, escape_control_characters};
-use crate::engine::checks::Finding;
-use crate::engine::plan::GapReason;
-use crate::views::report::summarise_harms;
-use crate::views::report::{OutputSyntax, escape_output};
+use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_checks::Finding;
+use gantrycd_plan::GapReason;
+
+use crate::report::summarise_harms;
+use crate::report::{OutputSyntax, escape_output};
 
 use super::layout::{LETTER_WIDTH, Layout, Point, Route, StackCaption};
 use super::{DuplicateLine, Graph, GraphDependency};

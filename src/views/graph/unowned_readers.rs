@@ -1,16 +1,16 @@
 //! The blocks that read a state, but have no line in the graph.
 
+use gantrycd_inputs::project::{ResourceId, StackId};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::Stack;
 use rayon::prelude::*;
 
-use crate::engine::plan::Stack;
-use crate::inputs::project::{ResourceId, StackId};
-use crate::language::eval::Location;
-use crate::views::report::MissingOwner;
+use crate::report::MissingOwner;
 
 use super::Graph;
 
 /// A block of one stack with an instance that reads no known stack.
-pub(crate) struct UnownedReader {
+pub struct UnownedReader {
     pub(super) stack: StackId,
     pub(super) location: Location,
     /// Never empty.
@@ -19,7 +19,7 @@ pub(crate) struct UnownedReader {
 
 impl Graph<'_> {
     /// Sorted by stack.
-    pub(crate) fn unowned_readers(&self) -> &[UnownedReader] {
+    pub fn unowned_readers(&self) -> &[UnownedReader] {
         self.unowned_readers
             .get_or_init(|| self.find_unowned_readers())
     }

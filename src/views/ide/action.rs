@@ -3,16 +3,17 @@
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-use crate::base::text::{Encoding, Span};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix};
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::is_editable;
-use crate::views::report::ResourceReport;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Encoding, Span};
+use gantrycd_checks::{Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix};
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::is_editable;
+
+use crate::report::ResourceReport;
 
 /// An action that the editor offers.
 #[derive(Debug)]
-pub(crate) struct OfferedFix<'a> {
+pub struct OfferedFix<'a> {
     /// Its title and edits.
     pub fix: Fix,
     /// The finding that it fixes; `None` for an action that opts a resource out.
@@ -21,7 +22,7 @@ pub(crate) struct OfferedFix<'a> {
 
 /// The actions for the findings and blocks that `span` touches, and for the findings at the `named`
 /// spans, with different titles. `findings` are those of the snapshot.
-pub(crate) fn actions<'a>(
+pub fn actions<'a>(
     snapshot: &Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,
@@ -97,7 +98,7 @@ fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
 
 /// Merges all safe fixes that change only this file. If two overlap, the first one wins. `findings`
 /// are those of the snapshot.
-pub(crate) fn fix_all<'a>(
+pub fn fix_all<'a>(
     snapshot: &Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,
@@ -110,7 +111,7 @@ pub(crate) fn fix_all<'a>(
     merge_fixes(safe, path)
 }
 
-fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix> {
+pub fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix> {
     let mut edits: Vec<Edit> = Vec::new();
     for fix in fixes {
         let fits = |new: &Edit| {
@@ -132,148 +133,4 @@ fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix> {
         is_safe: true,
         kind: FixKind::Code,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::*;
-    use crate::engine::checks;
-    use crate::fixture::{Fixture, apply_edits};
-    use crate::language::eval::Location;
-
-    const WORKSPACE: &str = r#"
-#- a/main.tf
-resource "aws_s3_bucket" "b" {
-  tags = {
-    "gantrycd:resource-identity-realm" = null
-    Name                               = "b"
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-relam" = "x" }
-}
-resource "aws_sqs_queue" "r" {
-  tags = { "gantrycd:resource-identity-relam" = "y" }
-}
-#- a/other.tf
-resource "aws_sqs_queue" "s" {
-  tags = { "gantrycd:resource-identity-relam" = "z" }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-"#;
-
-    #[test]
-    fn all_safe_fixes_of_one_file_and_no_others() {
-        let fixture = Fixture::new(WORKSPACE);
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
-        let findings = checks::run(&snapshot, &Default::default());
-        let fix = fix_all(&snapshot, &findings, &path).unwrap();
-        assert!(fix.is_safe);
-        // the bucket stays a duplicate, because no safe fix resolves that
-        assert_eq!(
-            apply_edits(&path, &fix.edits),
-            r#"resource "aws_s3_bucket" "b" {
-  tags = {
-    Name = "b"
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "x" }
-}
-resource "aws_sqs_queue" "r" {
-  tags = { "gantrycd:resource-identity-realm" = "y" }
-}
-"#
-        );
-        std::fs::write(&path, apply_edits(&path, &fix.edits)).unwrap();
-        let snapshot = fixture.snapshot();
-        let findings = checks::run(&snapshot, &Default::default());
-        assert!(!findings.is_empty());
-        assert_eq!(fix_all(&snapshot, &findings, &path), None);
-    }
-
-    #[test]
-    fn equal_titles_get_a_position() {
-        let fixture = Fixture::new(WORKSPACE);
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
-        let findings = checks::run(&snapshot, &Default::default());
-        let titles = |span| {
-            let actions = actions(&snapshot, &findings, &path, span, &[]).into_iter();
-            let titles = actions.map(|it| it.fix.title);
-            let corrections = titles.filter(|it| it.starts_with("Write "));
-            corrections.collect::<Vec<_>>()
-        };
-        let text = std::fs::read_to_string(&path).unwrap();
-        assert_eq!(
-            titles(Span::new(0, text.len())),
-            [
-                "Write gantrycd:resource-identity-realm at 8:12",
-                "Write gantrycd:resource-identity-realm at 11:12",
-            ]
-        );
-        let one = text.find("relam").unwrap();
-        assert_eq!(
-            titles(Span::empty_at(one)),
-            ["Write gantrycd:resource-identity-realm"]
-        );
-    }
-
-    /// A fix that replaces these bytes of a file.
-    fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
-        let edit = |(start, end): &(usize, usize)| Edit {
-            location: Location {
-                path: Arc::from(Path::new(path)),
-                span: Span::new(*start, *end),
-            },
-            new_text: String::new(),
-        };
-        Fix {
-            title: String::new(),
-            edits: edits.iter().map(edit).collect(),
-            is_safe: true,
-            kind: FixKind::Code,
-        }
-    }
-
-    #[test]
-    fn of_overlapping_fixes_the_first_is_applied() {
-        for (fixes, made) in [
-            (&[&[(4, 8)][..], &[(0, 2)]][..], &[(0, 2), (4, 8)][..]),
-            // a fix inside another, and a fix that starts inside another
-            (&[&[(4, 8)], &[(5, 6)], &[(7, 9)]], &[(4, 8)]),
-            (&[&[(5, 6)], &[(4, 8)]], &[(5, 6)]),
-            // adjacent edits do not overlap
-            (
-                &[&[(4, 8)], &[(8, 9)], &[(2, 4)]],
-                &[(2, 4), (4, 8), (8, 9)],
-            ),
-            // insertions: inside an edit, at its end, and two at the same offset
-            (&[&[(4, 8)], &[(6, 6)]], &[(4, 8)]),
-            (&[&[(4, 8)], &[(8, 8)]], &[(4, 8), (8, 8)]),
-            (&[&[(6, 6)], &[(6, 6)]], &[(6, 6)]),
-            // either all edits of a fix are applied, or none
-            (&[&[(4, 8)], &[(0, 2), (7, 9)]], &[(4, 8)]),
-            (&[&[(0, 2), (7, 9)], &[(4, 8)]], &[(0, 2), (7, 9)]),
-        ] {
-            let fixes = fixes.iter().map(|it| fix("/a.tf", it));
-            let merged = merge_fixes(fixes, Path::new("/a.tf")).unwrap();
-            let spans = merged.edits.iter().map(|it| it.location.span.range());
-            let spans: Vec<_> = spans.map(|range| (range.start, range.end)).collect();
-            assert_eq!(spans, made);
-        }
-    }
-
-    #[test]
-    fn no_other_file_is_changed_and_no_installed_module() {
-        let other = fix("/b.tf", &[(0, 1)]);
-        assert_eq!(merge_fixes([other].into_iter(), Path::new("/a.tf")), None);
-        let installed = "/a/.terraform/modules/m/main.tf";
-        let fix = fix(installed, &[(0, 1)]);
-        assert_eq!(merge_fixes([fix].into_iter(), Path::new(installed)), None);
-    }
 }

@@ -8,16 +8,16 @@ mod tags;
 
 use std::path::Path;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::is_editable;
-use crate::language::syntax::CursorContext;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::is_editable;
+use gantrycd_language::syntax::CursorContext;
 
 use super::settings;
 
 /// A completion item.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Completion {
+pub struct Completion {
     /// The text in the list, also used as filter.
     pub name: String,
     /// Its kind, which decides the icon.
@@ -51,7 +51,7 @@ impl Completion {
 
 /// The kind of a [`Completion`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum CompletionKind {
+pub enum CompletionKind {
     /// A block.
     Block,
     /// A setting or a tag.
@@ -65,7 +65,7 @@ pub(crate) enum CompletionKind {
 }
 
 /// The completions at byte `offset` of a file, the best first.
-pub(crate) fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
+pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
     if let Some(file) = snapshot.workspace_file()
         && *file.path == *path
     {
@@ -103,22 +103,4 @@ fn closers(cursor: &CursorContext) -> impl Iterator<Item = &'static str> {
         b'[' => "]",
         _ => "\n}",
     })
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn tags_are_completed_in_a_file_that_a_stack_links_to() {
-        let fixture = Fixture::new(
-            "#- a/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags = local.tags\n}\n\
-             #- shared/tags.tf\nlocals {\n  tags = { gan$0 }\n}\n",
-        );
-        let (shared, offset) = fixture.cursor();
-        let count = || super::completion(&fixture.snapshot(), &shared, offset).len();
-        assert_eq!(count(), 0);
-        std::os::unix::fs::symlink(&shared, fixture.path("a/tags.tf")).unwrap();
-        assert_eq!(count(), 2);
-    }
 }

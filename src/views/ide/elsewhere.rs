@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::{capitalize, count_noun, join_names};
-use crate::engine::checks::{format_age, published_age};
-use crate::views::report::RelationElsewhere;
-use crate::views::report::markdown::{code, link};
+use gantrycd_base::text::{capitalize, count_noun, join_names};
+use gantrycd_checks::{format_age, published_age};
+
+use crate::report::RelationElsewhere;
+use crate::report::markdown::{code, link};
 
 /// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
 /// stacks of the workspace have too.

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::terragrunt;
-use crate::language::syntax::{Body, Expression, ExpressionKind, SyntaxPath, parse_expression};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::terragrunt;
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, SyntaxPath, parse_expression};
 
 /// How Terraform reads the value of an argument.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,14 +1,14 @@
 //! A cursor among the keys of an HCL or YAML file. With a table of keys, it completes and explains
 //! keys and words, in `gantrycd.hcl` and in the settings for GitHub.
 
-use crate::base::text::Span;
-use crate::engine::checks::Check;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::keys::{
+use gantrycd_base::text::Span;
+use gantrycd_checks::Check;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::settings::keys::{
     CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsValue,
 };
-use crate::inputs::settings::read_tree;
-use crate::language::syntax::{
+use gantrycd_inputs::settings::read_tree;
+use gantrycd_language::syntax::{
     CursorWord, Expression, KeyPath, LIST_ITEM, WordKind, yaml_key_path, yaml_string,
 };
 

@@ -2,14 +2,14 @@
 
 use std::path::Path;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Span, join_names};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::syntax::Comment;
 use memchr::memmem;
 
-use crate::base::text::{Span, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::Comment;
-use crate::views::report::row_name;
+use crate::report::row_name;
 
 use super::target::{NavigationTarget, targets};
 
@@ -21,7 +21,7 @@ pub struct ArnLink {
     /// The block of the owner.
     pub target: NavigationTarget,
     /// The names of the owners.
-    pub(crate) tooltip: String,
+    pub tooltip: String,
 }
 
 /// The links of a file, in order. An ARN has no link if blocks in several places own it, for example
@@ -38,7 +38,7 @@ pub fn links(snapshot: &Snapshot, path: &Path) -> Vec<ArnLink> {
 }
 
 /// The link that a cursor touches.
-pub(super) fn link_at(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<ArnLink> {
+pub fn link_at(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<ArnLink> {
     let finder = ArnFinder::new(file);
     let line = file.source().line_start(offset) as usize;
     let mut starts = finder
@@ -136,185 +136,5 @@ fn owners_of_arn(snapshot: &Snapshot, arn: &str) -> Vec<RowRef> {
         matches.planned
     } else {
         matches.recorded
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fixture::{Fixture, describe_targets};
-
-    const OWNERS: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:t
-aws_cloudwatch_event_rule.e arn=arn:aws:events:eu-west-1:111122223333:rule/a.b
-#- account/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_sns_topic" "t" {}
-resource "aws_cloudwatch_event_rule" "e" {}
-#- one/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=one
-#- two/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=two
-data.aws_s3_bucket.nobodys arn=arn:aws:s3:::nobodys
-"#;
-
-    const ROLE: &str = "arn:aws:iam::111122223333:role/r";
-
-    /// The links of a configuration: each ARN and its target.
-    fn links_in(text: &str) -> Vec<(String, String)> {
-        let fixture = Fixture::new(&format!("{OWNERS}#- web/main.tf\n{text}\n"));
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
-        let source = snapshot.source(&path).unwrap();
-        let links = links(&snapshot, &path).into_iter();
-        let links = links.map(|link| {
-            let to = describe_targets(&snapshot, &[link.target]).remove(0);
-            (source.slice(link.span).to_owned(), to)
-        });
-        links.collect()
-    }
-
-    /// The linked ARNs of a text.
-    fn linked_arns(text: &str) -> Vec<String> {
-        links_in(text).into_iter().map(|(arn, _)| arn).collect()
-    }
-
-    #[test]
-    fn a_literal_and_a_comment_lead_to_the_owner() {
-        let to = "account/main.tf:1 resource \"aws_iam_role\" \"r\"";
-        let link = (ROLE.to_owned(), to.to_owned());
-        for text in [
-            format!("locals {{\n  a = \"{ROLE}\"\n}}"),
-            format!("locals {{\n  a = [\"x\", \"{ROLE}\"]\n}}"),
-            format!("locals {{\n  a = <<E\n{{\"Resource\": \"{ROLE}\"}}\nE\n}}"),
-            format!("locals {{\n  a = \"{{\\\"Resource\\\": \\\"{ROLE}\\\"}}\"\n}}"),
-            format!("locals {{\n  a = <<E\nrole = {ROLE} \nE\n}}"),
-            format!("# {ROLE}"),
-            format!("# made by {ROLE}."),
-            format!("# see `{ROLE}`, and (more)"),
-            format!("/* ({ROLE}) */"),
-            format!("locals {{ # {ROLE}: deploys\n}}"),
-        ] {
-            assert_eq!(links_in(&text), std::slice::from_ref(&link), "{text}");
-        }
-    }
-
-    #[test]
-    fn a_json_literal_leads_to_the_owner() {
-        let text = format!("{OWNERS}#- web/main.tf.json\n{{\"locals\": {{\"a\": \"{ROLE}\"}}}}\n");
-        let fixture = Fixture::windows(&text);
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf.json"));
-        let links = links(&snapshot, &path);
-        let source = snapshot.source(&path).unwrap();
-        let linked: Vec<_> = links.iter().map(|it| source.slice(it.span)).collect();
-        assert_eq!(linked, [ROLE]);
-    }
-
-    #[test]
-    fn only_a_whole_arn_is_linked() {
-        let none = [""; 0];
-        for text in [
-            format!("locals {{\n  a = \"{ROLE}/more\"\n}}"),
-            format!("locals {{\n  a = \"{ROLE}*\"\n}}"),
-            format!("locals {{\n  a = \"{ROLE}.\"\n}}"),
-            format!("locals {{\n  a = \"{ROLE} too\"\n}}"),
-            format!("locals {{\n  a = \"my{ROLE}\"\n}}"),
-            "locals {\n  a = \"arn:aws:iam::${var.account}:role/r\"\n}".to_owned(),
-            format!("# {ROLE}-2"),
-            format!("# {ROLE}:*"),
-            format!("# x:{ROLE}"),
-            "# arn:".to_owned(),
-        ] {
-            assert_eq!(linked_arns(&text), none, "{text}");
-        }
-        // a full stop that belongs to the ARN, and one that does not
-        let rule = "arn:aws:events:eu-west-1:111122223333:rule/a.b";
-        assert_eq!(linked_arns(&format!("# {rule}.")), [rule]);
-    }
-
-    #[test]
-    fn no_link_when_several_realms_match() {
-        assert_eq!(
-            linked_arns("# arn:aws:sqs:eu-west-1:000000000000:q"),
-            [""; 0]
-        );
-        assert_eq!(linked_arns("# arn:aws:s3:::nobodys"), [""; 0], "a reader");
-    }
-
-    #[test]
-    fn no_link_to_the_surrounding_block() {
-        let text = format!(
-            "{OWNERS}#- web/terraform.tfstate\naws_iam_role.w id={ROLE}-w\n#- web/main.tf\n\
-             resource \"aws_iam_role\" \"w\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \
-             \"{ROLE}-w\" }}\n}}\nlocals {{\n  a = \"{ROLE}-w\"\n}}\n"
-        );
-        let fixture = Fixture::new(&text);
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
-        let links = links(&snapshot, &path);
-        let [link] = &links[..] else {
-            panic!("{links:#?}");
-        };
-        let locals = snapshot
-            .source(&path)
-            .unwrap()
-            .text()
-            .find("locals")
-            .unwrap();
-        assert!(link.span.range().start > locals);
-        assert_eq!(link.tooltip, "Owned by aws_iam_role.w of web");
-    }
-
-    #[test]
-    fn planned_owners_count_without_a_recorded_one() {
-        let import = "resource \"aws_iam_role\" \"new\" {}\nimport {\n  to = aws_iam_role.new\n  \
-                      id = \"arn:aws:iam::111122223333:role/new\"\n}\n\
-                      # arn:aws:iam::111122223333:role/new";
-        let links = links_in(import);
-        let to = "web/main.tf:1 resource \"aws_iam_role\" \"new\"";
-        assert_eq!(links.len(), 2);
-        assert!(links.iter().all(|link| link.1 == to), "{links:#?}");
-    }
-
-    #[test]
-    fn the_tooltip_names_ten_owners_and_counts_the_rest() {
-        let tooltip = |stacks: usize| {
-            let mut text = String::from(
-                "#- m/main.tf\nresource \"aws_iam_role\" \"r\" {}\n#- web/main.tf\n# arn:aws:s3:::x\n",
-            );
-            for stack in 0..stacks {
-                text += &format!(
-                    "#- s{stack:02}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n\
-                     #- s{stack:02}/terraform.tfstate\nmodule.m.aws_iam_role.r arn=arn:aws:s3:::x\n"
-                );
-            }
-            let fixture = Fixture::new(&text);
-            let links = links(&fixture.snapshot(), &fixture.path("web/main.tf"));
-            links[0].tooltip.clone()
-        };
-        let two = "Owned by module.m.aws_iam_role.r of s00, module.m.aws_iam_role.r of s01";
-        assert_eq!(tooltip(2), two);
-        assert!(tooltip(10).ends_with("aws_iam_role.r of s09"));
-        assert!(tooltip(12).ends_with("aws_iam_role.r of s09, and 2 more"));
-    }
-
-    #[test]
-    fn a_cursor_finds_the_link_that_it_touches() {
-        let text = format!("{OWNERS}#- web/main.tf\n# {ROLE} and {ROLE}\n");
-        let fixture = Fixture::new(&text);
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
-        let file = snapshot.file(&path).unwrap();
-        let second = 2 + ROLE.len() + " and ".len();
-        for (at, expected) in [
-            (1, None),
-            (2, Some(2)),
-            (2 + ROLE.len(), Some(2)),
-            (3 + ROLE.len(), None),
-            (second, Some(second)),
-            (second + ROLE.len(), Some(second)),
-        ] {
-            let link = link_at(&snapshot, file, at as u32);
-            assert_eq!(link.map(|link| link.span.range().start), expected, "{at}");
-        }
     }
 }

@@ -1,22 +1,18 @@
 //! The features of the language server, without its protocol: each takes a snapshot, a file and an
 //! offset in bytes.
 
-mod action;
-#[cfg(test)]
-mod call_tests;
+pub(crate) mod action;
 mod completion;
-mod definition;
+pub(crate) mod definition;
 mod elsewhere;
 mod file_syntax;
 mod github;
 mod hierarchy;
-mod hints;
+pub(crate) mod hints;
 mod hover;
 mod key_cursor;
 mod lens;
-#[cfg(test)]
-mod link_tests;
-mod links;
+pub(crate) mod links;
 mod namespace;
 mod output_readers;
 mod pasted_ids;
@@ -25,27 +21,22 @@ mod remote_output;
 mod rename;
 mod scope_settings;
 mod settings;
-mod symbols;
+pub(crate) mod symbols;
 mod target;
 pub mod tree;
 mod unit_paths;
-#[cfg(test)]
-mod use_tests;
 
-pub(crate) use action::{OfferedFix, actions, fix_all};
-pub(crate) use completion::{Completion, CompletionKind, completion};
-pub(crate) use definition::{Definition, definition};
-pub(crate) use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
-pub(crate) use hints::Hint;
-pub use hints::hints;
+pub use action::{OfferedFix, actions, fix_all};
+pub use completion::{Completion, CompletionKind, completion};
+pub(crate) use definition::Definition;
+pub use definition::definition;
+pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
+pub use hints::{Hint, hints};
 pub use hover::hover;
 pub(crate) use hover::{Hover, LinkBuilder};
-pub use lens::lens;
-pub(crate) use lens::lens_spans;
+pub use lens::{lens, lens_spans};
 pub use links::links;
-pub use references::references;
-pub(crate) use references::victims_at;
-pub use rename::{RenameRefusal, prepare_rename, rename};
-pub use symbols::symbols;
-pub(crate) use symbols::{FoundSymbol, MAX_SYMBOLS, SymbolKind};
-pub(crate) use target::NavigationTarget;
+pub use references::{references, victims_at};
+pub use rename::{Rename, RenameRefusal, prepare_rename, rename};
+pub use symbols::{FoundSymbol, MAX_SYMBOLS, SymbolKind, SymbolMatch, symbols};
+pub use target::NavigationTarget;

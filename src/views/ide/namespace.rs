@@ -1,9 +1,8 @@
 //! The kinds of names that a module declares, and how references and blocks spell them.
 
 use compact_str::CompactString;
-
-use crate::base::text::Span;
-use crate::language::syntax::{Body, Name};
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{Body, Name};
 
 /// A set of names in a module. Each type of resource has its own.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,7 +18,9 @@ pub(super) enum Namespace {
 
 impl Namespace {
     /// The declared name that a reference or an address starts with.
-    pub fn split_reference<'a>(names: &[(&'a str, Span)]) -> Option<(Self, (&'a str, Span))> {
+    pub(crate) fn split_reference<'a>(
+        names: &[(&'a str, Span)],
+    ) -> Option<(Self, (&'a str, Span))> {
         Some(match *names {
             [("var", _), name, ..] => (Self::Variable, name),
             [("local", _), name, ..] => (Self::Local, name),
@@ -39,7 +40,7 @@ impl Namespace {
     }
 
     /// The names before the declared one in a reference. Only tests refer to `output.NAME`.
-    pub fn prefix(&self) -> Vec<&str> {
+    pub(crate) fn prefix(&self) -> Vec<&str> {
         match self {
             Self::Resource(kind) => vec![kind],
             Self::Data(kind) => vec!["data", kind],
@@ -51,7 +52,7 @@ impl Namespace {
         }
     }
 
-    pub fn reference(&self, name: &str) -> String {
+    pub(crate) fn reference(&self, name: &str) -> String {
         format!("{}.{name}", self.prefix().join("."))
     }
 }

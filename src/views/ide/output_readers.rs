@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{NodeId, StackId, StateAddress};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
+use gantrycd_language::eval::Location;
 
 use super::lens::name_or_count;
 use super::remote_output::output_definition;

@@ -1,18 +1,19 @@
 //! Go to definition from a pasted id or name, such as `"sg-0123abcd"`, along the links of its stacks.
 
-use crate::base::text::Span;
-use crate::engine::analysis::{Snapshot, configured_uses};
-use crate::engine::claims::Link;
-use crate::engine::plan::argument_or_blocks_value;
-use crate::identity::Address;
-use crate::identity::mention::IdFinder;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Location, Value};
-use crate::language::syntax::SyntaxPath;
+use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_base::text::Span;
+use gantrycd_claims::Link;
+use gantrycd_identity::Address;
+use gantrycd_identity::mention::IdFinder;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_language::syntax::SyntaxPath;
+use gantrycd_plan::argument_or_blocks_value;
 
 use super::definition::Definition;
 use super::file_syntax::read_body;
 use super::target::sorted_targets;
+use crate::report::uses::{end_name, locate_end};
 
 /// The owners of the id or the name at byte `offset`.
 pub(super) fn pasted_definition(
@@ -64,7 +65,7 @@ fn is_source_of_link(
         Some(nested) => nested.effective_keyword(),
         None => &path.attribute.name.text,
     };
-    let is_in_user = link.user.location(snapshot).is_some_and(|user| {
+    let is_in_user = locate_end(&link.user, snapshot).is_some_and(|user| {
         let block = path.blocks.first();
         user.path == literal.path && block.is_some_and(|it| it.header.touches(user.span.start))
     });
@@ -73,7 +74,7 @@ fn is_source_of_link(
     }
     let address = match link.user.row() {
         Some(row) => Some(snapshot.planned_address(row).clone()),
-        None => Address::parse(&link.user.name(snapshot)),
+        None => Address::parse(&end_name(&link.user, snapshot)),
     };
     let stack = link.user.stack();
     let value = address
@@ -105,6 +106,9 @@ fn to_definition(snapshot: &Snapshot, span: Span, links: &[Link]) -> Option<Defi
     let best = links
         .iter()
         .filter(|it| !(is_known && it.grade.is_possible()));
-    let targets = sorted_targets(snapshot, best.filter_map(|it| it.owner.location(snapshot)));
+    let targets = sorted_targets(
+        snapshot,
+        best.filter_map(|it| locate_end(&it.owner, snapshot)),
+    );
     (!targets.is_empty()).then_some(Definition { span, targets })
 }

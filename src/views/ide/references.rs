@@ -2,11 +2,13 @@
 
 use std::path::Path;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::identity::Mode;
-use crate::language::eval::Location;
-use crate::views::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::Finding;
+use gantrycd_identity::Mode;
+use gantrycd_language::eval::Location;
+
+use crate::report::uses::locate_end;
+use crate::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
 
 use super::definition::{declared_owners_at, owners_of_block};
 use super::target::{NavigationTarget, related_targets, sorted_targets, targets};
@@ -51,7 +53,11 @@ pub fn references(
     related.retain(|it| {
         (it.relation == RowRelation::Reader || !is_data) && !it.is_among(snapshot, &declared)
     });
-    let mut locations = Vec::from_iter(related.iter().filter_map(|it| it.end.location(snapshot)));
+    let mut locations = Vec::from_iter(
+        related
+            .iter()
+            .filter_map(|it| locate_end(&it.end, snapshot)),
+    );
     if declaration && !related.is_empty() {
         // A call or a unit declares itself, and not each of its resources.
         if declared.is_empty() || block.resource().is_none() {
@@ -66,7 +72,7 @@ pub fn references(
 
 /// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
 /// references of a deleted block. The finding of such a block matches anywhere in its line.
-pub(crate) fn victims_at<'a>(
+pub fn victims_at<'a>(
     snapshot: &Snapshot,
     findings: impl Iterator<Item = &'a Finding>,
     offset: u32,
@@ -106,103 +112,4 @@ fn victim_locations(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
         Some(block.map_or(location, |block| block.header_location()))
     });
     locations.collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fixture::{Fixture, describe_targets};
-
-    const WORKSPACE: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
-aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
-aws_sqs_queue.alone arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- account/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_s3_bucket" "b" {
-  for_each = toset(["x", "y"])
-}
-resource "aws_sqs_queue" "alone" {}
-#- old/only.tfstate
-aws_s3_bucket.mine arn=arn:aws:s3:::x
-#- old/readers.tfstate
-data.aws_s3_bucket.y arn=arn:aws:s3:::y
-#- web/terraform.tfstate
-data.aws_iam_role.one arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.two[0] arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.two[1] arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.other arn=arn:aws:iam::111122223333:role/r realm=live
-data.aws_iam_role.out arn=arn:aws:iam::111122223333:role/r
-#- web/main.tf
-data "aws_iam_role" "one" {}
-data "aws_iam_role" "two" {
-  count = 2
-}
-data "aws_iam_role" "other" {}
-# gantrycd:resource-identity: ignore=true
-data "aws_iam_role" "out" {}
-"#;
-
-    #[track_caller]
-    fn references_at(at: &str, declaration: bool) -> Vec<String> {
-        let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
-        assert_ne!(text, WORKSPACE, "{at} is not there");
-        let fixture = Fixture::new(&text);
-        let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
-        let references = references(&snapshot, &path, offset, declaration);
-        describe_targets(&snapshot, &references)
-    }
-
-    const READERS: [&str; 2] = [
-        "web/main.tf:1 data \"aws_iam_role\" \"one\"",
-        "web/main.tf:2 data \"aws_iam_role\" \"two\"",
-    ];
-    const ROLE: &str = "account/main.tf:1 resource \"aws_iam_role\" \"r\"";
-
-    #[test]
-    fn a_resource_has_its_readers() {
-        assert_eq!(references_at("resource \"aws_iam_role\"", false), READERS);
-        let with_itself = [&[ROLE][..], &READERS].concat();
-        assert_eq!(
-            references_at("resource \"aws_iam_role\"", true),
-            with_itself
-        );
-    }
-
-    #[test]
-    fn a_data_source_has_the_readers_of_the_same_object() {
-        assert_eq!(
-            references_at("data \"aws_iam_role\" \"one\"", false),
-            READERS
-        );
-        let with_owner = [&[ROLE][..], &READERS].concat();
-        assert_eq!(
-            references_at("data \"aws_iam_role\" \"one\"", true),
-            with_owner
-        );
-    }
-
-    #[test]
-    fn a_duplicate_lists_the_other_claimants_of_all_instances() {
-        let expected = ["old/only.tfstate", "old/readers.tfstate"];
-        assert_eq!(references_at("resource \"aws_s3_bucket\"", false), expected);
-        let bucket = "account/main.tf:2 resource \"aws_s3_bucket\" \"b\"";
-        let expected = [&[bucket][..], &expected].concat();
-        assert_eq!(references_at("resource \"aws_s3_bucket\"", true), expected);
-    }
-
-    #[test]
-    fn no_references_without_a_dependency_or_duplicate() {
-        for text in [
-            "resource \"aws_sqs_queue\"",
-            "data \"aws_iam_role\" \"other\"",
-            "data \"aws_iam_role\" \"out\"",
-            "for_each",
-            "{}\nresource \"aws_s3",
-        ] {
-            assert_eq!(references_at(text, true), [""; 0], "{text}");
-        }
-    }
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::OutputRead;
-use crate::inputs::config::ConfigFile;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_plan::OutputRead;
 
 use super::definition::Definition;
 use super::target::NavigationTarget;
@@ -44,101 +44,4 @@ pub(super) fn reads_at<'a>(
     let shortest = reads.iter().map(|read| read.reference.len()).min();
     reads.retain(|read| Some(read.reference.len()) == shortest);
     reads
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{Fixture, describe_targets, hover};
-    use crate::views::ide;
-
-    const WORKSPACE: &str = r#"
-#- a/main.tf
-terraform {
-  backend "http" { address = "https://example.com/a" }
-}
-output "id" { value = 1 }
-#- b/main.tf
-terraform {
-  backend "http" { address = "https://example.com/b" }
-}
-output "id" { value = 2 }
-#- web/main.tf
-terraform {
-  backend "http" {}
-}
-data "terraform_remote_state" "one" {
-  backend = "http"
-  config  = { address = "https://example.com/a" }
-}
-data "terraform_remote_state" "each" {
-  for_each = toset(["a", "b", "elsewhere"])
-  backend  = "http"
-  config   = { address = "https://example.com/${each.key}" }
-}
-data "terraform_remote_state" "optional" {
-  count   = var.unknown
-  backend = "http"
-  config  = { address = "https://example.com/b" }
-}
-"#;
-
-    fn definitions(text: &str) -> Vec<String> {
-        let fixture = Fixture::new(text);
-        let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
-        let definition = ide::definition(&snapshot, &path, offset);
-        definition.map_or_else(Vec::new, |it| describe_targets(&snapshot, &it.targets))
-    }
-
-    #[test]
-    fn a_reference_leads_to_the_output_block() {
-        let (a, b) = ("a/main.tf:4 output \"id\"", "b/main.tf:4 output \"id\"");
-        for (reference, expected) in [
-            ("one.outputs.i$0d", &[a][..]),
-            ("o$0ne.outputs[\"id\"].name", &[a]),
-            ("each[\"b\"].outputs.i$0d", &[b]),
-            ("each[var.key].outputs.i$0d", &[a, b]),
-            ("optional[0].outputs.i$0d", &[b]),
-            ("optional[*].outputs.i$0d", &[b]),
-            ("each[\"elsewhere\"].outputs.i$0d", &[]),
-            ("one.outputs.miss$0ing", &[]),
-            ("one.config.i$0d", &[]),
-            ("missing.outputs.i$0d", &[]),
-        ] {
-            let block = format!(
-                "resource \"aws_lb\" \"l\" {{\n  logs {{\n    name = \"x-${{data.terraform_remote_state.{reference}}}\"\n  }}\n}}\n"
-            );
-            assert_eq!(
-                definitions(&[WORKSPACE, &block].concat()),
-                expected,
-                "{reference}"
-            );
-        }
-    }
-
-    #[test]
-    fn the_header_shows_the_other_stack() {
-        let text = WORKSPACE.replace("\"one\"", "$0\"one\"");
-        assert_eq!(definitions(&text), ["a/main.tf:2 backend \"http\""]);
-        assert_eq!(
-            hover(&text).unwrap(),
-            "Reads the state of [`a`](a/main.tf:2)"
-        );
-        let state = "#- web/terraform.tfstate\ndata.terraform_remote_state.each[\"a\"]\n";
-        let fixture = Fixture::new(&(text + state));
-        let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
-        let lenses = ide::lens_spans(&snapshot, &path).into_iter();
-        let lenses = lenses.filter_map(|(span, it)| ide::lens(&snapshot, &path, span.start, it));
-        assert_eq!(
-            lenses.map(|lens| lens.title).collect::<Vec<_>>(),
-            [
-                "after the next apply: reads the state of a",
-                "reads the state of a; after the next apply: reads the state of b"
-            ]
-        );
-        let readers = ide::reader_stacks(&snapshot, snapshot.stacks[0].id);
-        assert_eq!(
-            (readers[0].stack, readers[0].data_sources.len()),
-            (snapshot.stacks[2].id, 2)
-        );
-    }
 }

@@ -16,8 +16,6 @@ mod root_variables;
 mod selections;
 mod state_mocks;
 mod state_readers;
-#[cfg(test)]
-mod tests;
 mod unit_readers;
 mod units;
 mod variables;
@@ -26,11 +24,11 @@ mod workflows;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Edit;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_checks::Edit;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
 
 use super::namespace::Namespace;
 
@@ -62,7 +60,7 @@ pub struct Rename {
     /// Sentences about the user's next steps, and about places that were not searched.
     pub notes: Vec<String>,
     /// The stacks whose output gets the new name. Other repositories may read them.
-    pub(crate) owners: BTreeSet<StackId>,
+    pub owners: BTreeSet<StackId>,
 }
 
 /// The name at byte `offset` of a file. `None` if it is no name that a module declares.

@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::scope_fix::format_key;
-use crate::engine::plan::{ProviderLogin, ScopeKey};
-use crate::identity::ProviderRules;
-use crate::inputs::project::StackId;
-use crate::language::syntax::WordKind;
-use crate::views::report::markdown;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_checks::scope_fix::format_key;
+use gantrycd_identity::ProviderRules;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::syntax::WordKind;
+use gantrycd_plan::{ProviderLogin, ScopeKey};
+
+use crate::report::markdown;
 
 use super::completion::{Completion, CompletionKind};
 use super::key_cursor::KeyCursor;
@@ -131,50 +132,4 @@ fn provider_rules(key: &str) -> &'static ProviderRules {
 
 fn scope_noun(key: &str) -> &'static str {
     provider_rules(key).behavior.scope_noun()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{completions, hover};
-
-    const STACK: &str = r#"
-#- a/main.tf
-provider "aws" {
-  alias               = "dns"
-  allowed_account_ids = ["111122223333"]
-}
-resource "aws_vpc" "v" {}
-#- gantrycd.hcl
-"#;
-
-    #[test]
-    fn keys_and_known_values_are_completed() {
-        let lines = |text: &str| {
-            let completions = completions(&format!("{STACK}{text}\n")).into_iter();
-            Vec::from_iter(completions.map(|(_, line)| line))
-        };
-        assert_eq!(
-            lines("stack \"a\" {\nscopes = {\n$0\n}\n}"),
-            ["aws", "\"aws.dns\"", "azurerm", "google"]
-        );
-        assert_eq!(
-            lines("scopes = {\naws = \"prod\"\n\"aws.x\" = \"$0\"\n}"),
-            ["\"aws.x\" = \"111122223333\"", "\"aws.x\" = \"prod\""]
-        );
-    }
-
-    #[test]
-    fn a_hover_explains_keys_ids_and_labels() {
-        for (entry, expected) in [
-            (
-                "\"aws.d$0ns\" = \"x\"",
-                "account of the provider `aws` with the alias `dns`",
-            ),
-            ("aws = \"pr$0od\"", "have one account.\n\n1 stack: `a`"),
-            ("google = \"shop-pr$0od\"", "The id of the project."),
-        ] {
-            let text = hover(&format!("{STACK}scopes = {{ {entry} }}\n")).unwrap();
-            assert!(text.contains(expected), "{text}");
-        }
-    }
 }

@@ -1,11 +1,13 @@
 //! The locations that navigation leads to.
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{RowOrStack, StackDependency};
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::language::eval::Location;
-use crate::views::report::RelatedRow;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_claims::{RowOrStack, StackDependency};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_language::eval::Location;
+
+use crate::report::RelatedRow;
+use crate::report::uses::locate_end;
 
 /// A location that navigation leads to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -17,7 +19,7 @@ pub struct NavigationTarget {
 }
 
 impl NavigationTarget {
-    pub(super) fn new(snapshot: &Snapshot, location: Location) -> Self {
+    pub fn new(snapshot: &Snapshot, location: Location) -> Self {
         let location = snapshot.written_location(location);
         let block = snapshot.block_at(&location);
         let block_span = block.map_or(location.span, |block| block.block().span);
@@ -28,7 +30,7 @@ impl NavigationTarget {
     }
 
     /// The location of the whole block.
-    pub(crate) fn block_location(&self) -> Location {
+    pub fn block_location(&self) -> Location {
         Location::new(&self.location.path, self.block_span)
     }
 }
@@ -49,7 +51,9 @@ pub(super) fn related_targets(
 ) -> Vec<NavigationTarget> {
     sorted_targets(
         snapshot,
-        related.iter().filter_map(|it| it.end.location(snapshot)),
+        related
+            .iter()
+            .filter_map(|it| locate_end(&it.end, snapshot)),
     )
 }
 

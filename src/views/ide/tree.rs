@@ -6,23 +6,21 @@
 mod item;
 mod links;
 mod stacks;
-#[cfg(test)]
-mod tests;
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Finding, FindingsByFile, joined_harms};
+use gantrycd_claims::{Duplicate, ObjectKey, RowRef};
+use gantrycd_identity::{Mode, Realm};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::ResolvedRow;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, FindingsByFile, joined_harms};
-use crate::engine::claims::{Duplicate, ObjectKey, RowRef};
-use crate::engine::plan::ResolvedRow;
-use crate::identity::{Mode, Realm};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
-use crate::views::setup::{Advisor, CoverageReport, RefreshScope};
+use crate::setup::{Advisor, CoverageReport, RefreshScope};
 
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
@@ -31,7 +29,7 @@ use item::{
 };
 
 /// A longer list is split into pages of this length.
-pub(crate) const PAGE_SIZE: usize = 200;
+pub const PAGE_SIZE: usize = 200;
 
 /// A node with children. It stays valid in later snapshots, where it may have no children any more.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
@@ -98,17 +96,17 @@ pub struct TreeLine {
     /// Its text.
     pub label: String,
     /// The dimmed text behind the label.
-    pub(crate) description: String,
+    pub description: String,
     /// The text under the mouse pointer.
-    pub(crate) tooltip: String,
+    pub tooltip: String,
     /// Its kind, which decides the icon.
     pub kind: TreeLineKind,
     /// The location that a click opens.
     pub location: Option<Location>,
     /// The fetch that a click starts.
-    pub(crate) refresh: Option<RefreshScope>,
+    pub refresh: Option<RefreshScope>,
     /// Whether it is open at first.
-    pub(crate) is_open: bool,
+    pub is_open: bool,
 }
 
 /// The kind of a line.

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::terragrunt::Unit;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::terragrunt::Unit;
+use gantrycd_language::eval::Location;
 
 use super::definition::Definition;
 use super::target::sorted_targets;

@@ -2,21 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_analysis::{Snapshot, configured_uses, find_order_conflicts};
+use gantrycd_base::text::join_briefly;
+use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
+use gantrycd_claims::{Conflict, Grade, StackDependency, Timing, Uncertainty};
+use gantrycd_identity::MentionKind;
+use gantrycd_inputs::project::StackId;
 use petgraph::algo::{has_path_connecting, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
-
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, configured_uses, find_order_conflicts};
-use crate::engine::checks::{SPLIT_THE_CHANGE, find_cycles};
-use crate::engine::claims::{Conflict, Grade, StackDependency, Timing, Uncertainty};
-use crate::identity::MentionKind;
-use crate::inputs::project::StackId;
 
 /// A stack, and one that is applied before it.
 type LaterAndEarlier = (StackId, StackId);
 
 /// The order in which some stacks can be applied.
-pub(crate) struct ApplyOrder {
+pub struct ApplyOrder {
     /// The stacks of one wave are sorted, and can be applied at the same time.
     pub waves: Vec<Vec<StackId>>,
     /// Stacks that must wait for each other. They share a wave, although no order is safe.
@@ -28,7 +27,7 @@ pub(crate) struct ApplyOrder {
 }
 
 /// An apply destroys objects that another stack starts to declare.
-pub(crate) struct MoveLoss {
+pub struct MoveLoss {
     /// One sentence, with the advice.
     pub message: String,
     /// Whether data is lost, so that no order is safe.
@@ -36,12 +35,12 @@ pub(crate) struct MoveLoss {
 }
 
 impl ApplyOrder {
-    pub(crate) fn new(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Self {
+    pub fn new(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Self {
         Self::with_waits(snapshot, stacks, find_waits(snapshot))
     }
 
     /// The order of all stacks that must wait, and of those that they wait for.
-    pub(crate) fn for_waiting_stacks(snapshot: &Snapshot) -> Self {
+    pub fn for_waiting_stacks(snapshot: &Snapshot) -> Self {
         let waits = find_waits(snapshot);
         let stacks = waits.iter().flat_map(|(later, earlier)| [*later, *earlier]);
         Self::with_waits(snapshot, &stacks.collect(), waits)
@@ -86,19 +85,19 @@ impl ApplyOrder {
     }
 
     /// Whether the waves can be applied without a failure or a loss of moved data.
-    pub(crate) fn is_safe(&self) -> bool {
+    pub fn is_safe(&self) -> bool {
         self.cycles.is_empty() && self.losses.iter().all(|loss| !loss.loses_data)
     }
 
     /// The number of the wave of each stack, from 1.
-    pub(crate) fn wave_numbers(&self) -> BTreeMap<StackId, usize> {
+    pub fn wave_numbers(&self) -> BTreeMap<StackId, usize> {
         let waves = self.waves.iter().zip(1..);
         let stacks = waves.flat_map(|(wave, number)| wave.iter().map(move |it| (*it, number)));
         stacks.collect()
     }
 
     /// One sentence for each cycle, with the advice.
-    pub(crate) fn describe_cycles(&self) -> impl Iterator<Item = String> {
+    pub fn describe_cycles(&self) -> impl Iterator<Item = String> {
         self.cycles.iter().map(|cycle| {
             let stacks = join_briefly(cycle.len(), cycle);
             format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::engine::analysis::{ModuleNodeRef, Snapshot, configured_uses};
-use crate::engine::claims::{Grade, Link, LinkEnd, RowRef};
-use crate::engine::plan::uses::LinkedBlock;
-use crate::identity::{Address, Mode, ModulePath};
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{ModuleTree, NodeId, StackId};
-use crate::language::eval::Location;
+use gantrycd_analysis::{ModuleNodeRef, Snapshot, configured_uses};
+use gantrycd_claims::{Grade, Link, LinkEnd, RowRef};
+use gantrycd_identity::{Address, Mode, ModulePath};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::{ModuleTree, NodeId, StackId};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::uses::LinkedBlock;
 
 use super::related::{RelatedRow, RowRelation, group_links, list_stacks, related_rows};
 

@@ -3,23 +3,23 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IndexSubject, RowRef};
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::NodeId;
-use crate::inputs::published::IndexRow;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{IndexSubject, RowRef};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::NodeId;
+use gantrycd_inputs::published::IndexRow;
 
 use super::related::related_rows_in;
 use super::{BlockObjects, RowRelation};
 
 /// A resource of another repository, and its relation to a resource of the workspace.
-pub(crate) struct RelationElsewhere {
+pub struct RelationElsewhere {
     pub relation: RowRelation,
     pub row: Arc<IndexRow>,
 }
 
 /// The relations of some rows, sorted by relation and stack.
-pub(crate) fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationElsewhere> {
+pub fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationElsewhere> {
     let Some(claims) = snapshot.claims_elsewhere() else {
         return Vec::new();
     };

@@ -1,13 +1,12 @@
 //! The cluster or server of a resource and its proof, in words and as JSON.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::scope_fix::format_key;
+use gantrycd_identity::{Address, EndpointSource, ProviderRules};
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_plan::predict::find_endpoint;
+use gantrycd_plan::{Endpoint, EndpointProof, ResourceEndpoint};
 use serde_json::{Value, json};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::scope_fix::format_key;
-use crate::engine::plan::predict::find_endpoint;
-use crate::engine::plan::{Endpoint, EndpointProof, ResourceEndpoint};
-use crate::identity::{Address, EndpointSource, ProviderRules};
-use crate::inputs::project::{StackId, WORKSPACE_FILE};
 
 pub(crate) struct EndpointReport {
     source: &'static EndpointSource,

@@ -3,19 +3,18 @@
 use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
-
-use crate::engine::analysis::{Snapshot, row_coverage};
-use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::{
+use gantrycd_analysis::{Snapshot, row_coverage};
+use gantrycd_checks::{Finding, UnreachedTag, unreached_tag};
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{StackId, TagSupport};
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{
     Doubt, Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ReplacementDoubt,
     ResourceConfig, ResourceCoverage, Tag, find_support, may_ignore_tag_changes,
 };
-use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{StackId, TagSupport};
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::Location;
 
 use super::{
     EndpointReport, IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation,
@@ -23,51 +22,51 @@ use super::{
 };
 
 /// Everything known about a resource, for `explain`.
-pub(crate) struct Explanation<'a> {
-    pub stack: StackId,
+pub struct Explanation<'a> {
+    pub(crate) stack: StackId,
     /// Its address; without keys if no state has an instance of its block.
     pub address: Address,
     /// How it is related to the query.
-    pub relation: Relation,
+    pub(crate) relation: Relation,
     /// Its identity; `None` if it is declared, but neither recorded nor planned.
-    pub report: Option<ResourceReport<'a>>,
+    pub(crate) report: Option<ResourceReport<'a>>,
     /// Its full provider source, if it is known.
-    pub provider_source: Option<ArcStr>,
-    pub endpoint: Option<EndpointReport>,
+    pub(crate) provider_source: Option<ArcStr>,
+    pub(crate) endpoint: Option<EndpointReport>,
     /// The block that declares it; without one, the `removed` or `import` block about it.
-    pub block: Option<BlockRef>,
+    pub(crate) block: Option<BlockRef>,
     /// For a block under `.terraform`: the call of its module that a user can edit.
-    pub module_call: Option<Location>,
+    pub(crate) module_call: Option<Location>,
     /// The ignore comment that opts its block out.
-    pub ignore_comment: Option<Location>,
+    pub(crate) ignore_comment: Option<Location>,
     /// The identity rules, applied to the state.
-    pub recorded_trace: Option<Trace>,
+    pub(crate) recorded_trace: Option<Trace>,
     /// The identity rules, applied to the configured tags.
-    pub planned_trace: Option<Trace>,
+    pub(crate) planned_trace: Option<Trace>,
     /// Why the next apply changes its identity or not.
-    pub plan_reason: Option<PlanReason>,
+    pub(crate) plan_reason: Option<PlanReason>,
     /// Why it is not compared with other stacks.
-    pub gap: Option<GapReason>,
+    pub(crate) gap: Option<GapReason>,
     /// Why its next apply is unknown.
-    pub doubt: Option<Doubt>,
+    pub(crate) doubt: Option<Doubt>,
     /// Why its next apply may replace it. An unknown value counts only if another stack needs it.
-    pub replacement_doubt: Option<ReplacementDoubt>,
+    pub(crate) replacement_doubt: Option<ReplacementDoubt>,
     /// The configured tags of a managed resource. A data source uses tags as a filter.
-    pub tags: Option<ConfiguredTags>,
+    pub(crate) tags: Option<ConfiguredTags>,
     /// Whether its type has tags, and how that is known.
-    pub tag_support: Option<(TagSupport, Evidence)>,
+    pub(crate) tag_support: Option<(TagSupport, Evidence)>,
     /// The realm or opt-out in default tags that does not reach it.
-    pub unreached_tag: Option<UnreachedTag>,
+    pub(crate) unreached_tag: Option<UnreachedTag>,
     /// Rows that claim, read, use or own the same object, and those whose objects it uses.
-    pub related: Vec<RelatedRow>,
+    pub(crate) related: Vec<RelatedRow>,
     /// For `terraform_remote_state`: the stacks whose state it reads.
-    pub read_states: Option<ReadStates>,
+    pub(crate) read_states: Option<ReadStates>,
     /// For `terraform_remote_state`: why it, or one of its instances, reads no known stack.
     pub(crate) missing_owners: BTreeSet<MissingOwner>,
     /// Rows with the same id in another realm.
-    pub other_realms: Vec<OtherRealmRow<'a>>,
+    pub(crate) other_realms: Vec<OtherRealmRow<'a>>,
     /// The findings about it.
-    pub findings: Vec<&'a Finding>,
+    pub(crate) findings: Vec<&'a Finding>,
 }
 
 /// The gantrycd tags that the configuration gives a resource.
@@ -204,7 +203,7 @@ impl<'a> Explanation<'a> {
     }
 
     /// Its row in the state; `None` before the first apply.
-    pub fn record(&self) -> Option<&'a RecordedRow> {
+    pub(crate) fn record(&self) -> Option<&'a RecordedRow> {
         let report = self.report.as_ref()?;
         report.snapshot.stack(report.row).record(report.row.row)
     }
@@ -213,7 +212,7 @@ impl<'a> Explanation<'a> {
     pub(super) fn related(
         &self,
         relation: RowRelation,
-        has_timing: fn(crate::engine::claims::Timing) -> bool,
+        has_timing: fn(gantrycd_claims::Timing) -> bool,
     ) -> impl Iterator<Item = RowRef> {
         let related = self.related.iter();
         related

@@ -1,20 +1,20 @@
 //! An [`Explanation`] as JSON. Its keys and values are stable.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::Timing;
+use gantrycd_identity::{IdOrigin, IdentityResult, Section, SectionValue, Trace};
+use gantrycd_inputs::project::TagSupport;
+use gantrycd_inputs::state::{identity_json, merge_objects, no_identity_json};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, IdentityAfter, ResolvedTagValue};
 use serde_json::{Value, json};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::Timing;
-use crate::engine::plan::{Action, IdentityAfter, ResolvedTagValue};
-use crate::identity::{IdOrigin, IdentityResult, Section, SectionValue, Trace};
-use crate::inputs::project::TagSupport;
-use crate::inputs::state::{identity_json, merge_objects, no_identity_json};
-use crate::language::eval::Location;
-
 use super::json::{location_json, row_name_json, timed_state_json};
+use super::uses::end_json;
 use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
 
 /// Everything known about a resource.
-pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
+pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
     let location = |it: &Location| location_json(snapshot, it);
     let related = |relation, has_timing: fn(Timing) -> bool| -> Vec<Value> {
         let rows = explanation.related(relation, has_timing);
@@ -32,7 +32,7 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
         Value::from_iter(rows.map(|related| {
             let attributes =
                 json!({ "attributes": related.attributes, "grade": related.grade.as_str() });
-            merge_objects([related.end.to_json(snapshot), attributes])
+            merge_objects([end_json(&related.end, snapshot), attributes])
         }))
     };
     let record = explanation.record();

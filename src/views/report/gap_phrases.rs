@@ -1,6 +1,6 @@
 //! The reason why one resource is not compared, in words.
 
-use crate::engine::plan::GapReason;
+use gantrycd_plan::GapReason;
 
 /// A clause after "because".
 pub(crate) fn describe_gap_reason(reason: GapReason) -> String {

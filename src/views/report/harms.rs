@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::count_noun;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::Finding;
+use gantrycd_claims::Harm;
 
 /// `2 destructions, 1 failure`: the worst first. `None` if there is no harm.
-pub(crate) fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
+pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
     let mut counts: BTreeMap<Harm, usize> = BTreeMap::new();
     for harm in harms {
         *counts.entry(harm).or_default() += 1;

@@ -5,22 +5,21 @@
 
 use std::time::UNIX_EPOCH;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Encoding, Position, Source, Span};
+use gantrycd_claims::{RowOrStack, StackDependency};
+use gantrycd_inputs::project::StackState;
+use gantrycd_inputs::state::{identity_json, merge_objects};
+use gantrycd_language::eval::Location;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::base::text::{Encoding, Position, Source, Span};
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{RowOrStack, StackDependency};
-use crate::inputs::project::StackState;
-use crate::inputs::state::{identity_json, merge_objects};
-use crate::language::eval::Location;
-
 /// The version of the output format.
-pub(crate) const FORMAT_VERSION: u32 = 1;
+pub const FORMAT_VERSION: u32 = 1;
 
 /// A path and a range. The fields of such types are sorted, like the keys of a [`Value`].
 #[derive(Serialize)]
-pub(crate) struct JsonLocation {
+pub struct JsonLocation {
     pub(crate) path: Box<str>,
     pub(crate) range: JsonRange,
 }
@@ -39,7 +38,7 @@ struct JsonPosition {
 
 impl JsonLocation {
     /// The range of a state is its start.
-    pub(crate) fn new(snapshot: &Snapshot, location: &Location) -> Self {
+    pub fn new(snapshot: &Snapshot, location: &Location) -> Self {
         let location = snapshot.written_location(location.clone());
         Self {
             path: snapshot.relative(&location.path),
@@ -60,23 +59,23 @@ impl JsonRange {
     }
 }
 
-pub(crate) fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
+pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
     json!(JsonLocation::new(snapshot, location))
 }
 
-pub(crate) fn range_json(source: Option<&Source>, span: Span) -> Value {
+pub fn range_json(source: Option<&Source>, span: Span) -> Value {
     json!(JsonRange::new(source, span))
 }
 
 /// The name of a row. The address of a whole stack is null.
-pub(crate) fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
+pub fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
     let row = row.into();
     let address = row.row().map(|row| snapshot.address(row).to_string());
     json!({ "stack": row.stack.name(), "address": address })
 }
 
 /// The kind of a dependency, and the identity and type of its object. A state has neither.
-pub(crate) fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
+pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
     // The reader has the type of the owner, and only one of them can be in another repository.
     let rows = dependency.owner.row().zip(dependency.reader.row());
     let row = rows.map(|(owner, reader)| {
@@ -92,7 +91,7 @@ pub(crate) fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDepe
 }
 
 /// The state of a stack.
-pub(crate) fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
+pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     json!({
         "path": snapshot.relative(&state.path),
         "format": state.file.format.as_str(),
@@ -110,6 +109,6 @@ pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value
 }
 
 /// Formats a JSON document.
-pub(crate) fn format_json(document: &Value) -> String {
+pub fn format_json(document: &Value) -> String {
     format!("{document:#}\n")
 }

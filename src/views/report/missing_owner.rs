@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{AddressGap, ResourceId, StateAddress};
+use gantrycd_inputs::terragrunt::Unit;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{OutputSource, ReadTarget, Stack, UnknownReference, read_targets};
 use serde_json::{Value, json};
-
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{OutputSource, ReadTarget, Stack, UnknownReference, read_targets};
-use crate::identity::Address;
-use crate::inputs::project::{AddressGap, ResourceId, StateAddress};
-use crate::inputs::terragrunt::Unit;
-use crate::language::eval::Location;
 
 use super::describe_gap;
 
@@ -21,7 +20,7 @@ pub(crate) struct MissingOwner {
     /// The kind of the reason, for JSON.
     code: &'static str,
     /// One or more clauses without a full stop.
-    pub(crate) message: String,
+    pub message: String,
 }
 
 impl MissingOwner {
@@ -170,91 +169,5 @@ fn with_causes(message: String, references: &[UnknownReference]) -> String {
         message
     } else {
         format!("{message}: {}", causes.join("; "))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::hover;
-
-    #[test]
-    fn the_hover_says_why_a_state_has_no_owner() {
-        let unset = "var.unset has no default, and no .tfvars file or gantrycd.hcl gives a value";
-        for (arguments, key, expected) in [
-            (
-                "",
-                "\"net-${var.unset}\"",
-                format!("the block has an unknown `key`: {unset}"),
-            ),
-            ("", "null", "the block lacks `key`".to_owned()),
-            (
-                "",
-                "\"other\"",
-                "no stack of this workspace has the state s3:b/other".to_owned(),
-            ),
-            (
-                "",
-                "var.secret",
-                "no stack of this workspace has the state at this sensitive address".to_owned(),
-            ),
-            (
-                "",
-                "\"app\"",
-                "the state s3:b/app belongs to this stack's own backend".to_owned(),
-            ),
-            (
-                "count = var.unset",
-                "\"net\"",
-                format!("the instances of the block are unknown: {unset}"),
-            ),
-            (
-                "count = 0",
-                "\"net\"",
-                "the block has no instance".to_owned(),
-            ),
-            (
-                "# gantrycd:resource-identity: ignore=true",
-                "\"net\"",
-                "an ignore comment ends the dependency".to_owned(),
-            ),
-            (
-                "count = 2",
-                "[\"net\", \"x\"][count.index]",
-                "no stack of this workspace has the state s3:b/x".to_owned(),
-            ),
-        ] {
-            let backend = |key| {
-                format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}\n}}")
-            };
-            let text = format!(
-                r#"
-#- net/main.tf
-{}
-#- app/main.tf
-{}
-variable "unset" {{}}
-variable "secret" {{
-  default   = "hunter2"
-  sensitive = true
-}}
-data $0"terraform_remote_state" "net" {{
-  {arguments}
-  backend = "s3"
-  config  = {{ bucket = "b", key = {key} }}
-}}
-"#,
-                backend("net"),
-                backend("app")
-            );
-            let found = hover(&text).unwrap().replace('\\', "");
-            assert!(
-                found.ends_with(&format!("No owner in `app`: {expected}.")),
-                "{found}"
-            );
-            assert_eq!(
-                found.starts_with("Reads the state of"),
-                arguments == "count = 2"
-            );
-        }
     }
 }

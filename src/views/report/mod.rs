@@ -17,58 +17,59 @@ pub mod markdown;
 mod missing_owner;
 mod phrases;
 mod pipeline_log;
-mod query;
+pub(crate) mod query;
 mod related;
 mod stack_report;
 mod suggestions;
 mod text;
-mod uses;
+pub(crate) mod uses;
 mod values;
 
-pub(crate) use apply_order::ApplyOrder;
+pub use apply_order::ApplyOrder;
 pub(crate) use block_objects::{BlockObjects, list_state_readers};
-pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
+pub(crate) use elsewhere::block_relations_elsewhere;
+pub use elsewhere::{RelationElsewhere, relations_elsewhere};
 pub(crate) use endpoint::EndpointReport;
-pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
-pub(crate) use explanation_json::explanation_json;
+pub use explanation::Explanation;
+pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};
+pub use explanation_json::explanation_json;
 pub(crate) use gap_phrases::describe_gap_reason;
-pub(crate) use harms::{harmful_findings, summarise_harms};
+pub(crate) use harms::harmful_findings;
+pub use harms::summarise_harms;
 pub(crate) use missing_owner::MissingOwner;
-pub(crate) use phrases::{
-    Markup, describe_dependency, describe_gap, describe_state, name_in_stack, row_name,
-    suggest_stacks_in, timing_prefix,
-};
-pub(crate) use pipeline_log::{OutputSyntax, escape_output};
-pub(crate) use query::{
-    QueryError, QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources,
-};
+pub use phrases::{Markup, describe_dependency, describe_state, row_name, suggest_stacks_in};
+pub(crate) use phrases::{describe_gap, name_in_stack, timing_prefix};
+pub use pipeline_log::{OutputSyntax, escape_output};
+pub use query::{QueryError, QueryKind, ResourceMatches, find_resources};
+pub(crate) use query::{Relation, ResourceMatch};
 pub(crate) use related::{
-    OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_and_used_rows,
-    related_rows, related_to_block, used_by_block, used_by_rows,
+    OtherRealmRow, ReadStates, RelatedRow, group_by_phrase, related_and_used_rows,
+    related_to_block, used_by_block, used_by_rows,
 };
-pub(crate) use stack_report::StackReport;
-pub(crate) use text::{render_stacks, render_text};
-pub(crate) use values::ValueReport;
+pub use related::{RowRelation, related_rows};
+pub use stack_report::StackReport;
+pub use text::{render_stacks, render_text};
+pub use values::ValueReport;
 
-use crate::engine::analysis::{Snapshot, is_needed_by_others};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::{IdentityAfter, ReplacementDoubt};
-use crate::identity::{Identity, NoIdentity};
+use gantrycd_analysis::{Snapshot, is_needed_by_others};
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Identity, NoIdentity};
+use gantrycd_plan::{IdentityAfter, ReplacementDoubt};
 
 /// The identity of a resource, recorded and planned.
-pub(crate) struct ResourceReport<'a> {
+pub struct ResourceReport<'a> {
     snapshot: &'a Snapshot,
     /// Its row.
-    pub row: RowRef,
+    pub(crate) row: RowRef,
     /// The identity in the state.
     pub recorded: IdentityStatus<'a>,
     /// The identity after the next apply; `None` if the apply does not change it.
-    pub planned: Option<IdentityStatus<'a>>,
+    pub(crate) planned: Option<IdentityStatus<'a>>,
 }
 
 /// The identity of a resource at one time.
 #[derive(Clone, Copy)]
-pub(crate) enum IdentityStatus<'a> {
+pub enum IdentityStatus<'a> {
     /// It claims this identity.
     Claims(&'a Identity),
     /// A data source that reads the object with this identity.
@@ -120,7 +121,7 @@ impl<'a> ResourceReport<'a> {
     }
 
     /// The recorded identity; without one, the planned identity.
-    pub fn identity(&self) -> Option<&'a Identity> {
+    pub(crate) fn identity(&self) -> Option<&'a Identity> {
         let planned = || self.planned.and_then(IdentityStatus::identity);
         self.recorded.identity().or_else(planned)
     }
@@ -128,7 +129,7 @@ impl<'a> ResourceReport<'a> {
 
 impl<'a> IdentityStatus<'a> {
     /// The identity that it claims or reads.
-    pub fn identity(self) -> Option<&'a Identity> {
+    pub(crate) fn identity(self) -> Option<&'a Identity> {
         match self {
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => Some(identity),
             _ => None,

@@ -3,21 +3,21 @@
 use std::fmt::Display;
 use std::time::SystemTime;
 
-use crate::base::text::{count_noun, join_names, join_with};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::format_age;
-use crate::engine::claims::{RowOrStack, StackDependency, Timing};
-use crate::engine::plan::Action;
-use crate::identity::Identity;
-use crate::inputs::project::{AddressGap, StackDefinition};
-use crate::inputs::settings::StateSettings;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_names, join_with};
+use gantrycd_checks::format_age;
+use gantrycd_claims::{RowOrStack, StackDependency, Timing};
+use gantrycd_identity::Identity;
+use gantrycd_inputs::project::{AddressGap, StackDefinition};
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_plan::Action;
 
 use super::markdown::{code, prose};
 use super::{IdentityStatus, ResourceReport};
 
 /// How identities and reasons are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Markup {
+pub enum Markup {
     /// Without markup.
     Plain,
     /// As Markdown, with identities as inline code.
@@ -66,7 +66,7 @@ impl IdentityStatus<'_> {
 
 impl ResourceReport<'_> {
     /// The recorded identity; without one, the planned identity or the reason why there is none.
-    pub fn summary(&self, markup: Markup) -> String {
+    pub(crate) fn summary(&self, markup: Markup) -> String {
         let has_planned = self.planned.and_then(IdentityStatus::identity).is_some();
         match self.describe_planned(markup) {
             Some(planned) if has_planned && self.recorded.identity().is_none() => planned,
@@ -105,13 +105,13 @@ pub(crate) fn timing_prefix(timing: Timing) -> &'static str {
 }
 
 /// `ADDRESS of STACK`, or `the state of STACK` for a whole stack.
-pub(crate) fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
+pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     let row = row.into();
     format!("{} of {}", name_in_stack(snapshot, row), row.stack)
 }
 
 /// `READER of STACK reads OWNER of STACK`.
-pub(crate) fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
+pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
     let (reader, stack) = (snapshot.reader_name(dependency), dependency.reader.stack);
     format!(
         "{reader} of {stack} reads {}",
@@ -129,7 +129,7 @@ pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
 
 /// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
 /// state is too old.
-pub(crate) fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
+pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
     let Some(state) = stack.state.as_ref().or(stack.absent_state.as_ref()) else {
         return String::new();
     };
@@ -171,7 +171,7 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
 }
 
 /// The help for a name that is a directory with several stacks, and no stack itself.
-pub(crate) fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
+pub fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
     let stacks = snapshot.stacks.iter_lazy();
     let stacks = stacks.filter(|stack| stack.origin.directory() == Some(directory));
     let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();

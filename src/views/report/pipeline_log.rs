@@ -6,13 +6,12 @@
 
 use std::fmt::Write as _;
 
+use gantrycd_base::text::is_control_character;
 use memchr::{memchr, memmem, memrchr};
-
-use crate::base::text::is_control_character;
 
 /// The format of an output. It decides how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum OutputSyntax {
+pub enum OutputSyntax {
     /// Text for people. It may have colours, so names in it must have no control characters.
     Text,
     /// Our own commands for GitHub Actions, one on each line.
@@ -24,7 +23,7 @@ pub(crate) enum OutputSyntax {
 }
 
 /// Escapes pipeline commands, and control characters that are not part of the layout.
-pub(crate) fn escape_output(output: &str, syntax: OutputSyntax) -> String {
+pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     let bytes = output.as_bytes();
     let (mut escaped, mut copied) = (String::with_capacity(output.len()), 0);
     for position in find_suspects(output) {
@@ -82,33 +81,5 @@ fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
                 escaped.extend(letter.escape_unicode());
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::OutputSyntax::*;
-    use super::*;
-
-    #[test]
-    fn commands_are_escaped_in_the_syntax_of_the_output() {
-        let output = "::a::\n \u{a0}::b ##[c] ###vso[d]\u{9b}";
-        for (syntax, escapes) in [
-            (Text, [r"\u{3a}", r"\u{5b}", r"\u{9b}"]),
-            (Annotations, [":", r"\u{5b}", r"\u{9b}"]),
-            (Json, [r"\u003a", r"\u005b", r"\u009b"]),
-            (Xml, ["&#58;", "&#91;", "&#155;"]),
-        ] {
-            let [colon, bracket, control] = escapes;
-            let expected =
-                format!("{colon}:a::\n \u{a0}{colon}:b ##{bracket}c] ###vso{bracket}d]{control}");
-            assert_eq!(escape_output(output, syntax), expected);
-        }
-    }
-
-    #[test]
-    fn similar_text_is_unchanged() {
-        let output = "arn:aws:s3:::a ::b\n: c #[d] ## e[0]\t\u{1b}[1m\n";
-        assert_eq!(escape_output(output, Text), output);
     }
 }

@@ -2,19 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
+use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_base::text::{Encoding, Position, Span};
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
+use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
+use gantrycd_inputs::project::{NodeId, StackId, normalize};
+use gantrycd_plan::Stack;
+
 use super::describe_gap_reason;
 use super::suggestions::{find_nearest, not_found_message};
-use crate::base::text::{Encoding, Position, Span};
-use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::Stack;
-use crate::identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
-use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
-use crate::inputs::project::{NodeId, StackId, normalize};
 
 /// How a query was understood.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum QueryKind {
+pub enum QueryKind {
     /// An address, of one stack or of any.
     Address,
     /// An ARN, or the id of an identity tag.
@@ -68,7 +69,7 @@ impl Relation {
 
 /// The result of a query.
 #[derive(Debug)]
-pub(crate) struct ResourceMatches {
+pub struct ResourceMatches {
     /// How the query was understood.
     pub query_kind: QueryKind,
     /// The resources, sorted by relation, stack and row.
@@ -79,14 +80,14 @@ pub(crate) struct ResourceMatches {
 
 /// A resource that matches a query.
 #[derive(Clone, Debug)]
-pub(crate) struct ResourceMatch {
+pub struct ResourceMatch {
     pub stack: StackId,
     /// Its address; without keys if its block has no row.
-    pub address: Address,
+    pub(crate) address: Address,
     /// Its row; `None` if it is neither recorded nor planned.
     pub row: Option<RowRef>,
     /// How it is related to the query.
-    pub relation: Relation,
+    pub(crate) relation: Relation,
 }
 
 /// The maximum number of resources to explain. Further matches are only counted.
@@ -94,7 +95,7 @@ const MAX_MATCHES: usize = 10;
 
 /// Why a query finds no resource.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum QueryError {
+pub enum QueryError {
     #[error("there is no stack {0}")]
     NoStack(String),
     #[error("there is no stack {0}; did you mean {1}?")]
@@ -120,7 +121,7 @@ pub(crate) enum QueryError {
 /// ARN, the id of an identity tag, or `ID in realm REALM`. An address without a key matches all
 /// instances. A file is relative to `directory` or to the workspace root. With `stack`, only the
 /// stack with this name is searched.
-pub(crate) fn find_resources(
+pub fn find_resources(
     snapshot: &Snapshot,
     text: &str,
     directory: &Path,
@@ -164,7 +165,7 @@ impl<'a> ResourceQuery<'a> {
             if let Some(file) = self.find_file(file) {
                 return Ok((QueryKind::Location, self.find_at_line(file, line, column)?));
             }
-            if crate::inputs::config::is_configuration(file_name(file)) {
+            if gantrycd_inputs::config::is_configuration(file_name(file)) {
                 return Err(QueryError::UnknownFile(file.into()));
             }
         }
@@ -434,7 +435,7 @@ impl<'a> ResourceQuery<'a> {
 }
 
 /// Whether an address is the wanted one. A missing key matches all keys.
-fn address_matches(wanted: &Address, address: &Address) -> bool {
+pub fn address_matches(wanted: &Address, address: &Address) -> bool {
     let (ours, theirs) = (wanted.module.steps(), address.module.steps());
     let mut steps = ours.iter().zip(theirs);
     wanted.mode == address.mode
@@ -447,7 +448,7 @@ fn address_matches(wanted: &Address, address: &Address) -> bool {
 }
 
 /// Splits `FILE:LINE` or `FILE:LINE:COLUMN`. The file name may contain colons.
-fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
+pub fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
     let number = |text: &str| text.parse().ok();
     let (rest, last) = text.rsplit_once(':')?;
     let last = number(last)?;
@@ -462,52 +463,4 @@ fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
 /// The last part of a path with `/` or `\`.
 fn file_name(path: &str) -> &str {
     path.rsplit(['/', '\\']).next().unwrap_or(path)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn file_and_line_are_split_from_the_right() {
-        for (text, expected) in [
-            ("a/main.tf:3", Some(("a/main.tf", 3, None))),
-            ("a/main.tf:3:14", Some(("a/main.tf", 3, Some(14)))),
-            (r"C:\x.tf:3", Some((r"C:\x.tf", 3, None))),
-            (r"C:\x.tf:3:1", Some((r"C:\x.tf", 3, Some(1)))),
-            ("odd:name.tf:3", Some(("odd:name.tf", 3, None))),
-            (r"C:\x.tf", None),
-            ("main.tf:0", Some(("main.tf", 0, None))),
-            ("main.tf:", None),
-            ("main.tf:-3", None),
-            (":3", None),
-            ("aws_s3_bucket.b", None),
-            ("arn:aws:iam::111122223333:role/r", None),
-        ] {
-            assert_eq!(parse_file_line(text), expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn a_missing_key_stands_for_any_and_nothing_else_does() {
-        let parse = |text| Address::parse(text).unwrap();
-        for (wanted, address, expected) in [
-            ("a_b.c", "a_b.c", true),
-            ("a_b.c", "a_b.c[0]", true),
-            ("a_b.c[0]", "a_b.c[1]", false),
-            ("a_b.c[0]", r#"a_b.c["0"]"#, false),
-            ("a_b.c[0]", "a_b.c", false),
-            ("a_b.c", "data.a_b.c", false),
-            ("a_b.c", "module.m.a_b.c", false),
-            ("module.m.a_b.c", r#"module.m["k"].a_b.c[3]"#, true),
-            (r#"module.m["k"].a_b.c"#, r#"module.m["l"].a_b.c"#, false),
-            ("module.m.a_b.c", "module.m.module.n.a_b.c", false),
-        ] {
-            assert_eq!(
-                address_matches(&parse(wanted), &parse(address)),
-                expected,
-                "{wanted} {address}"
-            );
-        }
-    }
 }

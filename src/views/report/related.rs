@@ -3,34 +3,31 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use arcstr::ArcStr;
+use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_base::text::{join_names, join_with};
+use gantrycd_claims::{ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing};
+use gantrycd_identity::{Address, Identity, Mode};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::OutputSource;
+use gantrycd_plan::uses::LinkedBlock;
 use serde::{Deserialize, Serialize};
-
-use crate::base::text::{join_names, join_with};
-use crate::engine::analysis::{Snapshot, configured_uses};
-use crate::engine::claims::{
-    ClaimIndex, Duplicate, Grade, Link, LinkEnd, RowOrStack, RowRef, Timing,
-};
-use crate::engine::plan::OutputSource;
-use crate::engine::plan::uses::LinkedBlock;
-use crate::identity::{Address, Identity, Mode};
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
 
 use super::{BlockObjects, IdentityStatus, Relation, ResourceReport, timing_prefix};
 
 /// A row that claims, reads, uses or owns the object of another row.
 #[derive(Clone)]
-pub(crate) struct RelatedRow {
+pub struct RelatedRow {
     /// The related row. Only a link can have a block in its place.
     pub end: LinkEnd,
-    pub grade: Grade,
+    pub(crate) grade: Grade,
     /// How it uses the object.
-    pub relation: RowRelation,
+    pub(crate) relation: RowRelation,
     /// When the relation holds.
     pub timing: Timing,
     /// For a use: the attributes of the user that have the id or the name.
-    pub attributes: Vec<ArcStr>,
+    pub(crate) attributes: Vec<ArcStr>,
     /// Whether an apply ends the relation with harm.
     pub(super) ends_with_harm: bool,
 }
@@ -90,7 +87,7 @@ pub enum RowRelation {
 
 impl RowRelation {
     /// The relations that have a lens, in the order of lenses.
-    pub const WITH_LENS: [Self; 5] = [
+    pub(crate) const WITH_LENS: [Self; 5] = [
         Self::Reader,
         Self::User,
         Self::Claimant,
@@ -99,7 +96,7 @@ impl RowRelation {
     ];
 
     /// The words before the related rows, such as `read by`.
-    pub(crate) fn phrase(self) -> &'static str {
+    pub fn phrase(self) -> &'static str {
         match self {
             RowRelation::Claimant => "also managed by",
             RowRelation::Reader => "read by",
@@ -112,7 +109,7 @@ impl RowRelation {
 }
 
 /// The rows that claim, read, use or own the objects of `own`. A row occurs once for each relation.
-pub(crate) fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     related_rows_in(snapshot, &snapshot.claims, own)
 }
 
@@ -326,7 +323,7 @@ pub(crate) struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
 
 impl ReadStates {
     /// `None` if the rows read no state of this workspace.
-    pub fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
+    pub(crate) fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
         OutputSource::from_type(&snapshot.address(*readers.first()?).resource_type)?;
         let mut owners = BTreeMap::new();
         for dependency in snapshot.dependencies_of_rows(readers) {
@@ -337,7 +334,7 @@ impl ReadStates {
     }
 
     /// `reads the state of a, b; after the next apply: reads the state of c`. `name` writes a stack.
-    pub fn describe(&self, name: impl Fn(RowOrStack) -> String) -> String {
+    pub(crate) fn describe(&self, name: impl Fn(RowOrStack) -> String) -> String {
         let mut by_timing: BTreeMap<Timing, Vec<RowOrStack>> = BTreeMap::new();
         for (owner, timing) in &self.0 {
             by_timing.entry(*timing).or_default().push(*owner);
@@ -362,7 +359,7 @@ pub(crate) struct OtherRealmRow<'a> {
 
 impl OtherRealmRow<'_> {
     /// `manages it in realm R`.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let realm = match &self.identity.realm {
             Some(realm) => format!("in realm {realm}"),
             None => "without a realm".to_owned(),
@@ -410,37 +407,5 @@ impl<'a> ResourceReport<'a> {
             })
         };
         rows.into_iter().filter_map(other_realm).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn a_deleted_resource_and_its_import_are_related() {
-        let arn = "arn:aws:iam::111122223333:policy/p";
-        let snapshot = Fixture::new(&format!(
-            "#- a/main.tf\n#- a/terraform.tfstate\naws_iam_policy.p arn={arn}\n\
-             #- b/main.tf\nimport {{\n  to = aws_iam_policy.p\n  id = {arn:?}\n}}\n"
-        ))
-        .snapshot();
-        let related = |stack| {
-            let rows = related_rows(
-                &snapshot,
-                &[RowRef {
-                    stack,
-                    row: 0.into(),
-                }],
-            );
-            Vec::from_iter(
-                rows.iter()
-                    .map(|related| (related.end.stack(), related.timing)),
-            )
-        };
-        let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);
-        assert_eq!(related(a), [(b, Timing::AfterApply)]);
-        assert_eq!(related(b), [(a, Timing::UntilApply)]);
     }
 }

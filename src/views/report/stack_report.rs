@@ -2,17 +2,17 @@
 
 use std::collections::HashSet;
 
+use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_checks::Finding;
+use gantrycd_claims::{Link, RowOrStack, StackDependency};
+use gantrycd_inputs::state::merge_objects;
+use gantrycd_plan::Stack;
 use serde_json::{Value, json};
 
-use crate::engine::analysis::{Snapshot, configured_uses};
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Link, RowOrStack, StackDependency};
-use crate::engine::plan::Stack;
-use crate::inputs::state::merge_objects;
-
 use super::json::{location_json, row_name_json};
+use super::uses::link_json;
 
-pub(crate) struct StackReport<'a> {
+pub struct StackReport<'a> {
     pub(super) stack: &'a Stack,
     /// The dependencies of the stack, sorted by owner.
     pub(super) reads: Vec<&'a StackDependency>,
@@ -27,7 +27,7 @@ pub(crate) struct StackReport<'a> {
 }
 
 impl<'a> StackReport<'a> {
-    pub(crate) fn new(snapshot: &'a Snapshot, stack: &'a Stack, findings: &'a [Finding]) -> Self {
+    pub fn new(snapshot: &'a Snapshot, stack: &'a Stack, findings: &'a [Finding]) -> Self {
         let select = |ends: fn(&StackDependency) -> (RowOrStack, RowOrStack)| {
             let all = snapshot.dependencies();
             let mut own: Vec<_> = all.filter(|read| ends(read).0.stack == stack.id).collect();
@@ -67,7 +67,7 @@ impl<'a> StackReport<'a> {
         rows.filter(|row| row.recorded_claim().is_some()).count()
     }
 
-    pub(crate) fn to_json(&self, snapshot: &Snapshot) -> Value {
+    pub fn to_json(&self, snapshot: &Snapshot) -> Value {
         let dependency_json = |read: &&StackDependency| {
             json!({
                 "kind": read.kind(),
@@ -89,8 +89,8 @@ impl<'a> StackReport<'a> {
             "claims": self.claim_count(),
             "reads": Vec::from_iter(self.reads.iter().map(dependency_json)),
             "read_by": Vec::from_iter(self.read_by.iter().map(dependency_json)),
-            "uses": Vec::from_iter(self.uses.iter().map(|it| it.to_json(snapshot))),
-            "used_by": Vec::from_iter(self.used_by.iter().map(|it| it.to_json(snapshot))),
+            "uses": Vec::from_iter(self.uses.iter().map(|it| link_json(it, snapshot))),
+            "used_by": Vec::from_iter(self.used_by.iter().map(|it| link_json(it, snapshot))),
             "findings": Vec::from_iter(findings),
         })
     }

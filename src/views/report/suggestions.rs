@@ -1,7 +1,7 @@
 //! Suggestions for a query without a match.
 
-use crate::engine::plan::Stack;
-use crate::identity::{Address, Identity, Mode};
+use gantrycd_identity::{Address, Identity, Mode};
+use gantrycd_plan::Stack;
 
 /// The message for a query without a match. It names the most similar address or identity.
 pub(super) fn not_found_message<'a>(

@@ -4,14 +4,15 @@ mod planned;
 mod recorded;
 mod stack;
 
-pub(crate) use stack::render_stacks;
+pub use stack::render_stacks;
 
-use crate::base::text::{Encoding, MAX_NAMES, escape_control_characters};
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{LinkEnd, RowRef};
-use crate::identity::{Mode, NoIdentity};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Encoding, MAX_NAMES, escape_control_characters};
+use gantrycd_claims::{LinkEnd, RowRef};
+use gantrycd_identity::{Mode, NoIdentity};
+use gantrycd_language::eval::Location;
 
+use super::uses::{end_name, locate_end};
 use super::{
     Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
     describe_gap_reason, group_by_phrase, row_name,
@@ -22,7 +23,7 @@ const WIDTH: usize = 96;
 
 /// Prints explanations: first a list if there are several, then each one. `coloured` adds escape
 /// codes for a terminal.
-pub(crate) fn render_text(
+pub fn render_text(
     snapshot: &Snapshot,
     subject: &str,
     matches: &ResourceMatches,
@@ -323,8 +324,8 @@ impl ReportPrinter<'_> {
         if let Some(row) = end.row() {
             return self.describe_row(row);
         }
-        let name = format!("{} of {}", end.name(self.snapshot), end.stack());
-        match end.location(self.snapshot) {
+        let name = format!("{} of {}", end_name(end, self.snapshot), end.stack());
+        match locate_end(end, self.snapshot) {
             Some(location) => format!("{name} ({})", self.describe_location(&location)),
             None => name,
         }

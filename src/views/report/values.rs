@@ -2,21 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rayon::prelude::*;
-use serde_json::json;
-
-use crate::base::files::file_name;
-use crate::base::text::{
+use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
-use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::plan::{InspectedExpression, InspectedValue, LazyStack, UnknownReference};
-use crate::identity::stand_in::has_stand_in;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{NodeId, StackId};
-use crate::inputs::terragrunt::UnitQuestion;
-use crate::language::eval::{Location, Marks, Value, ValueData};
-use crate::language::syntax::{Expression, parse_expression};
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{NodeId, StackId};
+use gantrycd_inputs::terragrunt::UnitQuestion;
+use gantrycd_language::eval::{Location, Marks, Value, ValueData};
+use gantrycd_language::syntax::{Expression, parse_expression};
+use gantrycd_plan::{InspectedExpression, InspectedValue, LazyStack, UnknownReference};
+use rayon::prelude::*;
+use serde_json::json;
 
 use super::phrases::Markup;
 
@@ -34,7 +33,7 @@ const MAX_INPUTS: usize = 3;
 /// Makes a link from its label and its target.
 pub(crate) type Linker<'a> = &'a dyn Fn(String, &Location) -> String;
 
-pub(crate) struct ValueReport<'a> {
+pub struct ValueReport<'a> {
     snapshot: &'a Snapshot,
     /// The reference, or the name of the argument.
     subject: String,
@@ -137,7 +136,7 @@ impl<'a> ValueReport<'a> {
     }
 
     /// Answers `[STACK/][module.CALL.]…local.NAME`, and the same with `var`. Without a stack, all count.
-    pub(crate) fn find(snapshot: &'a Snapshot, query: &str, stack: Option<&str>) -> Option<Self> {
+    pub fn find(snapshot: &'a Snapshot, query: &str, stack: Option<&str>) -> Option<Self> {
         let (stack, address) = query
             .rsplit_once('/')
             .map_or((stack, query), |it| (Some(it.0), it.1));
@@ -361,7 +360,7 @@ impl<'a> ValueReport<'a> {
     }
 
     /// For a terminal, in which a link is a path and a line.
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let link = |label, location: &Location| {
             format!("{label} ({})", self.snapshot.describe_line(location))
         };
@@ -371,7 +370,7 @@ impl<'a> ValueReport<'a> {
             .collect()
     }
 
-    pub(crate) fn to_json(&self) -> serde_json::Value {
+    pub fn to_json(&self) -> serde_json::Value {
         let lines = self.lines.iter().map(|line| {
             let inputs = line.first.inputs.iter().map(|input| {
                 json!({ "name": input.name, "at": self.snapshot.describe_line(&input.location), "default": input.is_default })

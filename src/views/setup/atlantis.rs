@@ -4,12 +4,12 @@
 use std::io;
 use std::path::Path;
 
-use crate::base::text::Source;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::github::workflows::{BackendOptions, option_values, split_commands};
-use crate::inputs::project::{DEFAULT_WORKSPACE, normalize};
-use crate::inputs::settings::Tool;
-use crate::language::syntax::{Expression, parse_yaml};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Source;
+use gantrycd_inputs::github::workflows::{BackendOptions, option_values, split_commands};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, normalize};
+use gantrycd_inputs::settings::Tool;
+use gantrycd_language::syntax::{Expression, parse_yaml};
 
 use super::Proposal;
 use super::pipelines::{PipelineRun, select_arguments};
@@ -44,7 +44,7 @@ pub(super) fn read_runs(snapshot: &Snapshot, proposal: &mut Proposal) -> Vec<Pip
 }
 
 fn read_settings(path: &Path) -> io::Result<Expression> {
-    let text = crate::base::files::read_text(path)?;
+    let text = gantrycd_base::files::read_text(path)?;
     match parse_yaml(&Source::new(&text)) {
         (settings, None) => Ok(settings),
         (_, Some(error)) => Err(io::Error::other(error.to_string())),

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::join_names;
-use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE};
-use crate::inputs::settings::{ENVIRONMENT_PLACEHOLDER, PassedArguments, is_environment_name};
+use gantrycd_base::text::join_names;
+use gantrycd_inputs::project::{AddressGap, DEFAULT_WORKSPACE};
+use gantrycd_inputs::settings::{ENVIRONMENT_PLACEHOLDER, PassedArguments, is_environment_name};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
@@ -231,6 +231,3 @@ fn split_by_environment(
     }
     by_suffix
 }
-
-#[cfg(test)]
-mod tests;

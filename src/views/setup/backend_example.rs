@@ -3,13 +3,13 @@
 use std::collections::HashSet;
 use std::fmt;
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{AddressGap, StackInput, locating_arguments};
-use crate::inputs::settings::ENVIRONMENT_PLACEHOLDER;
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::{AddressGap, StackInput, locating_arguments};
+use gantrycd_inputs::settings::ENVIRONMENT_PLACEHOLDER;
+use gantrycd_language::syntax::string_literal;
 
 #[derive(Clone, Debug)]
-pub(crate) struct BackendExample {
+pub struct BackendExample {
     /// Such as `key = "KEY"`.
     entries: Vec<String>,
     label: String,

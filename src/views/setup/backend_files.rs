@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
-use crate::base::text::join_names;
-use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, locating_arguments, normalize};
-use crate::inputs::settings::PassedArguments;
-use crate::views::report::describe_gap;
+use gantrycd_base::text::join_names;
+use gantrycd_inputs::project::{AddressGap, DEFAULT_WORKSPACE, locating_arguments, normalize};
+use gantrycd_inputs::settings::PassedArguments;
+
+use crate::report::describe_gap;
 
 use super::FileQuestion;
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};

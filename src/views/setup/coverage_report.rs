@@ -2,14 +2,13 @@
 
 use std::time::SystemTime;
 
-use serde::Serialize;
-
-use crate::base::text::{count_noun, join_briefly, join_first};
-use crate::engine::analysis::{
+use gantrycd_analysis::{
     ChangeReach, Coverage, Gap, Snapshot, count_reviewed_coverage, count_stack_coverage,
 };
-use crate::engine::plan::GapReason;
-use crate::inputs::project::StackId;
+use gantrycd_base::text::{count_noun, join_briefly, join_first};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::GapReason;
+use serde::Serialize;
 
 use super::{Advisor, Recommendation, RefreshScope};
 
@@ -21,7 +20,7 @@ const MAX_CAUSES: usize = 5;
 
 /// Its JSON form is stable.
 #[derive(Serialize)]
-pub(crate) struct CoverageReport {
+pub struct CoverageReport {
     pub compared: usize,
     pub total: usize,
     /// The gap with the most resources comes first.
@@ -31,19 +30,19 @@ pub(crate) struct CoverageReport {
 }
 
 #[derive(Serialize)]
-pub(crate) struct GapReport {
+pub struct GapReport {
     #[serde(serialize_with = "serialize_reason")]
-    pub reason: GapReason,
-    pub resources: usize,
-    pub stacks: usize,
-    pub stack_names: Vec<&'static str>,
+    pub(crate) reason: GapReason,
+    pub(crate) resources: usize,
+    pub(crate) stacks: usize,
+    pub(crate) stack_names: Vec<&'static str>,
     /// `None` if no command closes the gap.
     pub command: Option<String>,
     /// `Some` if an editor can run the command.
     #[serde(skip)]
-    pub refresh: Option<RefreshScope>,
+    pub(crate) refresh: Option<RefreshScope>,
     /// The size, the cause and the remedy, as a sentence without its full stop.
-    pub message: String,
+    pub(crate) message: String,
     #[serde(skip)]
     without_remedy: String,
 }
@@ -54,17 +53,13 @@ fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<
 
 impl CoverageReport {
     /// The report for the whole workspace.
-    pub(crate) fn new(advisor: &Advisor) -> Self {
+    pub fn new(advisor: &Advisor) -> Self {
         Self::for_review(advisor, advisor.snapshot, None)
     }
 
     /// The same with the doubts of the snapshot from `--since`. With a `change`, it has only the
     /// gaps that can hide one of its effects.
-    pub(crate) fn for_review(
-        advisor: &Advisor,
-        review: &Snapshot,
-        change: Option<&ChangeReach>,
-    ) -> Self {
+    pub fn for_review(advisor: &Advisor, review: &Snapshot, change: Option<&ChangeReach>) -> Self {
         let coverage = count_reviewed_coverage(
             advisor.snapshot,
             review,
@@ -90,7 +85,7 @@ impl CoverageReport {
         report
     }
 
-    pub(crate) fn for_stack(advisor: &Advisor, stack: StackId) -> Self {
+    pub fn for_stack(advisor: &Advisor, stack: StackId) -> Self {
         let (snapshot, now) = (advisor.snapshot, SystemTime::now());
         Self::from_coverage(
             advisor,
@@ -98,7 +93,7 @@ impl CoverageReport {
         )
     }
 
-    pub(crate) fn from_coverage(advisor: &Advisor, coverage: &Coverage) -> Self {
+    pub fn from_coverage(advisor: &Advisor, coverage: &Coverage) -> Self {
         let gaps = coverage.gaps.iter().map(|gap| GapReport::new(advisor, gap));
         Self {
             compared: coverage.compared,
@@ -109,21 +104,21 @@ impl CoverageReport {
     }
 
     /// It may plan some stacks again.
-    pub(crate) fn recommend(&self, advisor: &Advisor) -> Option<Recommendation> {
+    pub fn recommend(&self, advisor: &Advisor) -> Option<Recommendation> {
         Recommendation::find(advisor, &self.coverage)
     }
 
-    pub(crate) fn gap(&self, reason: GapReason) -> Option<&GapReport> {
+    pub fn gap(&self, reason: GapReason) -> Option<&GapReport> {
         self.gaps.iter().find(|gap| gap.reason == reason)
     }
 
     /// The stacks that need a state and have none.
-    pub(crate) fn stacks_without_state(&self) -> usize {
+    pub fn stacks_without_state(&self) -> usize {
         self.gap(GapReason::NoState).map_or(0, |gap| gap.stacks)
     }
 
     /// `32 of 149 resources`.
-    pub(crate) fn share(&self) -> String {
+    pub fn share(&self) -> String {
         format!(
             "{} of {}",
             self.compared,
@@ -131,18 +126,18 @@ impl CoverageReport {
         )
     }
 
-    pub(crate) fn messages(&self) -> impl Iterator<Item = &str> {
+    pub fn messages(&self) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
     /// The messages of the largest gaps. Missing states are always among them, because a state can
     /// have any number of further resources.
-    pub(crate) fn summary_lines(&self) -> Vec<String> {
+    pub fn summary_lines(&self) -> Vec<String> {
         self.summarize(|gap| &gap.message)
     }
 
     /// The same above a [`Recommendation`], which takes the place of the remedies for the set-up.
-    pub(crate) fn lines_above_step(&self) -> Vec<String> {
+    pub fn lines_above_step(&self) -> Vec<String> {
         self.summarize(|gap| {
             if gap.reason.is_of_setup() {
                 &gap.without_remedy
@@ -165,7 +160,7 @@ impl CoverageReport {
     }
 
     /// The messages of all gaps that concern a change, and one line for the other gaps of `whole`.
-    pub(crate) fn lines_for_change(&self, whole: &Self) -> Vec<String> {
+    pub fn lines_for_change(&self, whole: &Self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.messages().map(str::to_owned));
         let others = whole
             .messages()

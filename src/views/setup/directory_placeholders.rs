@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::inputs::settings::fill_placeholders;
+use gantrycd_inputs::settings::fill_placeholders;
 
 use super::file_pattern::with_wildcard;
 use super::{NewSettings, StackSelector};

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::inputs::project::AddressGap;
-use crate::inputs::settings::is_environment_name;
+use gantrycd_base::files::file_name;
+use gantrycd_inputs::project::AddressGap;
+use gantrycd_inputs::settings::is_environment_name;
 
 use super::backend_files::BackendChoice;
 use super::file_pattern::{path_from, with_wildcard};

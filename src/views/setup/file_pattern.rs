@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
 
-use crate::inputs::project::relative;
+use gantrycd_inputs::project::relative;
 
 pub(super) const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
 

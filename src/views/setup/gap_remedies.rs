@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::engine::analysis::Gap;
-use crate::engine::plan::{GapReason, LazyStack};
-use crate::inputs::project::{UnreadContent, is_loaded_automatically};
-use crate::inputs::settings::Tool;
-use crate::inputs::terragrunt::{UnitGap, UnreadOutputs};
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Gap;
+use gantrycd_inputs::project::{UnreadContent, is_loaded_automatically};
+use gantrycd_inputs::settings::Tool;
+use gantrycd_inputs::terragrunt::{UnitGap, UnreadOutputs};
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::{GapReason, LazyStack};
 
 use super::remedy::{Advice, Remedy, ScopeExample};
 use super::{Advisor, NextStep, Proposal, environment_advice};

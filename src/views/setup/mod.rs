@@ -25,17 +25,15 @@ mod repository;
 mod scope_blocks;
 mod scopes;
 mod settings_edit;
-#[cfg(test)]
-mod tests;
 mod var_files;
 mod variable_block;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{count_noun, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::LikelyRole;
-use crate::inputs::settings::Tool;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_inputs::project::LikelyRole;
+use gantrycd_inputs::settings::Tool;
 
 use backend_config::ArgumentTexts;
 use backend_files::BackendChoice;
@@ -44,21 +42,22 @@ use gap_remedies::find_missing_var_file;
 use remedy::Remedy;
 use repository::{Repository, StackDirectory};
 
-pub(crate) use coverage_report::{CoverageReport, GapReport};
-pub(crate) use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
-pub(crate) use outside_files::OutsideFile;
-pub(crate) use recommendation::Recommendation;
+pub use coverage_report::CoverageReport;
+pub(crate) use coverage_report::GapReport;
+pub use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
+pub use outside_files::OutsideFile;
+pub use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;
-pub(crate) use settings_edit::SettingsEdit;
+pub use settings_edit::SettingsEdit;
 
 /// The settings that `init` adds, and the questions that it leaves to the user.
 #[derive(Default)]
-pub(crate) struct Proposal {
+pub struct Proposal {
     settings: BTreeMap<StackSelector, NewSettings>,
     /// The directories or files that each question concerns.
-    pub(crate) questions: BTreeMap<String, BTreeSet<String>>,
+    pub questions: BTreeMap<String, BTreeSet<String>>,
     /// The files of pipelines that name a stack, relative to the root.
-    pub(crate) pipeline_files: BTreeSet<String>,
+    pub pipeline_files: BTreeSet<String>,
 }
 
 /// The stacks of one directory, or some of them.
@@ -127,7 +126,7 @@ enum FileQuestion {
 
 impl Proposal {
     /// Reads all small files of the workspace.
-    pub(crate) fn new(snapshot: &Snapshot) -> Self {
+    pub fn new(snapshot: &Snapshot) -> Self {
         let mut proposal = Self::default();
         let repository = Repository::read(snapshot, &mut proposal);
         let choices = backend_files::choose(&repository);
@@ -147,7 +146,7 @@ impl Proposal {
     }
 
     /// Adds a block for each directory that is probably a stack, although it has no backend.
-    pub(crate) fn add_unnamed_stacks(&mut self, snapshot: &Snapshot) {
+    pub fn add_unnamed_stacks(&mut self, snapshot: &Snapshot) {
         for name in snapshot.list_unused(LikelyRole::Stack) {
             self.settings
                 .entry(StackSelector::new(&name, ""))
@@ -161,7 +160,7 @@ impl Proposal {
     }
 
     /// The proposal, if it completes a backend. Reads no file if all backends are complete.
-    pub(crate) fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
+    pub fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
         let mut stacks = snapshot.stacks.iter_lazy();
         let has_gap = stacks.any(|stack| {
             let backend = stack.backend.as_ref().filter(|it| it.takes_files());
@@ -203,7 +202,7 @@ impl Proposal {
     }
 
     /// Two sentences that recommend `init`.
-    pub(crate) fn recommendation(&self) -> String {
+    pub fn recommendation(&self) -> String {
         let directories = count_noun(self.completed_count(), "directory");
         let (options, key) = self.missing_options();
         format!(
@@ -213,7 +212,7 @@ impl Proposal {
     }
 
     /// Asks for the variables that the `var_files` of the new settings leave without a value.
-    pub(crate) fn ask_for_values(&mut self, with_settings: &Snapshot) {
+    pub fn ask_for_values(&mut self, with_settings: &Snapshot) {
         let (mut names, mut directories) = (BTreeSet::new(), BTreeSet::new());
         for stack in with_settings
             .stacks

@@ -5,18 +5,19 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::time::SystemTime;
 
-use crate::base::text::count_noun;
-use crate::base::text::secrets::is_secret_name;
-use crate::engine::analysis::{Snapshot, find_state_gap};
-use crate::engine::plan::LazyStack;
-use crate::identity::{Mode, ProviderRules, ResourceType};
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{
+use gantrycd_analysis::{Snapshot, find_state_gap};
+use gantrycd_base::text::count_noun;
+use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_identity::{Mode, ProviderRules, ResourceType};
+use gantrycd_inputs::config::BackendConfig;
+use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
 };
-use crate::inputs::settings::{Settings, StateSettings};
-use crate::inputs::terragrunt::UnitGap;
-use crate::views::report::describe_gap;
+use gantrycd_inputs::settings::{Settings, StateSettings};
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_plan::LazyStack;
+
+use crate::report::describe_gap;
 
 use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
@@ -29,7 +30,7 @@ const MAX_ENVIRONMENT_VARIABLES: usize = 5;
 
 /// The step that gives a stack a current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum NextStep {
+pub enum NextStep {
     /// `init` finds the backend files or arguments.
     Init,
     Refresh,
@@ -44,11 +45,11 @@ pub(crate) enum NextStep {
 }
 
 /// Finds the next steps of the stacks in one snapshot.
-pub(crate) struct Advisor<'a> {
+pub struct Advisor<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) settings: StateSettings,
     /// `None` if `init` would complete no backend.
-    pub(crate) proposal: Option<Proposal>,
+    pub proposal: Option<Proposal>,
     /// Read when it is first needed. `None` for editors.
     pub(super) scope_evidence: Option<OnceCell<ScopeEvidence<'a>>>,
     /// The same for the question whether `init` would add `var_files`.
@@ -58,20 +59,20 @@ pub(crate) struct Advisor<'a> {
 }
 
 impl<'a> Advisor<'a> {
-    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+    pub fn new(snapshot: &'a Snapshot) -> Self {
         Self {
             proposal: Proposal::if_helpful(snapshot),
             scope_evidence: Some(OnceCell::new()),
             has_variable_files: Some(OnceCell::new()),
             ..Self::quick(
                 snapshot,
-                Settings::merged(snapshot, &Settings::default()).states,
+                snapshot.merged_settings(&Settings::default()).states,
             )
         }
     }
 
     /// An advisor for editors. It never recommends `init`, because that needs all small files.
-    pub(crate) fn quick(snapshot: &'a Snapshot, settings: StateSettings) -> Self {
+    pub fn quick(snapshot: &'a Snapshot, settings: StateSettings) -> Self {
         Self {
             snapshot,
             settings,
@@ -84,7 +85,7 @@ impl<'a> Advisor<'a> {
     }
 
     /// `None` if the stack has a current state.
-    pub(crate) fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
+    pub fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
         if stack.orphaned_copy().is_some() {
             return Some(NextStep::DeleteCopy);
         }
@@ -117,7 +118,7 @@ impl<'a> Advisor<'a> {
     }
 
     /// A sentence with the next command. `None` if all stacks have a state.
-    pub(crate) fn describe_missing_states(&self) -> Option<String> {
+    pub fn describe_missing_states(&self) -> Option<String> {
         let stacks = self.snapshot.stacks.iter_lazy();
         let missing = stacks.filter(|it| it.state.is_none() && self.next_step(it).is_some());
         let missing = Vec::from_iter(missing.map(|stack| stack.id));
@@ -181,7 +182,7 @@ impl<'a> Advisor<'a> {
     }
 
     /// A step of one stack, as a clause in the imperative. The summary has the same step for all.
-    pub(crate) fn describe_step(&self, step: NextStep, stack: &StackInput) -> String {
+    pub fn describe_step(&self, step: NextStep, stack: &StackInput) -> String {
         match self
             .find_backend_example(stack)
             .filter(|_| step == NextStep::Import)
@@ -193,7 +194,7 @@ impl<'a> Advisor<'a> {
 }
 
 /// The block that makes the new names of a stack count, if it has neither a state nor a backend.
-pub(crate) fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
+pub fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
     let tree = stack
         .tree
         .as_ref()
@@ -214,9 +215,7 @@ fn has_older_copy(stack: &LazyStack) -> bool {
 }
 
 /// Names the environment variables of the units whose module or state address is not known.
-pub(crate) fn environment_advice<'a>(
-    stacks: impl Iterator<Item = &'a LazyStack>,
-) -> Option<Remedy> {
+pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Option<Remedy> {
     let incomplete = stacks.filter_map(|stack| {
         let unit = stack.unit.as_ref()?;
         let has_unknown_part = matches!(
@@ -273,7 +272,7 @@ fn is_initialised(stack: &StackInput) -> bool {
 
 impl NextStep {
     /// Why gantrycd-ls has no current state of the stack.
-    pub(crate) fn describe_cause(self, stack: &StackInput) -> String {
+    pub fn describe_cause(self, stack: &StackInput) -> String {
         let gap = stack
             .address_gap()
             .map(|it| describe_gap("the backend", &it));
@@ -308,7 +307,7 @@ impl NextStep {
     }
 
     /// The command for a shell. The user replaces `FILE` and `NAME`.
-    pub(crate) fn command(self, stack: &StackInput) -> String {
+    pub fn command(self, stack: &StackInput) -> String {
         let is_plain = |it: char| it.is_alphanumeric() || "/@._-".contains(it);
         let mut name = stack.name.to_string();
         if !name.chars().all(is_plain) {

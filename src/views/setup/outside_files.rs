@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{WORKSPACE_FILE, is_variables_file};
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::{WORKSPACE_FILE, is_variables_file};
 
 use super::file_pattern::words;
 use super::generators::StackGenerator;
@@ -27,7 +27,7 @@ const BACKEND_EXTENSIONS: &[&str] = &["backend", "cfg", "conf", "config", "hcl",
 
 /// A kind of file that reaches stacks from outside of their configuration.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum OutsideFile {
+pub enum OutsideFile {
     Variables,
     Backend,
     Terragrunt,
@@ -36,7 +36,7 @@ pub(crate) enum OutsideFile {
 
 impl OutsideFile {
     /// The kind of a file, which may have been deleted.
-    pub(crate) fn recognise(snapshot: &Snapshot, path: &Path) -> Option<Self> {
+    pub fn recognise(snapshot: &Snapshot, path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_str()?;
         let relative = snapshot.relative(path).to_lowercase();
         if relative.starts_with(".github/") && !is_variables_file(name) {
@@ -66,12 +66,12 @@ impl OutsideFile {
     }
 
     /// Whether `init` looks for such files.
-    pub(crate) fn is_passed(self) -> bool {
+    pub fn is_passed(self) -> bool {
         matches!(self, Self::Variables | Self::Backend)
     }
 
     /// What the user can do if no stack is known to use such a file.
-    pub(crate) fn advice(self) -> String {
+    pub fn advice(self) -> String {
         let list = |option, key| {
             format!("If you pass it with `{option}`, list it in `{key}` in {WORKSPACE_FILE}")
         };

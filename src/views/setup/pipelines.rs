@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::is_backend_secret;
-use crate::inputs::github::workflows::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::config::is_backend_secret;
+use gantrycd_inputs::github::workflows::{
     BackendOption, BackendOptions, COMPUTED_STEPS, SelectedWorkspace, StackApply,
 };
-use crate::inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize, relative};
-use crate::inputs::settings::{PassedArguments, Tool};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize, relative};
+use gantrycd_inputs::settings::{PassedArguments, Tool};
 
 use super::repository::ValueFile;
 use super::{Proposal, atlantis};

@@ -4,9 +4,9 @@
 use std::cmp::Reverse;
 use std::fmt;
 
-use crate::base::text::{count_noun, escape_control_characters};
-use crate::engine::analysis::{Coverage, Gap};
-use crate::engine::plan::GapReason;
+use gantrycd_analysis::{Coverage, Gap};
+use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_plan::GapReason;
 
 use super::remedy::Remedy;
 use super::scope_blocks::propose_scope_blocks;
@@ -14,7 +14,7 @@ use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
 
 /// The best step. If it needs credentials, the best one without them follows.
-pub(crate) struct Recommendation {
+pub struct Recommendation {
     best: SetupStep,
     without_credentials: Option<SetupStep>,
 }

@@ -3,14 +3,13 @@
 use std::cmp::Reverse;
 use std::fmt;
 
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::scope_fix::format_key;
+use gantrycd_inputs::github::inputs::SiblingStacks;
+use gantrycd_inputs::project::StackDefinition;
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::ScopeKey;
 use serde_json::{Value, json};
-
-use crate::base::text::count_noun;
-use crate::engine::checks::scope_fix::format_key;
-use crate::engine::plan::ScopeKey;
-use crate::inputs::github::inputs::SiblingStacks;
-use crate::inputs::project::StackDefinition;
-use crate::language::syntax::string_literal;
 
 use super::backend_example::BackendExample;
 
@@ -18,7 +17,7 @@ use super::backend_example::BackendExample;
 ///
 /// `tests/refresh/remedies.rs` reads these texts, and fails unless one of its cases follows each.
 #[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum Remedy {
+pub enum Remedy {
     #[error("run `gantrycd-ls refresh --all`")]
     RefreshAll,
     #[error("run `gantrycd-ls refresh --all --all-workspaces`")]
@@ -131,7 +130,7 @@ pub(crate) enum Remedy {
 
 /// The states or modules that close a gap when they are fetched. A later one fetches more states.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum RefreshScope {
+pub enum RefreshScope {
     Modules,
     Changed,
     All,
@@ -140,7 +139,7 @@ pub(crate) enum RefreshScope {
 
 /// A `stack` block to paste. A top-level `scopes` would put all environments into one account.
 #[derive(Clone, Debug)]
-pub(crate) struct ScopeExample {
+pub struct ScopeExample {
     label: String,
     key: ScopeKey,
     placeholder: &'static str,
@@ -208,7 +207,7 @@ impl Remedy {
 
 impl RefreshScope {
     /// The argument of the editor's command `gantrycd.refresh`, which always fetches modules.
-    pub(crate) fn editor_argument(self) -> Value {
+    pub fn editor_argument(self) -> Value {
         match self {
             Self::All => json!({ "stacks": "all" }),
             Self::AllWorkspaces => json!({ "stacks": "all", "workspaces": "all" }),

@@ -5,18 +5,17 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use rayon::prelude::*;
-
-use crate::base::files::Overlay;
-use crate::base::text::Source;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::{ConfigFile, Module, accepting_backends};
-use crate::inputs::project::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::Overlay;
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::{ConfigFile, Module, accepting_backends};
+use gantrycd_inputs::project::{
     PatternMatcher, StackInput, is_module_file, is_variables_file, list_all_files,
     locating_arguments, normalize,
 };
-use crate::inputs::settings::StackSettings;
-use crate::language::eval::constant;
+use gantrycd_inputs::settings::StackSettings;
+use gantrycd_language::eval::constant;
+use rayon::prelude::*;
 
 use super::Proposal;
 use super::file_pattern::words;
@@ -319,6 +318,6 @@ fn read_small_file(path: &Path) -> Option<ConfigFile> {
     if is_yaml || path.metadata().ok()?.len() > MAX_BACKEND_FILE_SIZE {
         return None;
     }
-    let source = Source::from_bytes(&crate::base::files::read(path).ok()?).ok()?;
+    let source = Source::from_bytes(&gantrycd_base::files::read(path).ok()?).ok()?;
     Some(ConfigFile::parse(path.into(), source))
 }

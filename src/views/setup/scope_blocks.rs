@@ -6,14 +6,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::Source;
-use crate::engine::analysis::{Gap, Snapshot};
-use crate::engine::checks::scope_fix::format_key;
-use crate::engine::plan::{GapExtent, GapReason, LazyStack, ScopeKey};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{StackId, WORKSPACE_FILE};
-use crate::inputs::settings::{Settings, compile_glob};
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::{Gap, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_checks::scope_fix::format_key;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_inputs::settings::{Settings, compile_glob};
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::{GapExtent, GapReason, LazyStack, ScopeKey};
 
 use super::labels::LabelIndex;
 use super::scopes::environment_words;

@@ -7,13 +7,13 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::base::cache::Digest;
-use crate::base::text::{count_noun, join_with, without_hash_comments};
-use crate::engine::analysis::{Gap, Snapshot};
-use crate::engine::checks::scope_fix::{NewScopes, add_scopes, scope_block};
-use crate::engine::plan::{GapReason, LazyStack, ProviderLogin, ScopeKey};
-use crate::identity::Arn;
-use crate::inputs::project::normalize;
+use gantrycd_analysis::{Gap, Snapshot};
+use gantrycd_base::cache::Digest;
+use gantrycd_base::text::{count_noun, join_with, without_hash_comments};
+use gantrycd_checks::scope_fix::{NewScopes, add_scopes, scope_block};
+use gantrycd_identity::Arn;
+use gantrycd_inputs::project::normalize;
+use gantrycd_plan::{GapReason, LazyStack, ProviderLogin, ScopeKey};
 
 use super::file_pattern::words;
 use super::labels::LabelIndex;
@@ -72,7 +72,7 @@ pub(super) struct ScopeEvidence<'a> {
 impl Proposal {
     /// The edit that adds scopes. It needs the snapshot with all other new settings, because these
     /// decide which stacks exist.
-    pub(crate) fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
+    pub fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
         let evidence = ScopeEvidence::new(snapshot, usize::MAX);
         let mut guesses: BTreeMap<ScopeGuess, BTreeSet<&str>> = BTreeMap::new();
         let (mut open_keys, mut open_stacks) = (BTreeSet::new(), BTreeSet::new());

@@ -5,12 +5,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use crate::base::files::Overlay;
-use crate::base::text::{Span, count_noun, with_unix_line_ends};
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{PatternMatcher, is_module_file};
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::Overlay;
+use gantrycd_base::text::{Span, count_noun, with_unix_line_ends};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{PatternMatcher, is_module_file};
+use gantrycd_language::syntax::string_literal;
 
 use super::file_pattern::is_literal;
 use super::labels::LabelIndex;
@@ -19,10 +19,10 @@ use super::{NewSettings, Proposal, StackSelector};
 const FIRST_LINE: &str = "# Settings of gantrycd-ls. Paths start at the directory of the stack, and `*` is its environment.\n";
 
 /// The new text of `gantrycd.hcl`.
-pub(crate) struct SettingsEdit {
-    pub(crate) text: String,
+pub struct SettingsEdit {
+    pub text: String,
     /// The new and the changed blocks, each after a comment with the number of its directories.
-    pub(crate) blocks: Vec<String>,
+    pub blocks: Vec<String>,
 }
 
 /// Directories with equal values of this can share a block.
@@ -63,7 +63,7 @@ impl Proposal {
     }
 
     /// The edit that adds the settings. It has no blocks if there is nothing to add.
-    pub(crate) fn edit(&self, snapshot: &Snapshot) -> SettingsEdit {
+    pub fn edit(&self, snapshot: &Snapshot) -> SettingsEdit {
         let editor = BlockEditor {
             snapshot,
             file: snapshot.workspace_file().map(|it| &**it),

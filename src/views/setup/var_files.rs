@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::base::text::join_names;
-use crate::inputs::project::{WrittenStates, is_loaded_automatically, normalize};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::join_names;
+use gantrycd_inputs::project::{WrittenStates, is_loaded_automatically, normalize};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;

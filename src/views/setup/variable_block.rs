@@ -1,8 +1,8 @@
 //! Writes a `stack` block with placeholders for the variables that one stack lacks.
 
-use crate::base::text::secrets::is_secret_name;
-use crate::engine::analysis::{Gap, Snapshot};
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::{Gap, Snapshot};
+use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_language::syntax::string_literal;
 
 const MAX_VARIABLES: usize = 5;
 

@@ -3,9 +3,9 @@
 
 use std::fmt::Debug;
 
-use gantrycd_ls::inputs::github::cache::GithubCache;
-use gantrycd_ls::inputs::project::ProviderSchema;
-use gantrycd_ls::inputs::state::{self, binary};
+use gantrycd_inputs::github::cache::GithubCache;
+use gantrycd_inputs::project::ProviderSchema;
+use gantrycd_inputs::state::{self, binary};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

@@ -4,12 +4,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::language::eval::{
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{
     Budget, Marks, ResolvedReference, Scope, Value, evaluate, json_to_value, parse_type_constraint,
     value_to_json,
 };
-use gantrycd_ls::language::syntax::{Expression, parse_expression, string_literal};
+use gantrycd_language::syntax::{Expression, parse_expression, string_literal};
 use serde_json::json;
 
 use super::spans::assert_span;

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::inputs::config::{ConfigFile, Module};
-use gantrycd_ls::inputs::github::file::SettingsFile;
-use gantrycd_ls::language::syntax::HclFile;
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::{ConfigFile, Module};
+use gantrycd_inputs::github::file::SettingsFile;
+use gantrycd_language::syntax::HclFile;
 
 use super::spans::{assert_file, assert_github_settings, assert_span};
 use super::{Target, parse_file, pick_below, read_files};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use gantrycd_ls::inputs::config::Module;
+use gantrycd_inputs::config::Module;
 
 use super::spans::assert_file;
 use super::{Target, parse_file};

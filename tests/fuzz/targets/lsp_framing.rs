@@ -2,7 +2,7 @@
 //! the reader recovers from any input.
 
 use futures::FutureExt as _;
-use gantrycd_ls::lsp::MessageReader;
+use gantrycd_lsp::MessageReader;
 use serde_json::{Value, json};
 use tokio::io::BufReader;
 

@@ -16,8 +16,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::inputs::config::ConfigFile;
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
 
 /// One parser and its inputs.
 pub struct Target {

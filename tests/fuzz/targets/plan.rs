@@ -3,7 +3,7 @@
 
 use std::io::Read;
 
-use gantrycd_ls::inputs::state::read_whole_plan;
+use gantrycd_inputs::state::read_whole_plan;
 use serde::de::IgnoredAny;
 
 use super::json_input::{SmallReads, as_utf16, assert_error_quotes_nothing};

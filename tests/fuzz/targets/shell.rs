@@ -1,8 +1,8 @@
 //! The script of a workflow step: quoted text is read back as one word. Comments and heredocs are
 //! never commands, and never hide the next command.
 
-use gantrycd_ls::inputs::github::workflows::split_commands;
-use gantrycd_ls::language::syntax::yaml_string;
+use gantrycd_inputs::github::workflows::split_commands;
+use gantrycd_language::syntax::yaml_string;
 
 use super::yaml::assert_workflow_spans;
 use super::{Target, parse_file};

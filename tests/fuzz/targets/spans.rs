@@ -1,9 +1,9 @@
 //! Asserts that spans can be shown in an editor and cut from their text.
 
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::inputs::config::ConfigFile;
-use gantrycd_ls::inputs::github::file::SettingsFile;
-use gantrycd_ls::language::syntax::{Body, Expression};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::file::SettingsFile;
+use gantrycd_language::syntax::{Body, Expression};
 
 /// The span is within the text, and starts and ends between characters.
 #[track_caller]

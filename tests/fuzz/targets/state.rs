@@ -1,6 +1,6 @@
 //! States: a stream, UTF-16 and the cache give the result of the file, and no error quotes it.
 
-use gantrycd_ls::inputs::state::{self, State, StateFormat, binary};
+use gantrycd_inputs::state::{self, State, StateFormat, binary};
 
 use super::json_input::{SmallReads, as_utf16, assert_error_quotes_nothing};
 use super::{Target, read_files};

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::base::text::Source;
-use gantrycd_ls::inputs::config::ConfigFile;
-use gantrycd_ls::inputs::github::file::SettingsFile;
-use gantrycd_ls::inputs::github::workflows::Workflow;
-use gantrycd_ls::language::syntax::{find_ignored_yaml, parse_yaml, yaml_key_path, yaml_string};
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::file::SettingsFile;
+use gantrycd_inputs::github::workflows::Workflow;
+use gantrycd_language::syntax::{find_ignored_yaml, parse_yaml, yaml_key_path, yaml_string};
 
 use super::spans::{assert_expression, assert_file, assert_github_settings, assert_span};
 use super::{Target, parse_file};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use gantrycd_ls::identity::ImportRefusal;
-use gantrycd_ls::inputs::state;
+use gantrycd_identity::ImportRefusal;
+use gantrycd_inputs::state;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 

@@ -12,12 +12,12 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::base::text::{Source, Span};
-use gantrycd_ls::language::eval::evaluate;
-use gantrycd_ls::language::eval::scope::{ResolvedReference, Scope};
-use gantrycd_ls::language::eval::types::Type;
-use gantrycd_ls::language::eval::value::{Marks, Value};
-use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::evaluate;
+use gantrycd_language::eval::scope::{ResolvedReference, Scope};
+use gantrycd_language::eval::types::Type;
+use gantrycd_language::eval::value::{Marks, Value};
+use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 
 use console::Answer;
 

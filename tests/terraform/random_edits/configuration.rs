@@ -1,6 +1,6 @@
 //! Generates a small configuration, and an edited version of it.
 
-use gantrycd_ls::identity::{IDENTITY_TAG, REALM_TAG};
+use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 
 use crate::support::random::Random;
 

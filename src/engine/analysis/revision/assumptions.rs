@@ -8,21 +8,19 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rayon::prelude::*;
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::analysis::uses::{argument_ids, configured_uses};
-use crate::engine::claims::{NameOwner, ObjectKey, RowRef, User};
-use crate::engine::plan::predict::{
-    assume_rows, deciding_variables, is_default_in_use, is_value_shown,
-};
-use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
-use crate::identity::{
+use gantrycd_claims::{NameOwner, ObjectKey, RowRef, User};
+use gantrycd_identity::{
     Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow,
 };
-use crate::inputs::config::Module;
-use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
-use crate::inputs::state::{RecordedRow, RowVerdict};
+use gantrycd_inputs::config::Module;
+use gantrycd_inputs::project::{AssumedState, Assumptions, StackId, StackInput};
+use gantrycd_inputs::state::{RecordedRow, RowVerdict};
+use gantrycd_plan::predict::{assume_rows, deciding_variables, is_default_in_use, is_value_shown};
+use gantrycd_plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
+use rayon::prelude::*;
+
+use crate::Snapshot;
+use crate::harm::uses::{argument_ids, configured_uses};
 
 use super::OlderSnapshot;
 use super::readers::{OlderObject, ReaderSearch};

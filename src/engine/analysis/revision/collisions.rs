@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
-use crate::engine::plan::{Action, Stack};
-use crate::identity::Address;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
+use gantrycd_identity::Address;
+use gantrycd_plan::{Action, Stack};
 
 use super::OlderSnapshot;
 

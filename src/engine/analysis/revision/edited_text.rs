@@ -5,13 +5,13 @@ use std::ops::Bound;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
+use gantrycd_base::files::Overlay;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::Location;
 use similar::{DiffTag, TextDiff};
 
-use crate::base::files::Overlay;
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
+use crate::Snapshot;
 
 /// The files that differ from the revision.
 pub(super) struct EditedTexts(BTreeMap<Arc<Path>, EditedText>);
@@ -82,7 +82,7 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
 
 /// `location` if the change has edited it, or the argument or block that starts there. If that block
 /// has only one edited line, the result is this line.
-pub(crate) fn locate_edit(snapshot: &Snapshot, location: &Location) -> Option<Location> {
+pub fn locate_edit(snapshot: &Snapshot, location: &Location) -> Option<Location> {
     let path = &location.path;
     let edited = snapshot.revision.as_ref()?.edited_files.0.get(path)?;
     let file = snapshot.file(path)?;
@@ -126,7 +126,7 @@ fn find_extent(file: &ConfigFile, span: Span) -> Span {
 
 /// The start of the line at which the change has deleted a block from a file in `directory`. `header`
 /// has the keyword and the labels.
-pub(crate) fn locate_deletion(
+pub fn locate_deletion(
     snapshot: &Snapshot,
     directory: &Path,
     header: &[Box<str>],

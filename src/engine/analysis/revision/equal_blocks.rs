@@ -7,13 +7,13 @@ use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_identity::{Address, Mode, ResourceType};
+use gantrycd_inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
+use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, is_editable};
+use gantrycd_plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
 use rustc_hash::FxHashMap;
 
-use crate::engine::analysis::stack_moves::MAX_STACKS_PER_SIGN;
-use crate::engine::plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
-use crate::identity::{Address, Mode, ResourceType};
-use crate::inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
-use crate::inputs::project::{ModuleTree, NodeId, StackId, is_editable};
+use crate::harm::stack_moves::MAX_STACKS_PER_SIGN;
 
 use super::Snapshot;
 

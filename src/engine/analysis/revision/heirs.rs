@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use crate::engine::analysis::abandoned_states::{
-    is_state_written, managed_ids_of, replacing_backend_files,
-};
-use crate::engine::analysis::{AbandonedState, Snapshot, StateContent};
-use crate::identity::Mode;
-use crate::inputs::project::{StackId, StackInput, StateAddress};
+use gantrycd_identity::Mode;
+use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
+
+use crate::harm::abandoned_states::{is_state_written, managed_ids_of, replacing_backend_files};
+use crate::{AbandonedState, Snapshot, StateContent};
 
 use super::Revision;
 use super::successors::has_configuration;

@@ -2,16 +2,16 @@
 //!
 //! Without a state, the imported resource looks new again, so its conflict has another harm.
 
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
-use crate::engine::plan::{Action, overlap_uses_of_row};
-use crate::identity::stand_in::is_stand_in;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
+use gantrycd_identity::stand_in::is_stand_in;
+use gantrycd_plan::{Action, overlap_uses_of_row};
 
 use super::{OlderSnapshot, Snapshot};
 
 impl OlderSnapshot {
     /// Whether all parties of a conflict in `snapshot` had its object in the older revision, where a
     /// stack without a state imported it.
-    pub(crate) fn was_imported(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    pub fn was_imported(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
         if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
             return false;
         }

@@ -1,14 +1,15 @@
 //! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
 
-use crate::engine::analysis::stack_moves::allows_new_object;
-use crate::engine::plan::moves::{BlockLikeness, resources_lacking_import};
-use crate::identity::{Address, ResourceType};
-use crate::inputs::project::StackId;
+use gantrycd_identity::{Address, ResourceType};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{BlockLikeness, resources_lacking_import};
+
+use crate::harm::stack_moves::allows_new_object;
 
 use super::Snapshot;
 
 /// A deleted stack without a known state, and a stack that gets some of its blocks.
-pub(crate) struct MergedStack {
+pub struct MergedStack {
     /// Only the older revision has it.
     pub from: StackId,
     pub to: StackId,
@@ -17,7 +18,7 @@ pub(crate) struct MergedStack {
 }
 
 /// With a state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
-pub(crate) fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
+pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
     let mut merged = Vec::new();
     let Some(revision) = &snapshot.revision else {
         return merged;
@@ -50,7 +51,7 @@ pub(crate) fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
 }
 
 impl MergedStack {
-    pub(crate) fn describe_remedy(&self, revision: &str) -> String {
+    pub fn describe_remedy(&self, revision: &str) -> String {
         format!(
             "the import ids need the state of {}. Restore its directory with only the `terraform` and \
              `provider` blocks, fetch its state, and run `gantrycd-ls finish-move --since {revision}`. \

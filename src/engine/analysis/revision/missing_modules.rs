@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::plan::GapReason;
-use crate::inputs::project::{StackId, StackInput};
+use gantrycd_inputs::project::{StackId, StackInput};
+use gantrycd_plan::GapReason;
 
 use super::OlderSnapshot;
 
@@ -12,7 +12,7 @@ type SourceAndVersion<'a> = (&'a str, Option<&'a str>);
 
 impl OlderSnapshot {
     /// The older stacks with a module that is not downloaded, and that today's stack does not lack.
-    pub(crate) fn stacks_with_missing_modules(&self) -> impl Iterator<Item = StackId> {
+    pub fn stacks_with_missing_modules(&self) -> impl Iterator<Item = StackId> {
         self.diff.stacks.iter().copied().filter(|id| {
             let successor = self.revision.successor(*id);
             let new = successor.and_then(|it| self.current.stacks.get_lazy(it));

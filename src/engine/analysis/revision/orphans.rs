@@ -3,21 +3,21 @@
 use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
+use gantrycd_claims::{HarmDoubt, RowRef, User, Victim};
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::uses::find_search;
+use gantrycd_plan::{Doubt, GapReason, NewRead};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::analysis::uses::IdUsers;
-use crate::engine::claims::{HarmDoubt, RowRef, User, Victim};
-use crate::engine::plan::uses::find_search;
-use crate::engine::plan::{Doubt, GapReason, NewRead};
-use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use crate::Snapshot;
+use crate::harm::uses::IdUsers;
 
 use super::Revision;
 use super::readers::{OlderObject, ReaderSearch};
 
 /// A block that needs an object which no stack manages any more.
-pub(crate) struct OrphanedUse {
+pub struct OrphanedUse {
     pub user: StackId,
     pub address: String,
     pub location: Location,

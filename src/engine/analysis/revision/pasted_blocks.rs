@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::engine::plan::moves::{MoveSign, new_resources};
-use crate::engine::plan::{LazyStack, Stack};
-use crate::identity::Address;
-use crate::inputs::project::StackId;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{MoveSign, new_resources};
+use gantrycd_plan::{LazyStack, Stack};
 
 use super::{OlderSnapshot, Snapshot};
 

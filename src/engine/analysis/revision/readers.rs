@@ -6,15 +6,15 @@
 use std::collections::HashMap;
 
 use arcstr::ArcStr;
+use gantrycd_claims::{ManagedId, ObjectKey, RowRef, User};
+use gantrycd_identity::Address;
+use gantrycd_identity::stand_in::{find_unknown_part, last_name};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::predict::unscoped_id;
+use gantrycd_plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::analysis::uses::configured_uses;
-use crate::engine::claims::{ManagedId, ObjectKey, RowRef, User};
-use crate::engine::plan::predict::unscoped_id;
-use crate::engine::plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName};
-use crate::identity::Address;
-use crate::identity::stand_in::{find_unknown_part, last_name};
-use crate::inputs::project::{RowId, StackId};
+use crate::Snapshot;
+use crate::harm::uses::configured_uses;
 
 /// The type of an object and the last part of its id.
 type ShortName<'a> = (&'a str, &'a str);

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
 
+use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::{StackId, StackInput, StateAddress};
+use crate::Snapshot;
 
 /// A state alone is the same in both revisions, so it shows nothing about either.
 pub(super) fn has_configuration(stack: &StackInput) -> bool {

@@ -6,18 +6,18 @@
 use std::cmp::Reverse;
 use std::collections::HashMap;
 
+use gantrycd_analysis::{Snapshot, locate_deletion, locate_edit};
+use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
-use crate::engine::analysis::{Snapshot, locate_deletion, locate_edit};
-use crate::engine::checks::Finding;
-use crate::language::eval::Location;
+use crate::Finding;
 
 use super::impact::DeletedBlock;
 use super::joined::{join_group, locate_line};
 
 /// The edit that a finding comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::engine::checks) struct Cause {
+pub(crate) struct Cause {
     id: usize,
     candidate: Candidate,
 }
@@ -45,12 +45,12 @@ enum CauseKey {
 
 impl Finding {
     /// Equal for the findings of one edit.
-    pub(crate) fn cause_id(&self) -> Option<usize> {
+    pub fn cause_id(&self) -> Option<usize> {
         Some(self.cause.as_ref()?.id)
     }
 
     /// The copy at the site of its cause, or else the finding itself.
-    pub(crate) fn at_cause(&self) -> Self {
+    pub fn at_cause(&self) -> Self {
         match self.cause.as_ref().and_then(|cause| cause.candidate.site) {
             Some(position) => self.copy_at(&self.cause_sites[position]),
             None => self.clone(),
@@ -58,7 +58,7 @@ impl Finding {
     }
 
     /// Whether the change since a revision has edited its cause.
-    pub(crate) fn has_edited_cause(&self) -> bool {
+    pub fn has_edited_cause(&self) -> bool {
         self.cause
             .as_ref()
             .is_some_and(|cause| cause.candidate.is_edited)
@@ -66,7 +66,7 @@ impl Finding {
 }
 
 /// Sets the cause of each finding that blames a change.
-pub(crate) fn choose_causes(snapshot: &Snapshot, findings: &mut [Finding]) {
+pub fn choose_causes(snapshot: &Snapshot, findings: &mut [Finding]) {
     let lists: Vec<_> = findings
         .par_iter()
         .map(|it| list_candidates(snapshot, it))
@@ -163,7 +163,7 @@ fn find_edit(snapshot: &Snapshot, candidate: &Candidate) -> Option<Candidate> {
 }
 
 /// The finding that a report shows for some findings with one cause. `None` if they have none.
-pub(crate) fn tell_at_cause<'a>(
+pub fn tell_at_cause<'a>(
     snapshot: &Snapshot,
     findings: impl Iterator<Item = &'a Finding>,
 ) -> Option<Finding> {

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{count_noun, join_first, join_with, with_article};
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
-use crate::identity::overlap::OverlapRelation;
-use crate::inputs::project::StackId;
+use gantrycd_base::text::{count_noun, join_first, join_with, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_inputs::project::StackId;
+
+use crate::Finding;
 
 use super::impact::{ChangeVerb, Impact, NamedChange};
 

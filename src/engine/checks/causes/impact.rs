@@ -4,21 +4,21 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
+use gantrycd_identity::Address;
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_inputs::project::{NodeId, StackId, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::causes::locate_replacing_argument;
+use gantrycd_plan::{Action, PlanReason, Stack, object_noun};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
-use crate::engine::plan::causes::locate_replacing_argument;
-use crate::engine::plan::{Action, PlanReason, Stack, object_noun};
-use crate::identity::Address;
-use crate::identity::overlap::OverlapRelation;
-use crate::inputs::project::{NodeId, StackId, is_editable};
-use crate::language::eval::Location;
+use crate::Finding;
 
 /// The changes of one stack that lead to a finding.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::engine::checks) struct Impact {
+pub(crate) struct Impact {
     pub(super) stack: StackId,
     /// The change that does the harm.
     pub(super) own: NamedChange,

@@ -8,21 +8,22 @@ use std::hash::Hash;
 use std::iter::once;
 use std::path::Path;
 
-use crate::base::text::{Span, count_noun, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::conflict::MAX_NOTES;
-use crate::engine::checks::finding::Audience;
-use crate::engine::checks::{Finding, FindingsByFile, RelatedLocation, Severity, limit_related};
-use crate::engine::claims::Harm;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Span, count_noun, join_names};
+use gantrycd_claims::Harm;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::conflict::MAX_NOTES;
+use crate::finding::Audience;
+use crate::{Finding, FindingsByFile, RelatedLocation, Severity, limit_related};
 
 use super::impact::DeletedBlock;
 use super::story::{sort_worst_first, tell};
 
 /// An `output` block. All stacks with one root module share it.
 #[derive(PartialEq, Eq, Hash)]
-pub(crate) enum OutputBlockKey<'a> {
+pub enum OutputBlockKey<'a> {
     InModule(&'a Path, &'a str),
     /// The configuration of the owner is unknown.
     InStack(StackId, &'a str),
@@ -46,7 +47,7 @@ enum JoinKey<'a> {
 
 impl Finding {
     /// The output that is missing or changes.
-    pub(crate) fn output_block<'a>(&'a self, snapshot: &'a Snapshot) -> Option<OutputBlockKey<'a>> {
+    pub fn output_block<'a>(&'a self, snapshot: &'a Snapshot) -> Option<OutputBlockKey<'a>> {
         let output = self.conflict.as_ref()?.missing_output()?;
         let owner = snapshot.stacks.get_lazy(output.owner);
         Some(match owner.and_then(|owner| owner.module()) {
@@ -135,7 +136,7 @@ impl Finding {
 }
 
 /// The findings of one file as an editor shows them.
-pub(crate) fn join_findings<'a>(
+pub fn join_findings<'a>(
     snapshot: &'a Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
 ) -> impl Iterator<Item = Cow<'a, Finding>> {
@@ -189,7 +190,7 @@ pub(super) fn locate_line(snapshot: &Snapshot, location: &Location) -> Location 
 }
 
 /// The harm that a file causes, once for each cause.
-pub(crate) fn joined_harms<'a>(
+pub fn joined_harms<'a>(
     snapshot: &'a Snapshot,
     findings: &'a FindingsByFile,
     path: &Path,
@@ -229,7 +230,7 @@ pub(super) fn join_group<'a>(
 
 /// Groups findings by key as `(first, others)`, in their original order. A finding without a key
 /// forms its own group.
-pub(crate) fn group_by_key<'a, Key: Eq + Hash>(
+pub fn group_by_key<'a, Key: Eq + Hash>(
     findings: impl IntoIterator<Item = &'a Finding>,
     key: impl Fn(&'a Finding) -> Option<Key>,
 ) -> Vec<(&'a Finding, Vec<&'a Finding>)> {

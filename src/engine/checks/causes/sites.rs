@@ -6,17 +6,17 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, RelatedLocation, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, RowRef};
-use crate::engine::plan::causes::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, RowRef};
+use gantrycd_inputs::project::is_editable;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::causes::{
     ChangeSource, Likelihood, changes_object, find_change_sources, find_leader,
     find_leader_of_output, find_output_sources,
 };
-use crate::inputs::project::is_editable;
-use crate::language::eval::Location;
+use serde::{Deserialize, Serialize};
+
+use crate::{Finding, RelatedLocation, Severity};
 
 use super::impact::{Impact, NamedChange};
 
@@ -25,7 +25,7 @@ const MAX_PARTIES: usize = 8;
 
 /// A party whose next apply is to blame for a finding. Only such a party has cause sites.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::engine::checks) struct ChangingParty {
+pub(crate) struct ChangingParty {
     party: RowOrStack,
     /// The title of the finding from the view of this party, if that differs.
     title: Option<String>,
@@ -33,7 +33,7 @@ pub(in crate::engine::checks) struct ChangingParty {
 
 /// A text that may decide the harmful change of one party of a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::engine::checks) struct CauseSite {
+pub(crate) struct CauseSite {
     pub(super) location: Location,
     party: RowOrStack,
     address: Option<String>,
@@ -46,7 +46,7 @@ pub(in crate::engine::checks) struct CauseSite {
 }
 
 impl CauseSite {
-    pub(in crate::engine::checks) fn location_mut(&mut self) -> &mut Location {
+    pub(crate) fn location_mut(&mut self) -> &mut Location {
         &mut self.location
     }
 
@@ -57,7 +57,7 @@ impl CauseSite {
 
 impl Finding {
     /// Prepares [`Self::add_cause_sites`], which then plans no stack without a change.
-    pub(in crate::engine::checks) fn with_changing_parties(
+    pub(crate) fn with_changing_parties(
         mut self,
         snapshot: &Snapshot,
         conflict: &Conflict,
@@ -91,7 +91,7 @@ impl Finding {
     }
 
     /// For a finding about the change of one row that has no victim.
-    pub(in crate::engine::checks) fn with_changing_row(mut self, row: RowRef) -> Self {
+    pub(crate) fn with_changing_row(mut self, row: RowRef) -> Self {
         self.changing_parties = vec![ChangingParty {
             party: row.into(),
             title: None,
@@ -100,11 +100,7 @@ impl Finding {
     }
 
     /// For a finding whose check knows the edited text.
-    pub(in crate::engine::checks) fn with_cause_site(
-        mut self,
-        party: RowOrStack,
-        location: Location,
-    ) -> Self {
+    pub(crate) fn with_cause_site(mut self, party: RowOrStack, location: Location) -> Self {
         self.cause_sites.push(CauseSite {
             location,
             party,
@@ -118,10 +114,7 @@ impl Finding {
     }
 
     /// For a finding whose parties harm each other, so that each must name the others.
-    pub(in crate::engine::checks) fn with_site_titles(
-        mut self,
-        title: impl Fn(RowRef) -> Option<String>,
-    ) -> Self {
+    pub(crate) fn with_site_titles(mut self, title: impl Fn(RowRef) -> Option<String>) -> Self {
         for changing in &mut self.changing_parties {
             if changing.party != self.parties[0] {
                 changing.title = changing.party.row().and_then(&title);
@@ -131,7 +124,7 @@ impl Finding {
     }
 
     /// Finds the impact and the cause sites.
-    pub(in crate::engine::checks) fn add_cause_sites(&mut self, snapshot: &Snapshot) {
+    pub(crate) fn add_cause_sites(&mut self, snapshot: &Snapshot) {
         // A check whose findings are cached has added them already.
         if self.impact.is_some() {
             return;
@@ -284,10 +277,7 @@ impl Finding {
     }
 
     /// Whether a comment at a cause site hides the finding, for each party that is to blame.
-    pub(in crate::engine::checks) fn is_allowed_at_cause(
-        &self,
-        is_allowed_at: impl Fn(&Location) -> bool,
-    ) -> bool {
+    pub(crate) fn is_allowed_at_cause(&self, is_allowed_at: impl Fn(&Location) -> bool) -> bool {
         if self.parties.len() == 1 && self.replacing_argument().is_some_and(&is_allowed_at) {
             // A report underlines this line, although the finding is at the start of its block.
             return true;
@@ -310,12 +300,12 @@ impl Finding {
         self.parties.len() == 1 && self.replacing_argument() == Some(location)
     }
 
-    pub(crate) fn is_relocated(&self) -> bool {
+    pub fn is_relocated(&self) -> bool {
         self.original.is_some()
     }
 
     /// The finding at the resource.
-    pub(crate) fn original(&self) -> &Self {
+    pub fn original(&self) -> &Self {
         self.original.as_deref().unwrap_or(self)
     }
 

@@ -3,15 +3,16 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use crate::base::text::{count_noun, join_briefly, name_stacks};
-use crate::engine::checks::conflict::MAX_NOTES;
-use crate::engine::checks::finding::FindingNote;
-use crate::engine::checks::fixes::keep_fix::MOVE_REMEDY;
-use crate::engine::checks::{Finding, RelatedLocation, limit_related};
-use crate::engine::claims::Harm;
-use crate::identity::overlap::OverlapRelation;
-use crate::inputs::config::ALLOW;
-use crate::inputs::project::StackId;
+use gantrycd_base::text::{count_noun, join_briefly, name_stacks};
+use gantrycd_claims::Harm;
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_inputs::config::ALLOW;
+use gantrycd_inputs::project::StackId;
+
+use crate::conflict::MAX_NOTES;
+use crate::finding::FindingNote;
+use crate::fixes::keep_fix::MOVE_REMEDY;
+use crate::{Finding, RelatedLocation, limit_related};
 
 use super::effects::{Effect, ObjectList, StackEffects};
 use super::impact::{ChangeVerb, Impact, NamedChange};

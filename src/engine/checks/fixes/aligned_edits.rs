@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::language::eval::Location;
-use crate::language::syntax::find_misaligned_gaps;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::find_misaligned_gaps;
 
 use super::Edit;
 
 /// The edits, with further ones for the `=` and the comments on the lines around them. A fix alone
 /// cannot know these, because another fix can change the same column.
-pub(crate) fn align_edits<'a>(
+pub fn align_edits<'a>(
     snapshot: &Snapshot,
     edits: impl IntoIterator<Item = &'a Edit>,
 ) -> Vec<Edit> {

@@ -2,17 +2,20 @@
 
 use std::collections::{HashMap, HashSet};
 
-use crate::base::files::is_ignored_by_git;
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Edit;
-use crate::engine::checks::fixes::tag_fix::append_to_body;
-use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, IdentityAfter, Stack};
-use crate::identity::{Address, ModulePath, ModuleStep};
-use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, MoveEndpoint, is_override};
-use crate::inputs::project::{NodeId, ResourceId, RowId, StackTool, is_editable};
-use crate::language::eval::constant;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::is_ignored_by_git;
+use gantrycd_base::text::Span;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, ModulePath, ModuleStep};
+use gantrycd_inputs::config::{
+    BlockRef, ConfigFile, MergedBlock, Module, MoveEndpoint, is_override,
+};
+use gantrycd_inputs::project::{NodeId, ResourceId, RowId, StackTool, is_editable};
+use gantrycd_language::eval::constant;
+use gantrycd_plan::{Action, IdentityAfter, Stack};
+
+use crate::Edit;
+use crate::fixes::tag_fix::append_to_body;
 
 use super::forget_obstacle::ForgetObstacle;
 
@@ -260,7 +263,7 @@ pub(crate) fn can_forget(stack: &Stack) -> bool {
         && required.all(|constraint| StackTool::may_forget_with(stack.tool(), constraint))
 }
 
-pub(crate) fn removed_block(from: &str) -> String {
+pub fn removed_block(from: &str) -> String {
     format!("removed {{\n  from = {from}\n  lifecycle {{\n    destroy = false\n  }}\n}}")
 }
 

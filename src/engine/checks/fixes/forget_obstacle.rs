@@ -1,8 +1,8 @@
 //! The reasons why no `removed` block can keep an object, each with a way out.
 
-use crate::engine::plan::Stack;
-use crate::identity::{Address, InstanceKey};
-use crate::inputs::project::StackId;
+use gantrycd_identity::{Address, InstanceKey};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Stack;
 
 /// Its text is about one resource.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]

@@ -2,21 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{Source, Span, join_with};
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{Stack, UnreadUse};
-use crate::identity::{Address, ImportEffect};
-use crate::inputs::config::{ConfigFile, MergedBlock};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
-use crate::language::syntax::{ExpressionKind, NestedBlock};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Source, Span, join_with};
+use gantrycd_identity::{Address, ImportEffect};
+use gantrycd_inputs::config::{ConfigFile, MergedBlock};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{ExpressionKind, NestedBlock};
+use gantrycd_plan::{Stack, UnreadUse};
 
 use super::forget_fix::{append_lines, takes_blocks, write_lines};
 use super::{Edit, indent_before};
 
 /// The reason why a block gets no `ignore_changes`.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
-pub(in crate::engine::checks) enum IgnoreRefusal {
+pub(crate) enum IgnoreRefusal {
     #[error(
         "an import cannot read {0}, and the fix cannot edit this block, which is downloaded, generated, overridden or in JSON; add `ignore_changes` at its source, or move the resource with `state mv`"
     )]
@@ -29,14 +29,14 @@ pub(in crate::engine::checks) enum IgnoreRefusal {
 
 /// The arguments to ignore, by the header of their block. The instances of a block share it.
 #[derive(Default)]
-pub(in crate::engine::checks) struct IgnoredArguments<'a> {
+pub(crate) struct IgnoredArguments<'a> {
     blocks: BTreeMap<Location, (&'a MergedBlock, Vec<UnreadUse>)>,
 }
 
 impl<'a> IgnoredArguments<'a> {
     /// # Errors
     /// The block of the address cannot take them.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         snapshot: &Snapshot,
         stack: &'a Stack,
@@ -71,7 +71,7 @@ impl<'a> IgnoredArguments<'a> {
         Ok(())
     }
 
-    pub fn into_edits(self) -> Vec<Edit> {
+    pub(crate) fn into_edits(self) -> Vec<Edit> {
         let blocks = self.blocks.into_values();
         let edits = blocks.filter_map(|(block, unread)| write_entries(block, &unread));
         edits.flatten().collect()
@@ -79,15 +79,13 @@ impl<'a> IgnoredArguments<'a> {
 }
 
 /// `` `a` and `b` ``
-pub(in crate::engine::checks) fn describe_paths<'a>(
-    unread: impl Iterator<Item = &'a UnreadUse>,
-) -> String {
+pub(crate) fn describe_paths<'a>(unread: impl Iterator<Item = &'a UnreadUse>) -> String {
     let paths = BTreeSet::from_iter(unread.map(|used| used.argument.path));
     join_with("and", paths.iter().map(|path| format!("`{path}`")))
 }
 
 /// `a, b[0].c`
-pub(in crate::engine::checks) fn list_entries(unread: &[UnreadUse]) -> String {
+pub(crate) fn list_entries(unread: &[UnreadUse]) -> String {
     Vec::from_iter(find_entries(unread)).join(", ")
 }
 

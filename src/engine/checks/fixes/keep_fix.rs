@@ -4,12 +4,12 @@
 //! A resource that only has a new address gets a `moved` block. After a `removed` block, the apply
 //! would fail, or create a second object.
 
-use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
-use crate::engine::plan::Action;
-use crate::engine::plan::moves::{Move, NewAddress, NewAddresses, new_addresses};
-use crate::inputs::project::RowId;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::count_noun;
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::project::RowId;
+use gantrycd_plan::Action;
+use gantrycd_plan::moves::{Move, NewAddress, NewAddresses, new_addresses};
 
 use super::forget_fix::{RemovalEdits, add_to_stack, can_forget, has_keys, is_excluded_instance};
 use super::forget_obstacle::state_rm_command;
@@ -26,7 +26,7 @@ const MAX_BLOCKS: usize = 100;
 pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
 
 /// `None` if the apply would still destroy the object, or something that belongs to it.
-pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
+pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
 }
 
@@ -198,7 +198,7 @@ impl<'a> KeptObjects<'a> {
 
 /// The help if one block gives several stacks the same recorded object. A `removed` block would make
 /// all of them forget it. `None` if the rows have different blocks.
-pub(in crate::engine::checks) fn describe_shared_block_remedy(
+pub(crate) fn describe_shared_block_remedy(
     snapshot: &Snapshot,
     mut rows: impl Iterator<Item = RowRef>,
 ) -> Option<String> {

@@ -6,19 +6,18 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::LazyStack;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::LazyStack;
-use crate::inputs::project::StackId;
 
 /// Whether the files of a stack use a key. Each of its findings can ask that.
 #[derive(Default)]
 struct SearchedKeys(Mutex<FxHashMap<Box<str>, bool>>);
 
 /// Whether a stack with the file has `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` or `KEY = string`.
-pub(in crate::engine::checks) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
+pub(crate) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
     let has_key = |path: &Arc<Path>| {
         // Removing the comments copies the text, so it comes second.
         let file = snapshot.file(path);

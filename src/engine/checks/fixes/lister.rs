@@ -7,17 +7,15 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::finding::FixData;
-use crate::engine::checks::finding_cache::{
-    FindingCache, cached, cached_if_key_stays, has_local_fixes,
-};
-use crate::engine::checks::rules::tags::declaration_does_not_reach;
-use crate::engine::checks::{Finding, Severity};
-use crate::language::eval::Location;
+use crate::finding::FixData;
+use crate::finding_cache::{FindingCache, cached, cached_if_key_stays, has_local_fixes};
+use crate::rules::tags::declaration_does_not_reach;
+use crate::{Finding, Severity};
 
 use super::trial::{Trial, needs_no_plan, try_fix};
 use super::{Edit, Fix};
@@ -42,14 +40,14 @@ const BYTES_PER_EDIT: usize = 64;
 type FixSource = (&'static str, Location, Option<Arc<Path>>);
 
 /// Lists the fixes of findings. Computes a fix only once if several findings share it.
-pub(crate) struct FixLister<'a> {
+pub struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
     trial: Trial<'a>,
 }
 
 impl<'a> FixLister<'a> {
-    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+    pub fn new(snapshot: &'a Snapshot) -> Self {
         Self {
             snapshot,
             repeated: HashMap::new(),
@@ -58,14 +56,14 @@ impl<'a> FixLister<'a> {
     }
 
     /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
-    pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
+    pub fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         let mut fixes = self.untried_fixes(finding);
         fixes.retain(|fix| self.trial.passes(fix));
         fixes
     }
 
     /// The first fix that can be applied without asking.
-    pub(crate) fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
+    pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
         let mut fixes = self.untried_fixes(finding).into_iter();
         fixes.find(|fix| fix.is_safe && self.trial.passes(fix))
     }
@@ -122,15 +120,15 @@ impl<'a> FixLister<'a> {
 }
 
 /// The fixes of a report.
-pub(crate) struct ListedFixes {
+pub struct ListedFixes {
     /// One list for each finding.
-    pub(crate) by_finding: Vec<Vec<Fix>>,
+    pub by_finding: Vec<Vec<Fix>>,
     /// The number of fixes that exceed the limits of trials. No list has them.
-    pub(crate) untried_count: usize,
+    pub untried_count: usize,
 }
 
 /// Computes the fixes in parallel. The findings must be sorted by location.
-pub(crate) fn list_fixes(
+pub fn list_fixes(
     snapshot: &Snapshot,
     findings: &[Finding],
     cache: Option<&FindingCache>,

@@ -1,10 +1,10 @@
 //! Quick fixes: edits that resolve a finding.
 
 mod aligned_edits;
-pub(super) mod forget_fix;
+pub(crate) mod forget_fix;
 mod forget_obstacle;
 pub(super) mod ignore_fix;
-pub(super) mod keep_fix;
+pub(crate) mod keep_fix;
 pub(super) mod key_uses;
 mod lister;
 pub(super) mod move_fix;
@@ -15,34 +15,33 @@ pub(super) mod output_fix;
 pub(super) mod read_fix;
 pub(super) mod realm_fix;
 pub(super) mod restore_fix;
-pub(crate) mod scope_fix;
+pub mod scope_fix;
 mod state_doubts;
-pub(super) mod tag_fix;
-pub(super) mod trial;
+pub(crate) mod tag_fix;
+pub(crate) mod trial;
 
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::is_ignored_by_git;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::Mode;
+use gantrycd_identity::comment::IGNORE_TRUE;
+use gantrycd_inputs::config::{BlockRef, ConfigFile, is_override};
+use gantrycd_inputs::project::{StackId, is_editable};
+use gantrycd_inputs::settings::SettingsFix;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::CommentPosition;
 use serde::{Deserialize, Serialize};
-
-use crate::base::files::is_ignored_by_git;
-use crate::base::text::{Source, Span};
-use crate::engine::analysis::Snapshot;
-use crate::identity::Mode;
-use crate::identity::comment::IGNORE_TRUE;
-use crate::inputs::config::{BlockRef, ConfigFile, is_override};
-use crate::inputs::project::{StackId, is_editable};
-use crate::inputs::settings::SettingsFix;
-use crate::language::eval::Location;
-use crate::language::syntax::CommentPosition;
 
 use super::Finding;
 use super::allow::allow_fix;
 use super::calls_download;
 
-pub(crate) use aligned_edits::align_edits;
-pub(crate) use lister::{FixLister, list_fixes};
-pub(crate) use state_doubts::{UnsoundState, describe_old_state};
+pub use aligned_edits::align_edits;
+pub use lister::{FixLister, list_fixes};
+pub use state_doubts::{UnsoundState, describe_old_state};
 
 /// A change that a user can apply.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -53,13 +52,13 @@ pub struct Fix {
     pub edits: Vec<Edit>,
     /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
     /// asking.
-    pub(crate) is_safe: bool,
-    pub(crate) kind: FixKind,
+    pub is_safe: bool,
+    pub kind: FixKind,
 }
 
 /// Decides what the trial of a fix must show.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub(crate) enum FixKind {
+pub enum FixKind {
     /// It must do no new harm.
     #[default]
     Code,
@@ -94,7 +93,7 @@ impl Fix {
     }
 
     /// Whether the fix edits only files that no tool overwrites, and a commit gets its blocks.
-    pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
+    pub fn is_lasting(&self, snapshot: &Snapshot) -> bool {
         self.edits.iter().all(|edit| {
             let path = &edit.location.path;
             is_editable(path)
@@ -111,7 +110,7 @@ impl Fix {
     }
 
     /// Adds to the title how many stacks use the edited file, if there are several.
-    pub(crate) fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
+    pub fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
         let edit = self.edits.first();
         let file = edit.and_then(|it| snapshot.file(&it.location.path));
         let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());
@@ -132,7 +131,7 @@ pub struct Edit {
 }
 
 impl Edit {
-    pub(crate) fn new(location: Location, new_text: impl Into<String>) -> Self {
+    pub fn new(location: Location, new_text: impl Into<String>) -> Self {
         Self {
             location,
             new_text: new_text.into(),
@@ -140,7 +139,7 @@ impl Edit {
     }
 
     /// Applies the edits of one file. `None` if they overlap or are out of range.
-    pub(crate) fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
+    pub fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
         edits.sort_by_key(|it| it.location.span);
         let mut out = Vec::with_capacity(bytes.len());
         let mut at = 0;
@@ -199,7 +198,7 @@ pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// Adds an ignore comment above a block and above its other comments. `None` if the block is
 /// already ignored, if the file is not editable or is an override file, if the block does not
 /// start its line, or if the comment would hide harm.
-pub(crate) fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
+pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
     if !takes_declarations(snapshot, block) {
         return None;
     }

@@ -14,25 +14,25 @@ mod removals;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{Snapshot, StackMove, find_move_candidates};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::moves::Arrival;
-use crate::engine::plan::{Action, LazyStack, Stack};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::StackId;
-use crate::inputs::terragrunt::UNIT_FILES;
+use gantrycd_analysis::{Snapshot, StackMove, find_move_candidates};
+use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::terragrunt::UNIT_FILES;
+use gantrycd_plan::moves::Arrival;
+use gantrycd_plan::{Action, LazyStack, Stack};
 
 use super::forget_fix::{append_block, takes_blocks};
 use super::{Edit, Fix, FixKind, UnsoundState};
 
 use refusal::{MoveObstacle, Obstacles};
 
-pub(crate) use batch::finish_together;
-pub(crate) use refusal::MoveRefusal;
+pub use batch::finish_together;
+pub use refusal::MoveRefusal;
 
 /// All moves from one directory to another.
-pub(crate) struct DirectoryMove<'a> {
+pub struct DirectoryMove<'a> {
     snapshot: &'a Snapshot,
     /// Never empty.
     moves: Vec<&'a StackMove>,
@@ -40,7 +40,7 @@ pub(crate) struct DirectoryMove<'a> {
 
 impl<'a> DirectoryMove<'a> {
     /// The moves that have the directories of `first`.
-    pub(crate) fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
+    pub fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
         let wanted = directories(snapshot, first);
         let all = snapshot.stack_moves().iter();
         let moves = all
@@ -50,7 +50,7 @@ impl<'a> DirectoryMove<'a> {
     }
 
     /// `None` if nothing moves from the first stack to the second.
-    pub(crate) fn between(snapshot: &'a Snapshot, [from, to]: [StackId; 2]) -> Option<Self> {
+    pub fn between(snapshot: &'a Snapshot, [from, to]: [StackId; 2]) -> Option<Self> {
         let all = snapshot.stack_moves();
         let position = all.binary_search_by_key(&(from, to), |it| (it.from, it.to));
         Some(Self::new(snapshot, &all[position.ok()?]))
@@ -62,14 +62,14 @@ impl<'a> DirectoryMove<'a> {
     }
 
     /// The stacks of both directories. All of them get the blocks.
-    pub(crate) fn stacks(&self) -> impl Iterator<Item = &'a LazyStack> {
+    pub fn stacks(&self) -> impl Iterator<Item = &'a LazyStack> {
         let (all, directories) = (self.snapshot.stacks.iter_lazy(), self.directories());
         all.filter(move |it| directories.contains(&&*it.directory))
             .map(|it| &**it)
     }
 
     /// `3 resources from live/shop to live/orders`
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
             let stacks = BTreeSet::from_iter(self.moves.iter().map(|it| end(it)));
             join_briefly(stacks.len(), stacks)

@@ -6,11 +6,10 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
 use unicode_segmentation::UnicodeSegmentation;
-
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::Edit;
 use super::indent_before;

@@ -1,16 +1,17 @@
 //! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide
 //! harm.
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::checks::ignored_calls::{calls_download, rows_of_call};
-use crate::engine::claims::{Conflict, Harm, RowRef};
-use crate::identity::Mode;
-use crate::inputs::config::BlockRef;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Conflict, Harm, RowRef};
+use gantrycd_identity::Mode;
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_language::eval::Location;
+
+use crate::Finding;
+use crate::ignored_calls::{calls_download, rows_of_call};
 
 /// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
-pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
+pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
     if calls_download(snapshot, block) {
         let mut rows = rows_of_call(snapshot, block, |it| snapshot.may_have_harm(*it));
         return !rows.any(|row| has_harm(snapshot, row));
@@ -24,7 +25,7 @@ pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockR
 }
 
 /// The same for the block around a tag or a comment. True outside of a resource.
-pub(in crate::engine::checks) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
+pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
     let block = snapshot.block_at(location);
     block.is_none_or(|block| may_opt_out(snapshot, &block))
 }
@@ -32,7 +33,7 @@ pub(in crate::engine::checks) fn may_opt_out_at(snapshot: &Snapshot, location: &
 impl Finding {
     /// Whether its harm stays after an opt-out, although the rows of its block do not show that: a move,
     /// or a search of another stack.
-    pub(crate) fn outlasts_opt_out(&self) -> bool {
+    pub fn outlasts_opt_out(&self) -> bool {
         let conflict = self.conflict.as_ref();
         conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
     }

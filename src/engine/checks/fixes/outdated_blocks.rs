@@ -1,12 +1,12 @@
 //! Corrects the older `moved` and `import` blocks that Terraform would refuse beside a new `moved` block.
 
-use crate::base::text::{Source, Span};
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::moves::Move;
-use crate::identity::ModulePath;
-use crate::inputs::config::{MoveEndpoint, MovedBlock};
-use crate::inputs::project::{ModuleTree, NodeId};
-use crate::language::syntax::parse_expression;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::ModulePath;
+use gantrycd_inputs::config::{MoveEndpoint, MovedBlock};
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+use gantrycd_language::syntax::parse_expression;
+use gantrycd_plan::moves::Move;
 
 use super::Edit;
 use super::forget_fix::{delete_block, takes_blocks};

@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::join_briefly;
-use crate::base::text::nearest::nearest;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::checks::finding::FixData;
-use crate::engine::claims::MissingOutput;
-use crate::engine::plan::{Action, Stack};
-use crate::inputs::project::{NodeId, StackId, StateAddress};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_base::text::nearest::nearest;
+use gantrycd_claims::MissingOutput;
+use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, Stack};
+
+use crate::Finding;
+use crate::finding::FixData;
 
 use super::{Edit, Fix, conflict_fixes};
 
@@ -28,10 +29,7 @@ fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Loca
 
 /// The location of the user's edit in an open file: the header of the renamed output, or else the line
 /// of the deleted one.
-pub(in crate::engine::checks) fn edit_location(
-    snapshot: &Snapshot,
-    output: &MissingOutput,
-) -> Option<Location> {
+pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let line = deletion_location(snapshot, output)?;
     let renamed = find_new_name(snapshot, output).and_then(|name| {
         snapshot
@@ -43,10 +41,7 @@ pub(in crate::engine::checks) fn edit_location(
 
 /// The new name of an output that was renamed. That the state lacks an output is no evidence: it may be
 /// null, or unrelated.
-pub(in crate::engine::checks) fn find_new_name<'a>(
-    snapshot: &'a Snapshot,
-    output: &MissingOutput,
-) -> Option<&'a str> {
+pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.get(output.owner)?;
     let mut names = Vec::from_iter(owner.outputs.unrecorded.iter().map(|name| name.as_str()));
     if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
@@ -105,10 +100,7 @@ fn extends(short: &str, long: &str) -> bool {
 }
 
 /// The output that the readers probably mean.
-pub(in crate::engine::checks) fn suggest_name<'a>(
-    snapshot: &'a Snapshot,
-    output: &MissingOutput,
-) -> Option<&'a str> {
+pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.get(output.owner)?;
     find_new_name(snapshot, output).or_else(|| {
         if owner.outputs.planned().nth(MAX_COMPARED_OUTPUTS).is_some() {
@@ -122,7 +114,7 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
 }
 
 /// The fixes of a finding about a broken reader.
-pub(in crate::engine::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let fixes = output_fix(snapshot, finding).into_iter();
     fixes.chain(conflict_fixes(snapshot, finding)).collect()
 }

@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::Span;
-use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
-use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
-use crate::engine::plan::{IdentityAfter, argument_values};
-use crate::identity::stand_in::has_stand_in;
-use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
-use crate::inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_base::text::Span;
+use gantrycd_claims::{ClaimIndex, ObjectKey, RowRef};
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
+use gantrycd_inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::{IdentityAfter, argument_values};
+
+use crate::{Edit, Finding, Fix, unreached_tag};
 
 use super::UnsoundState;
 use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, write_lines};
@@ -157,7 +158,7 @@ impl<'a> ReadableResource<'a> {
         let mut edits = self.replace_block(&text);
         for reference in module.references_to(block)? {
             let Location { path, span } = &reference.location;
-            if !self.data_source.has(&reference.part) || snapshot.has_other_names(path) {
+            if !has_part(self.data_source, &reference.part) || snapshot.has_other_names(path) {
                 return None;
             }
             let start = Location::new(path, Span::empty_at(span.range().start));
@@ -302,13 +303,13 @@ impl<'a> ReadableResource<'a> {
     }
 }
 
-impl DataSourceType {
-    fn has(&self, part: &ReferencedPart) -> bool {
-        match part {
-            ReferencedPart::Nothing => true,
-            ReferencedPart::Attribute(name) => self.attributes.split(' ').any(|it| *it == **name),
-            ReferencedPart::Everything => false,
+fn has_part(data_source: &DataSourceType, part: &ReferencedPart) -> bool {
+    match part {
+        ReferencedPart::Nothing => true,
+        ReferencedPart::Attribute(name) => {
+            data_source.attributes.split(' ').any(|it| *it == **name)
         }
+        ReferencedPart::Everything => false,
     }
 }
 

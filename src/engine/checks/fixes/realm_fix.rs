@@ -6,23 +6,19 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Tag;
-use crate::identity::TagScheme;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_identity::TagScheme;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::Tag;
 
 use super::key_uses::{configuration_paths, is_key_used};
 use super::{Edit, Fix};
 
 /// Replaces the text of a literal. If more than realms depend on it, writes the realm into their tags.
-pub(in crate::engine::checks) fn realm_fix(
-    snapshot: &Snapshot,
-    literal: &Location,
-    realm: &str,
-) -> Option<Fix> {
+pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) -> Option<Fix> {
     let file = snapshot.file(&literal.path)?;
     let quoted = string_literal(realm);
     // The location of an empty text includes its quotes.
@@ -45,7 +41,7 @@ pub(in crate::engine::checks) fn realm_fix(
 
 /// Applies `edits` to the expression that computes a realm. Without them, or if more than realms
 /// depend on the expression, wraps the value of each tag in `replace`.
-pub(in crate::engine::checks) fn computed_realm_fix(
+pub(crate) fn computed_realm_fix(
     snapshot: &Snapshot,
     scheme: &TagScheme,
     expression: &Location,
@@ -134,7 +130,7 @@ fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Locatio
 }
 
 /// The realm tags of all stacks that use a file.
-pub(in crate::engine::checks) fn realm_tags<'a>(
+pub(crate) fn realm_tags<'a>(
     snapshot: &'a Snapshot,
     path: &Path,
 ) -> impl Iterator<Item = &'a Tag> + use<'a> {

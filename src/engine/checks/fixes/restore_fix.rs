@@ -4,12 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
-use crate::engine::plan::causes::{LiteralEdit, edited_arguments, literal_edits};
-use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::causes::{LiteralEdit, edited_arguments, literal_edits};
 
 use super::trial::{removed_rows, try_edits};
 use super::{Edit, Fix, UnsoundState};
@@ -21,10 +21,7 @@ const MAX_STACKS: usize = 16;
 const MAX_REMOVALS: usize = 100;
 
 /// The edited arguments of a row, each with its recorded text. Empty if no edit may restore them.
-pub(in crate::engine::checks) fn list_restorable_names(
-    snapshot: &Snapshot,
-    at: RowRef,
-) -> Vec<(&str, &str)> {
+pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&str, &str)> {
     let stack = snapshot.stacks.get(at.stack);
     let Some((stack, record)) = stack.and_then(|it| Some((it, it.record(at.row)?))) else {
         return Vec::new();
@@ -46,7 +43,7 @@ pub(in crate::engine::checks) fn list_restorable_names(
 }
 
 /// `None` unless one edit certainly keeps the object, and removes no other.
-pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let names = list_restorable_names(snapshot, at);
     if names.is_empty() || removed_rows(snapshot.stack(at)).nth(MAX_REMOVALS).is_some() {
         return None;

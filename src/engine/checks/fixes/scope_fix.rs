@@ -7,22 +7,22 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::ScopeKey;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::WORKSPACE_FILE;
-use crate::language::eval::Location;
-use crate::language::syntax::{BlockId, ExpressionKind, string_literal};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::WORKSPACE_FILE;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{BlockId, ExpressionKind, string_literal};
+use gantrycd_plan::ScopeKey;
 
 use super::Edit;
 use super::object_editor::ObjectEditor;
 
 /// The new scopes of the `stack` block with each label.
-pub(crate) type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
+pub type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
 
 /// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse.
-pub(crate) fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> {
+pub fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> {
     let file = snapshot.workspace_file();
     if snapshot.unread_workspace_file().is_some() || file.is_some_and(|it| !it.is_complete()) {
         return None;
@@ -51,7 +51,7 @@ pub(crate) fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<
 }
 
 /// The text of a block with only `scopes`.
-pub(crate) fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> String {
+pub fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> String {
     let (label, entries) = (string_literal(label), format_entries(entries));
     format!("stack {label} {{\n  scopes = {{ {entries} }}\n}}\n")
 }
@@ -107,7 +107,7 @@ fn format_entries(entries: &BTreeMap<&ScopeKey, &str>) -> String {
 }
 
 /// A key with an alias needs quotes.
-pub(crate) fn format_key(key: &ScopeKey) -> String {
+pub fn format_key(key: &ScopeKey) -> String {
     if key.as_str() == key.provider() {
         key.as_str().to_owned()
     } else {

@@ -3,23 +3,23 @@
 
 use std::time::SystemTime;
 
-use crate::engine::analysis::{Snapshot, StateGap, find_state_gap};
-use crate::engine::plan::LazyStack;
-use crate::inputs::project::StackId;
-use crate::inputs::settings::StateSettings;
+use gantrycd_analysis::{Snapshot, StateGap, find_state_gap};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_plan::LazyStack;
 
 /// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object, which
 /// the apply then destroys.
 #[derive(Debug, thiserror::Error)]
 #[error("{}; {}", .gap.describe(.stack.name()), self.remedy())]
-pub(crate) struct UnsoundState {
+pub struct UnsoundState {
     stack: StackId,
     gap: StateGap,
 }
 
 impl UnsoundState {
     /// `None` also for a stack of another repository.
-    pub(crate) fn find(snapshot: &Snapshot, id: StackId) -> Option<Self> {
+    pub fn find(snapshot: &Snapshot, id: StackId) -> Option<Self> {
         let stack = snapshot.stacks.get_lazy(id)?;
         // `state_gap` has only the first reason, and a harmless one can come before these.
         let gap = match &stack.state {
@@ -45,7 +45,7 @@ impl UnsoundState {
 }
 
 /// A clause about a state that may lack the latest applies. Unlike an [`UnsoundState`], it stops no fix.
-pub(crate) fn describe_old_state(
+pub fn describe_old_state(
     snapshot: &Snapshot,
     stack: &LazyStack,
     settings: &StateSettings,

@@ -1,21 +1,19 @@
 //! The trial of a fix: applies its edits to a copy of the snapshot, and compares the changes of all
 //! stacks.
 
-mod contained_edits;
+pub(crate) mod contained_edits;
 mod new_harm;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::Source;
-use crate::base::work::Work;
-use crate::engine::analysis::{EditedFiles, Snapshot, SnapshotDiff};
-use crate::engine::plan::{Action, Stack};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
+use gantrycd_analysis::{EditedFiles, Snapshot, SnapshotDiff};
+use gantrycd_base::text::Source;
+use gantrycd_base::work::Work;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{Refusal, RowId, StackId, WORKSPACE_FILE};
+use gantrycd_plan::{Action, Stack};
 
 use super::move_fix::DirectoryMove;
 use super::{Edit, Fix, FixKind};
@@ -23,20 +21,20 @@ use super::{Edit, Fix, FixKind};
 use contained_edits::are_contained;
 
 /// Decides which fixes of one snapshot are offered. It judges equal edits only once.
-pub(crate) struct Trial<'a> {
+pub struct Trial<'a> {
     snapshot: &'a Snapshot,
     verdicts: HashMap<Vec<Edit>, bool>,
 }
 
 impl<'a> Trial<'a> {
-    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+    pub fn new(snapshot: &'a Snapshot) -> Self {
         Self {
             snapshot,
             verdicts: HashMap::new(),
         }
     }
 
-    pub(crate) fn passes(&mut self, fix: &Fix) -> bool {
+    pub fn passes(&mut self, fix: &Fix) -> bool {
         if let Some(verdict) = self.verdicts.get(&fix.edits) {
             return *verdict;
         }
@@ -66,7 +64,7 @@ pub(super) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
 
 /// The reason why some edits are not safe.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TrialFailure {
+pub enum TrialFailure {
     #[error("the edits do not fit the text of {0}")]
     Misfit(Box<str>),
     #[error("{0} would have a syntax error")]
@@ -109,7 +107,7 @@ impl TrialFailure {
 ///
 /// # Errors
 /// The edits cause a problem. One that exists without them does not count.
-pub(crate) fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, TrialFailure> {
+pub fn try_edits(snapshot: &Snapshot, edits: &[Edit]) -> Result<Snapshot, TrialFailure> {
     Work::Trials.add(1);
     let files = edit_files(snapshot, edits)?;
     let (after, diff) = snapshot

@@ -3,13 +3,13 @@
 //! The doc comment of a file becomes its help page in `docs/checks`.
 
 mod comments;
-pub(super) mod inputs;
+pub(crate) mod inputs;
 pub(super) mod stacks;
-pub(super) mod tags;
+pub(crate) mod tags;
 
-pub(crate) use stacks::dependency_cycle::find_cycles;
-pub(crate) use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
-pub(crate) use tags::malformed_realm::describe_malformed_realm;
+pub use stacks::dependency_cycle::find_cycles;
+pub use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
+pub use tags::malformed_realm::describe_malformed_realm;
 
 use super::Check;
 

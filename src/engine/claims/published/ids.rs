@@ -3,20 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::NameForm;
+use gantrycd_identity::{Address, IdHash, Mention, Mode, Realm};
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage};
+use gantrycd_plan::uses::{ObjectName, OwnedIds, RowMention, StackIds};
+use gantrycd_plan::{Action, Place, PlaceScope};
 
-use crate::engine::claims::StackFacts;
-use crate::engine::plan::uses::{ObjectName, OwnedIds, RowMention, StackIds};
-use crate::engine::plan::{Action, Place, PlaceScope};
-use crate::identity::mention::NameForm;
-use crate::identity::{Address, IdHash, Mention, Mode, Realm};
-use crate::inputs::project::RowId;
-use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
+use crate::StackFacts;
 
 use super::IndexSubject;
 
 /// An id or a name, with everything that must be equal for two stacks to mean one object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct ScopedId {
+pub struct ScopedId {
     hash: IdHash,
     pub realm: Option<Realm>,
     /// The account and the region, only for an id that is unique within them.
@@ -28,20 +28,20 @@ pub(crate) struct ScopedId {
 
 /// Each role has its own key in the index, so a user does not fetch thousands of other users.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum IdRole {
+pub enum IdRole {
     Owner,
     User,
 }
 
 /// A row of a state owns or mentions an id.
-pub(crate) struct RecordedId<'a> {
+pub struct RecordedId<'a> {
     pub id: ScopedId,
     pub row: RowId,
     pub role: RecordedAs<'a>,
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum RecordedAs<'a> {
+pub enum RecordedAs<'a> {
     OwnId,
     OwnName(ObjectName),
     Mention(&'a RowMention),
@@ -78,7 +78,7 @@ impl RecordedAs<'_> {
 }
 
 impl ScopedId {
-    pub(crate) fn hash(&self) -> IdHash {
+    pub fn hash(&self) -> IdHash {
         self.hash
     }
 
@@ -105,7 +105,7 @@ impl ScopedId {
     }
 
     /// The id without a realm. `None` if it needs an account and a region.
-    pub(crate) fn unscoped(hash: IdHash) -> Option<Self> {
+    pub fn unscoped(hash: IdHash) -> Option<Self> {
         (!hash.is_regional()).then_some(Self {
             hash,
             realm: None,
@@ -116,7 +116,7 @@ impl ScopedId {
 }
 
 impl RecordedId<'_> {
-    pub(crate) fn subject(&self) -> IndexSubject {
+    pub fn subject(&self) -> IndexSubject {
         let role = match self.role {
             RecordedAs::OwnId | RecordedAs::OwnName(_) => IdRole::Owner,
             RecordedAs::Mention(_) => IdRole::User,
@@ -136,7 +136,7 @@ impl RecordedId<'_> {
 
 impl StackFacts {
     /// The ids of the state, once for each realm and placement in which they can be.
-    pub(crate) fn recorded_ids(&self) -> Vec<RecordedId<'_>> {
+    pub fn recorded_ids(&self) -> Vec<RecordedId<'_>> {
         let realms = self.recorded_realms();
         let [accounts, regions] = &self.ids.owned.placements;
         let regional = accounts.iter().flat_map(|account| {

@@ -7,26 +7,24 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Address, Mode, ModulePath};
+use gantrycd_inputs::project::{RowId, StackId, StateAddress, StateIdentity};
+use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
+use gantrycd_plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 
-use crate::engine::claims::facts::{
-    Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole,
-};
-use crate::engine::claims::outputs::OutputUse;
-use crate::engine::claims::packed_uses::PackedUses;
-use crate::engine::claims::searches::SearchFacts;
-use crate::engine::claims::short_ids::ShortIds;
-use crate::engine::claims::{ObjectKey, StackFacts, Timing};
-use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
-use crate::identity::{Address, Mode, ModulePath};
-use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
-use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
+use crate::facts::{Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole};
+use crate::outputs::OutputUse;
+use crate::packed_uses::PackedUses;
+use crate::searches::SearchFacts;
+use crate::short_ids::ShortIds;
+use crate::{ObjectKey, StackFacts, Timing};
 
 use super::IndexSubject;
 use super::ids::IdsBuilder;
 
 /// The stacks of other repositories that share something with this checkout.
 #[derive(PartialEq, Eq, Default, Debug)]
-pub(crate) struct OtherStacks {
+pub struct OtherStacks {
     pub stacks: BTreeMap<StackId, OtherStack>,
     /// The stacks that write a state of this checkout, by its address.
     pub writers: BTreeMap<StateAddress, Vec<StackId>>,
@@ -35,7 +33,7 @@ pub(crate) struct OtherStacks {
 }
 
 #[derive(PartialEq, Eq, Debug)]
-pub(crate) struct OtherStack {
+pub struct OtherStack {
     pub facts: Arc<StackFacts>,
     /// A row of the facts is the position of the first use of its resource.
     pub uses: Vec<OtherUse>,
@@ -43,7 +41,7 @@ pub(crate) struct OtherStack {
 
 /// A published row, with the thing that its key stands for.
 #[derive(PartialEq, Eq, Debug)]
-pub(crate) struct OtherUse {
+pub struct OtherUse {
     pub subject: IndexSubject,
     pub row: Arc<IndexRow>,
 }
@@ -58,7 +56,7 @@ enum ResourceKey<'a> {
 
 impl OtherStack {
     /// `answered_outputs` lists the outputs of a state for which the index has answered, also without rows.
-    pub(crate) fn new<'a>(
+    pub fn new<'a>(
         state: StateIdentity,
         id: StackId,
         uses: Vec<OtherUse>,
@@ -78,7 +76,7 @@ impl OtherStack {
 
     /// A stack with the state of a stack of this checkout. It has no facts, because each of its
     /// objects would be a duplicate.
-    pub(crate) fn with_same_state(state: StateIdentity, id: StackId, uses: Vec<OtherUse>) -> Self {
+    pub fn with_same_state(state: StateIdentity, id: StackId, uses: Vec<OtherUse>) -> Self {
         Self {
             facts: Arc::new(FactsBuilder::default().finish(id, state)),
             uses,
@@ -87,7 +85,7 @@ impl OtherStack {
 }
 
 impl OtherUse {
-    pub(crate) fn new(subject: &IndexSubject, row: &IndexRow) -> Self {
+    pub fn new(subject: &IndexSubject, row: &IndexRow) -> Self {
         Self {
             subject: subject.clone(),
             row: Arc::new(row.clone()),

@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
+use gantrycd_identity::{Address, Mode};
+use gantrycd_language::eval::Value;
 use rustc_hash::FxHasher;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
-use crate::identity::{Address, Mode};
-use crate::language::eval::Value;
+use crate::evaluation::{BlockInstance, Evaluation};
 
 /// A policy document can include another one. Deeper data sources count only by their address.
 const MAX_DEPTH: usize = 3;

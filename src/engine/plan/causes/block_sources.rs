@@ -3,10 +3,10 @@
 
 use std::sync::OnceLock;
 
+use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::Stack;
-use crate::inputs::project::RowId;
+use crate::model::Stack;
 
 use super::change_sources::{changes_object, search_sources};
 use super::source_locator::ChangeSource;
@@ -30,7 +30,7 @@ struct SourceSearch {
 }
 
 /// The texts outside of a row's block that may decide its change, the likeliest first.
-pub(crate) fn find_change_sources<'a>(
+pub fn find_change_sources<'a>(
     stack: &'a Stack,
     row: RowId,
     files: FileLookup,

@@ -1,21 +1,22 @@
 //! Finds the text outside of a resource's block that decides its change: a module call, a variable
 //! file, an input of a unit, a local or a default.
 
-use crate::engine::plan::evaluation::{
+use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::{Address, InstanceKey, ModulePath, ResourceType, StateRow};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::{Location, Value};
+
+use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated,
 };
-use crate::engine::plan::model::{Action, PlanReason, Stack, overlap_uses_of_row};
-use crate::identity::replacement::ArgumentChange;
-use crate::identity::{Address, InstanceKey, ModulePath, ResourceType, StateRow};
-use crate::inputs::project::RowId;
-use crate::language::eval::{Location, Value};
+use crate::model::{Action, PlanReason, Stack, overlap_uses_of_row};
 
 use super::literals::{LiteralEdit, find_literal_edits};
 use super::source_locator::{ChangeSource, Likelihood, SourceLocator};
 use super::suspects::{FileLookup, RecordedFact, SuspectSearch, SuspectText, keep_strongest};
 
 /// The arguments whose new value may remove the object of a row that stays declared.
-pub(crate) fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
+pub fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
     let change = stack.rows.change(row);
     match (change.action, change.reason()) {
         (_, Some(PlanReason::Replaced(argument) | PlanReason::Renamed(argument))) => {
@@ -33,7 +34,7 @@ pub(crate) fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
 }
 
 /// Whether the next apply adds, removes or renames the object of a row.
-pub(crate) fn changes_object(stack: &Stack, row: RowId) -> bool {
+pub fn changes_object(stack: &Stack, row: RowId) -> bool {
     let action = stack.rows.change(row).action;
     matches!(action, Action::Create | Action::Destroy | Action::Replace)
         || !edited_arguments(stack, row).is_empty()
@@ -51,7 +52,7 @@ fn replacing_arguments(stack: &Stack, row: RowId) -> impl Iterator<Item = &str> 
 }
 
 /// The first argument in the block of a row whose new value removes its object.
-pub(crate) fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> {
+pub fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> {
     let block = stack.resource(stack.rows.resource_id(row)?);
     let mut arguments: Vec<&str> = edited_arguments(stack, row);
     if arguments.len() > 1 {

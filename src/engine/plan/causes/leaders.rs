@@ -1,13 +1,13 @@
 //! Finds the row with which a chain of removals starts. A subnet **follows** its VPC, because a new
 //! VPC needs new subnets. The VPC is their **leader**.
 
+use gantrycd_identity::replacement::Trait;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{IdHash, MentionKind};
+use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{Action, OriginEvent, Stack};
-use crate::identity::replacement::Trait;
-use crate::identity::template::split_path;
-use crate::identity::{IdHash, MentionKind};
-use crate::inputs::project::RowId;
+use crate::model::{Action, OriginEvent, Stack};
 
 /// Objects can have each other's ids, so a chain needs an end.
 const MAX_CHAIN: usize = 16;
@@ -16,7 +16,7 @@ const MAX_CHAIN: usize = 16;
 struct RemovedIds(FxHashMap<IdHash, RowId>);
 
 /// The row itself if its change follows no other.
-pub(crate) fn find_leader(stack: &Stack, row: RowId) -> RowId {
+pub fn find_leader(stack: &Stack, row: RowId) -> RowId {
     let mut chain = vec![row];
     while chain.len() < MAX_CHAIN
         && let Some(next) = find_followed_row(stack, chain[chain.len() - 1])

@@ -1,22 +1,23 @@
 //! Finds the literals to edit so that an argument evaluates to a given text.
 
-use crate::engine::plan::evaluation::{
+use gantrycd_identity::Address;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
+
+use crate::evaluation::{
     BlockInstance, Evaluation, EvaluationScope, ModuleSymbol, Repetition, named_symbol,
 };
-use crate::engine::plan::model::Stack;
-use crate::identity::Address;
-use crate::language::eval::Location;
-use crate::language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
+use crate::model::Stack;
 
 /// The search visits at most this many expressions.
 const MAX_VISITS: usize = 256;
 
 /// A new text for a literal, or for a part of a template between its interpolations.
-pub(crate) struct LiteralEdit {
+pub struct LiteralEdit {
     /// Without the quotes.
-    pub(crate) location: Location,
-    pub(crate) old_text: String,
-    pub(crate) new_text: String,
+    pub location: Location,
+    pub old_text: String,
+    pub new_text: String,
 }
 
 #[derive(Default)]
@@ -26,7 +27,7 @@ struct LiteralSearch {
 }
 
 /// The edits of literals that give an argument at an address the wanted text.
-pub(crate) fn literal_edits(
+pub fn literal_edits(
     stack: &Stack,
     address: &Address,
     name: &str,
@@ -45,7 +46,7 @@ pub(crate) fn literal_edits(
 }
 
 /// Each edit alone gives the argument the wanted text. It may change other values too.
-pub(in crate::engine::plan) fn find_literal_edits(
+pub(crate) fn find_literal_edits(
     evaluation: &Evaluation,
     resource: &BlockInstance,
     name: &str,

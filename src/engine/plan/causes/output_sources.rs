@@ -1,18 +1,19 @@
 //! Finds the text that gives an output another shape or value.
 
-use crate::base::text::KeyHash;
-use crate::engine::plan::evaluation::Evaluation;
-use crate::engine::plan::model::{Action, Stack};
-use crate::engine::plan::outputs::{ShapeDifference, compare_with_recorded_shape};
-use crate::identity::InstanceKey;
-use crate::inputs::project::RowId;
-use crate::language::eval::Value;
+use gantrycd_base::text::KeyHash;
+use gantrycd_identity::InstanceKey;
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::Value;
+
+use crate::evaluation::Evaluation;
+use crate::model::{Action, Stack};
+use crate::outputs::{ShapeDifference, compare_with_recorded_shape};
 
 use super::source_locator::{ChangeSource, SourceLocator};
 use super::suspects::{FileLookup, RecordedFact, SuspectSearch, keep_strongest};
 
 /// The keys that an output loses, at any depth. A state keeps only their hashes.
-pub(crate) fn find_lost_keys(stack: &Stack, name: &str) -> Vec<KeyHash> {
+pub fn find_lost_keys(stack: &Stack, name: &str) -> Vec<KeyHash> {
     find_difference(stack, name).map_or_else(Vec::new, |it| it.lost_keys)
 }
 
@@ -22,7 +23,7 @@ fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {
 }
 
 /// The destroyed instance that an output has listed under its key.
-pub(crate) fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
+pub fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     let lost = find_lost_keys(stack, name);
     let is_lost = |key: &Option<InstanceKey>| matches!(key, Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key)));
     let mut rows = stack.rows.indices();
@@ -35,11 +36,7 @@ pub(crate) fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> 
 }
 
 /// The text outside of an `output` block that decides its change.
-pub(crate) fn find_output_sources(
-    stack: &Stack,
-    name: &str,
-    files: FileLookup,
-) -> Option<ChangeSource> {
+pub fn find_output_sources(stack: &Stack, name: &str, files: FileLookup) -> Option<ChangeSource> {
     let (tree, block) = (stack.tree.as_ref()?, stack.module()?.outputs.get(name)?);
     let headers = Vec::from_iter(stack.unit.iter().map(|unit| unit.location.clone()));
     let locator = SourceLocator {

@@ -1,25 +1,25 @@
 //! Chooses the text that stands for the suspects of a change.
 
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{is_editable, is_module_file};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::named_symbol;
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{is_editable, is_module_file};
-use crate::language::eval::Location;
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::evaluation::named_symbol;
 
 use super::suspects::{Suspect, SuspectText};
 
 /// A text that may decide a change.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct ChangeSource {
+pub struct ChangeSource {
     pub location: Location,
     pub likelihood: Likelihood,
 }
 
 /// How strongly the state points at a text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum Likelihood {
+pub enum Likelihood {
     /// It points elsewhere. But no state shows that a call has a new `source`.
     Unlikely,
     /// An edit of the changing block is just as likely.

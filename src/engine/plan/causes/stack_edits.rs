@@ -3,27 +3,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_identity::replacement::Trait;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Instance, InstanceId, Repetition,
-};
-use crate::engine::plan::model::{Action, Stack};
-use crate::identity::replacement::Trait;
-use crate::identity::template::split_path;
-use crate::identity::{Address, Mode};
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::state::saved_plan::{ResourceAction, SavedPlan};
+use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
+use crate::model::{Action, Stack};
 
 use super::argument_digests::{ArgumentDigests, Digester};
 
 #[derive(Default)]
-pub(crate) struct StackEdits {
+pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
     /// The outputs that get another value, or that are removed.
     pub outputs: Vec<(ArcStr, Action)>,
 }
 
-pub(crate) struct ResourceEdit {
+pub struct ResourceEdit {
     pub address: Address,
     pub row: Option<RowId>,
     pub block: Option<ResourceId>,
@@ -41,7 +39,7 @@ struct StackDigests {
 }
 
 impl StackEdits {
-    pub(crate) fn from_plan(stack: &Stack, plan: &SavedPlan) -> Self {
+    pub fn from_plan(stack: &Stack, plan: &SavedPlan) -> Self {
         let rows = index_rows(stack);
         let current = plan.changes.iter().filter(|entry| entry.deposed.is_none());
         let resources = current.filter_map(|entry| {
@@ -77,7 +75,7 @@ impl StackEdits {
         }
     }
 
-    pub(crate) fn between(old: &Stack, new: &Stack) -> Self {
+    pub fn between(old: &Stack, new: &Stack) -> Self {
         let (mut before, after) = (StackDigests::new(old), StackDigests::new(new));
         let (old_rows, rows) = (index_rows(old), index_rows(new));
         // The older revision can have a pending removal too.
@@ -225,7 +223,7 @@ fn output_block<'a>(stack: &'a Stack, name: &str) -> Option<BlockInstance<'a>> {
 }
 
 /// The resources whose attributes an output passes on.
-pub(crate) fn find_output_resources(stack: &Stack, name: &str) -> Vec<Address> {
+pub fn find_output_resources(stack: &Stack, name: &str) -> Vec<Address> {
     let Some((tree, block)) = stack.tree.as_ref().zip(output_block(stack, name)) else {
         return Vec::new();
     };

@@ -8,11 +8,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, ModuleSymbol};
-use crate::inputs::config::{Argument, ConfigFile};
-use crate::inputs::project::is_module_file;
-use crate::language::eval::{Location, Type, Value, ValueData};
-use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+use gantrycd_inputs::config::{Argument, ConfigFile};
+use gantrycd_inputs::project::is_module_file;
+use gantrycd_language::eval::{Location, Type, Value, ValueData};
+use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
+
+use crate::evaluation::{Evaluation, InstanceId, ModuleSymbol};
 
 /// One search runs at most this many evaluations.
 const MAX_TRIALS: usize = 256;
@@ -24,7 +25,7 @@ const MAX_ELEMENTS: usize = 32;
 const MARKER: &str = "qzjxq";
 
 /// Finds a configuration file of the workspace.
-pub(crate) type FileLookup<'a> = &'a dyn Fn(&Path) -> Option<Arc<ConfigFile>>;
+pub type FileLookup<'a> = &'a dyn Fn(&Path) -> Option<Arc<ConfigFile>>;
 
 pub(super) struct Suspect {
     pub(super) text: SuspectText,

@@ -7,15 +7,15 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use gantrycd_identity::ProviderBehavior as _;
+use gantrycd_identity::template::{KeyInput, KeyValues, at_path, split_path};
+use gantrycd_identity::{Address, EndpointObject, EndpointSource, Identity};
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::settings::ScopeSetting;
+use gantrycd_language::eval::{Type, Value, ValueEntry};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{Endpoint, EndpointProof};
-use crate::identity::ProviderBehavior as _;
-use crate::identity::template::{KeyInput, KeyValues, at_path, split_path};
-use crate::identity::{Address, EndpointObject, EndpointSource, Identity};
-use crate::inputs::project::StackId;
-use crate::inputs::settings::ScopeSetting;
-use crate::language::eval::{Type, Value, ValueEntry};
+use crate::model::{Endpoint, EndpointProof};
 
 use super::endpoint_objects::recorded_identity;
 use super::{BlockInstance, Evaluation, Evaluations, Repetition, ServingBlock};
@@ -30,7 +30,7 @@ struct ObjectAddress {
 
 /// The objects whose addresses an evaluation follows.
 #[derive(Clone, Copy)]
-pub(in crate::engine::plan) enum AddressTime {
+pub(crate) enum AddressTime {
     /// Those that the states have, also if the next apply removes them.
     Recorded,
     /// Those that exist during the next apply.
@@ -39,7 +39,7 @@ pub(in crate::engine::plan) enum AddressTime {
 
 impl<'a> Evaluations<'a> {
     /// Copies both evaluations for [`Self::prove_in`]. The copies track cluster and server addresses.
-    pub(in crate::engine::plan) fn with_addresses(&self, time: AddressTime) -> [Evaluation<'a>; 2] {
+    pub(crate) fn with_addresses(&self, time: AddressTime) -> [Evaluation<'a>; 2] {
         [self.with_defaults, self.without_defaults].map(|it| Evaluation {
             followed_addresses: Some(time),
             ..it.with_objects(Rc::default())

@@ -2,28 +2,27 @@
 
 use std::cell::RefCell;
 
+use gantrycd_base::text::Span;
+use gantrycd_identity::{Address, InstanceKey};
+use gantrycd_inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
+use gantrycd_inputs::project::{NodeId, ProviderLookup, ResourceId};
+use gantrycd_language::eval::{Type, Value};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind};
 use rustc_hash::FxHashMap;
-
-use crate::base::text::Span;
-use crate::identity::{Address, InstanceKey};
-use crate::inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
-use crate::inputs::project::{NodeId, ProviderLookup, ResourceId};
-use crate::language::eval::{Type, Value};
-use crate::language::syntax::{Body, Expression, ExpressionKind};
 
 use super::scope::EvaluationScope;
 use super::{Evaluation, InstanceId, Repetition};
 
 /// One instance of a `resource`, `data`, `module` or `provider` block.
 #[derive(Clone)]
-pub(in crate::engine::plan) struct BlockInstance<'a> {
+pub(crate) struct BlockInstance<'a> {
     pub block: &'a MergedBlock,
     pub module_instance: InstanceId,
     pub repetition: Repetition,
 }
 
 /// The provider block that serves a resource.
-pub(in crate::engine::plan) enum ServingBlock<'a> {
+pub(crate) enum ServingBlock<'a> {
     Known(BlockInstance<'a>),
     /// The default configuration without a block.
     Implicit,
@@ -35,7 +34,7 @@ pub(super) type ProviderBlocks = RefCell<FxHashMap<(NodeId, ProviderRef), Provid
 
 impl<'a> Evaluation<'a> {
     /// The instance of a block with this key.
-    pub(in crate::engine::plan) fn block_instance<'b>(
+    pub(crate) fn block_instance<'b>(
         &self,
         module_instance: InstanceId,
         block: &'b MergedBlock,
@@ -49,10 +48,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Represents all instances of a resource, without a key.
-    pub(in crate::engine::plan) fn any_resource_instance(
-        &self,
-        id: ResourceId,
-    ) -> BlockInstance<'a> {
+    pub(crate) fn any_resource_instance(&self, id: ResourceId) -> BlockInstance<'a> {
         BlockInstance {
             block: &self.tree.nodes()[id.module_node].module.resources()[id.position()],
             module_instance: self.any_instance(id.module_node),
@@ -61,10 +57,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The `module` block that calls a module instance. `None` for the root module.
-    pub(in crate::engine::plan) fn calling_block(
-        &self,
-        instance: InstanceId,
-    ) -> Option<BlockInstance<'a>> {
+    pub(crate) fn calling_block(&self, instance: InstanceId) -> Option<BlockInstance<'a>> {
         let called = self.instance_data(instance);
         Some(BlockInstance {
             block: &self.tree.nodes()[called.module_node].caller.as_ref()?.1,
@@ -74,10 +67,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The resource at an address. `None` if no block declares it.
-    pub(in crate::engine::plan) fn resource_at(
-        &self,
-        address: &Address,
-    ) -> Option<BlockInstance<'a>> {
+    pub(crate) fn resource_at(&self, address: &Address) -> Option<BlockInstance<'a>> {
         let module_instance = self.find_instance(&address.module)?;
         let module = &self.tree.nodes()[self.module_node(module_instance)].module;
         let block = module.resource(address.mode, &address.resource_type, &address.name)?;
@@ -85,7 +75,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The value of an argument. It is null if the block does not set it.
-    pub(in crate::engine::plan) fn argument(&self, instance: &BlockInstance, name: &str) -> Value {
+    pub(crate) fn argument(&self, instance: &BlockInstance, name: &str) -> Value {
         match instance.block.attribute(name) {
             Some(it) => self.evaluate(instance.module_instance, &instance.repetition, it),
             None if instance.block.is_complete() => Value::null(Type::Unknown),
@@ -95,7 +85,7 @@ impl<'a> Evaluation<'a> {
 
     /// The value of an argument in the only nested block with a keyword, which may be `dynamic`. It
     /// is null without such a block, and unknown if there are several.
-    pub(in crate::engine::plan) fn nested_argument(
+    pub(crate) fn nested_argument(
         &self,
         instance: &BlockInstance,
         keyword: &str,
@@ -120,7 +110,7 @@ impl<'a> Evaluation<'a> {
         value.unwrap_or_else(Value::unknown)
     }
 
-    pub(in crate::engine::plan) fn scope<'s>(
+    pub(crate) fn scope<'s>(
         &'s self,
         instance: &'s BlockInstance,
         file: &'s ConfigFile,
@@ -135,10 +125,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The provider configuration that a resource names, with its key if that is known.
-    pub(in crate::engine::plan) fn provider_of(
-        &self,
-        resource: &BlockInstance,
-    ) -> Option<ProviderRef> {
+    pub(crate) fn provider_of(&self, resource: &BlockInstance) -> Option<ProviderRef> {
         let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
         let mut provider = module.provider_of(resource.block)?;
         if let ProviderInstance::Computed(_) = provider.instance
@@ -153,7 +140,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The provider block that a reference in a module instance leads to.
-    pub(in crate::engine::plan) fn serving_block(
+    pub(crate) fn serving_block(
         &self,
         instance: InstanceId,
         wanted: Option<&ProviderRef>,

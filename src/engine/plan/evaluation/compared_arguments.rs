@@ -1,20 +1,19 @@
 //! Evaluates the arguments that can replace an object, and compares them with a state.
 
-use smallvec::SmallVec;
-
-use crate::identity::replacement::{
+use gantrycd_identity::replacement::{
     ArgumentChange, ComparedArgument, ConfiguredArgument, Trait, ValueDigest,
 };
-use crate::identity::template::split_path;
-use crate::identity::{Address, StateRow};
-use crate::language::eval::{KeyLookup, Marks, Type, Value, ValueData};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, StateRow};
+use gantrycd_language::eval::{KeyLookup, Marks, Type, Value, ValueData};
+use smallvec::SmallVec;
 
 use super::recorded_references::IdReference;
 use super::{BlockInstance, Evaluation};
 
 /// One argument of a resource, as far as it is known.
 #[derive(Default)]
-pub(in crate::engine::plan) struct ArgumentReading {
+pub(crate) struct ArgumentReading {
     pub configured: ConfiguredArgument,
     /// The values with ids of other resources. Only [`Evaluation::with_references`] finds them.
     pub references: SmallVec<[IdReference; 1]>,
@@ -23,7 +22,7 @@ pub(in crate::engine::plan) struct ArgumentReading {
 }
 
 impl Evaluation<'_> {
-    pub(in crate::engine::plan) fn read_argument(
+    pub(crate) fn read_argument(
         &self,
         resource: &BlockInstance,
         argument: &ComparedArgument,
@@ -33,7 +32,7 @@ impl Evaluation<'_> {
     }
 
     /// `outer` is the value of the top-level argument or blocks in which its path starts.
-    pub(in crate::engine::plan) fn read_argument_in(
+    pub(crate) fn read_argument_in(
         &self,
         outer: &Value,
         argument: &ComparedArgument,
@@ -48,11 +47,7 @@ impl Evaluation<'_> {
     }
 
     /// Whether a data source has digests, and asks the same question as in its last apply.
-    pub(in crate::engine::plan) fn has_recorded_arguments(
-        &self,
-        address: &Address,
-        record: &StateRow,
-    ) -> bool {
+    pub(crate) fn has_recorded_arguments(&self, address: &Address, record: &StateRow) -> bool {
         record.attributes.arguments.is_some()
             && self.resource_at(address).is_some_and(|data| {
                 let mut arguments = self.compare_arguments(&data, record);
@@ -61,7 +56,7 @@ impl Evaluation<'_> {
     }
 
     /// Compares each argument that a row has digests for. It follows no reference to an id.
-    pub(in crate::engine::plan) fn compare_arguments<'s>(
+    pub(crate) fn compare_arguments<'s>(
         &'s self,
         resource: &'s BlockInstance,
         row: &'s StateRow,
@@ -89,7 +84,7 @@ impl Evaluation<'_> {
 
 /// One result of [`Evaluation::compare_arguments`].
 #[derive(Clone, Copy)]
-pub(in crate::engine::plan) struct ComparedValue {
+pub(crate) struct ComparedValue {
     pub path: &'static str,
     pub change: ArgumentChange,
     /// Whether the block writes the value that the state has.

@@ -1,8 +1,8 @@
 //! Attributes that a provider computes, where configuration and state make them certain: its
 //! placement, the map of all tags, and the outputs of another state.
 
-use crate::identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
-use crate::language::eval::{Type, Value, ValueData};
+use gantrycd_identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
+use gantrycd_language::eval::{Type, Value, ValueData};
 
 use super::output_sources::OutputSource;
 use super::tag_support::takes_tags;
@@ -19,11 +19,7 @@ pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
 
 impl Evaluation<'_> {
     /// An attribute that the block does not set, but that the provider certainly computes.
-    pub(in crate::engine::plan) fn computed_attribute(
-        &self,
-        resource: &BlockInstance,
-        name: &str,
-    ) -> Option<Value> {
+    pub(crate) fn computed_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
         if self.followed_addresses.is_some()
             && let Some(address) = self.address_attribute(resource, name)
         {
@@ -69,11 +65,7 @@ impl Evaluation<'_> {
     }
 
     /// The default tags that a provider block sets.
-    pub(in crate::engine::plan) fn default_tags(
-        &self,
-        provider: &BlockInstance,
-        scheme: &TagScheme,
-    ) -> Value {
+    pub(crate) fn default_tags(&self, provider: &BlockInstance, scheme: &TagScheme) -> Value {
         match scheme.defaults {
             DefaultTagsSyntax::Block => {
                 self.nested_argument(provider, scheme.defaults_name(), scheme.own)
@@ -132,62 +124,4 @@ fn are_known_tags(tags: &Value) -> bool {
         ValueData::Object(_) | ValueData::Map(..) | ValueData::Null(_)
     ) && (tags.children()).all(|tag| tag.is_null() || tag.as_text().is_some())
         && !tags.all_marks().is_sensitive()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    /// The codes of the findings if `a` adds a resource with the slot that `b` has.
-    fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static str> {
-        let snapshot = Fixture::new(&format!(
-            "#- a/main.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = null\n\
-             allowed_account_ids = [\"111122223333\"]\n}}\n{configuration}\n\
-             #- a/terraform.tfstate\n{own_row}\n#- b/terraform.tfstate\n{other_row}\n"
-        ))
-        .snapshot();
-        let findings = crate::engine::checks::run(&snapshot, &Default::default());
-        let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
-        codes.dedup();
-        codes
-    }
-
-    #[test]
-    fn a_null_argument_of_a_data_source_is_not_set() {
-        let record = "resource \"aws_route53_record\" \"r\" {\n\
-                      zone_id = data.aws_route53_zone.z.zone_id\nname = \"www.example.com\"\ntype = \"A\"\n}";
-        let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 .name=example.com";
-        let other =
-            "aws_route53_record.r .zone_id=Z1 .name=www.example.com .fqdn=www.example.com .type=A";
-        for (argument, expected) in [
-            ("", &["same-slot"][..]),
-            ("zone_id = null", &["same-slot"]),
-            ("zone_id = false ? timestamp() : null", &["same-slot"]),
-            (
-                "dynamic \"filter\" {\nfor_each = []\ncontent {}\n}",
-                &["same-slot"],
-            ),
-            ("zone_id = timestamp()", &[]),
-        ] {
-            let data = format!(
-                "data \"aws_route53_zone\" \"z\" {{\nname = \"example.com\"\n{argument}\n}}\n"
-            );
-            assert_eq!(codes(&(data + record), zone, other), expected, "{argument}");
-        }
-    }
-
-    #[test]
-    fn a_null_argument_selects_no_other_region() {
-        let bucket =
-            "resource \"aws_s3_bucket\" \"b\" { bucket = \"files-${data.aws_region.r.name}\" }";
-        let other = "aws_s3_bucket.b arn=arn:aws:s3:::files-eu-west-1";
-        for (value, expected) in [("null", &["duplicate-identity"][..]), ("timestamp()", &[])] {
-            let data = format!("data \"aws_region\" \"r\" {{ name = {value} }}\n");
-            assert_eq!(
-                codes(&(data + bucket), "aws_vpc.v", other),
-                expected,
-                "{value}"
-            );
-        }
-    }
 }

@@ -2,26 +2,26 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::{
+    Address, DefaultTagsSyntax, IDENTITY_TAG, InstanceKey, LookalikeKey, REALM_TAG, TagScheme,
+};
+use gantrycd_inputs::config::{Argument, ConfigFile, MergedBlock, ProviderRef, provider_name};
+use gantrycd_inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
+use gantrycd_language::eval::{KeyLookup, Value, ValueData, ValueEntry};
+use gantrycd_language::syntax::{BlockId, Expression};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{
+use crate::model::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, SectionTags, ServingProvider,
     Tag, UnrecognizedKey,
 };
-use crate::identity::{
-    Address, DefaultTagsSyntax, IDENTITY_TAG, InstanceKey, LookalikeKey, REALM_TAG, TagScheme,
-};
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock, ProviderRef, provider_name};
-use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
-use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
-use crate::language::syntax::{BlockId, Expression};
 
 use super::Evaluation;
 use super::blocks::{BlockInstance, ServingBlock};
 use super::instances::{BlockInstances, InstanceId, Repetition};
 
 /// Evaluates the tags of one stack.
-pub(in crate::engine::plan) struct StackConfigReader<'a> {
+pub(crate) struct StackConfigReader<'a> {
     tree: &'a ModuleTree,
     evaluation: &'a Evaluation<'a>,
     provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
@@ -66,7 +66,7 @@ impl<'a> StackConfigReader<'a> {
     }
 
     /// Evaluates the tags of the resource instance at `address`.
-    pub(in crate::engine::plan) fn resource_config(
+    pub(crate) fn resource_config(
         &mut self,
         resource_id: ResourceId,
         address: &Address,
@@ -85,7 +85,7 @@ impl<'a> StackConfigReader<'a> {
     }
 
     /// Evaluates the tags of one resource instance in a module instance.
-    pub(in crate::engine::plan) fn instance_config(
+    pub(crate) fn instance_config(
         &mut self,
         resource_id: ResourceId,
         block: &BlockInstance,
@@ -137,7 +137,7 @@ impl<'a> StackConfigReader<'a> {
     }
 
     /// The provider configuration that serves the resources of a module instance.
-    pub(in crate::engine::plan) fn serving_provider(
+    pub(crate) fn serving_provider(
         &mut self,
         node: NodeId,
         instance: InstanceId,
@@ -224,10 +224,7 @@ impl<'a> StackConfigReader<'a> {
     }
 
     /// Evaluates every provider block of a module.
-    pub(in crate::engine::plan) fn provider_configs(
-        &mut self,
-        node: NodeId,
-    ) -> Vec<ProviderConfig> {
+    pub(crate) fn provider_configs(&mut self, node: NodeId) -> Vec<ProviderConfig> {
         let mut configs = Vec::new();
         let module = &self.tree.nodes()[node].module;
         for provider in module.providers() {

@@ -2,13 +2,12 @@
 
 use std::rc::Rc;
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId,
-};
-use crate::engine::plan::model::{Action, Doubt, Exclusion, ResolvedRow};
-use crate::identity::{Address, InstanceKey, ModulePath};
-use crate::inputs::config::{MergedBlock, MissingFiles};
-use crate::inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
+use gantrycd_identity::{Address, InstanceKey, ModulePath};
+use gantrycd_inputs::config::{MergedBlock, MissingFiles};
+use gantrycd_inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
+
+use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId};
+use crate::model::{Action, Doubt, Exclusion, ResolvedRow};
 
 use super::moved_blocks::recounted_module;
 

@@ -8,12 +8,12 @@ use std::cell::{OnceCell, RefCell};
 use std::hash::Hash;
 use std::rc::Rc;
 
+use gantrycd_identity::{ModulePath, StateRow};
+use gantrycd_inputs::project::{ModuleTree, RowId};
+use gantrycd_language::eval::Value;
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::model::{Doubt, Footprint, StackContext};
-use crate::identity::{ModulePath, StateRow};
-use crate::inputs::project::{ModuleTree, RowId};
-use crate::language::eval::Value;
+use crate::model::{Doubt, Footprint, StackContext};
 
 use super::Evaluation;
 use super::declarations::ModuleContext;
@@ -23,7 +23,7 @@ type IdTest = fn(&Evaluation, &StateRow, are_names_confirmed: bool) -> bool;
 
 /// A result of the configuration, with its evidence.
 #[derive(PartialEq, Debug)]
-pub(in crate::engine::plan) enum Evaluated<T> {
+pub(crate) enum Evaluated<T> {
     /// It holds for all values that a pipeline may pass.
     Certain(T),
     /// It needs the default of a root variable, and nothing shows that the stack gets other values.
@@ -35,7 +35,7 @@ pub(in crate::engine::plan) enum Evaluated<T> {
 /// The two evaluations of a stack. They are the same one if no variable needs its default.
 ///
 /// A query should not choose one of them, but call [`Self::evaluate`] or [`Self::evaluate_parts`].
-pub(in crate::engine::plan) struct Evaluations<'a> {
+pub(crate) struct Evaluations<'a> {
     pub stack: &'a StackContext,
     pub tree: &'a ModuleTree,
     pub with_defaults: &'a Evaluation<'a>,
@@ -51,7 +51,7 @@ pub(in crate::engine::plan) struct Evaluations<'a> {
 }
 
 impl<'a> Evaluations<'a> {
-    pub fn new(
+    pub(crate) fn new(
         [with_defaults, without_defaults]: [&'a Evaluation<'a>; 2],
         has_other_id: IdTest,
     ) -> Self {

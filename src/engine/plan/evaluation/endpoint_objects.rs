@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::model::{PlannedTags, TagMention};
-use crate::identity::{
+use gantrycd_identity::{
     Address, EndpointObject, Identity, IdentityRegistry, Mode, PlacementPart, ProviderBehavior,
     ResourceType, StateRow,
 };
-use crate::inputs::project::ResourceId;
-use crate::inputs::state::saved_plan::ResourceAction;
-use crate::language::eval::Value;
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::state::saved_plan::ResourceAction;
+use gantrycd_language::eval::Value;
+
+use crate::model::{PlannedTags, TagMention};
 
 use super::config_reader::StackConfigReader;
 use super::planned_object::ConfiguredObject;

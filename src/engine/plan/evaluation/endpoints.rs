@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::identity::{Address, EndpointKind, EndpointRules, ProviderRules};
-use crate::inputs::config::{Argument, ProviderRef, provider_name};
-use crate::language::eval::{Location, Value};
+use gantrycd_identity::{Address, EndpointKind, EndpointRules, ProviderRules};
+use gantrycd_inputs::config::{Argument, ProviderRef, provider_name};
+use gantrycd_language::eval::{Location, Value};
 
 use super::{BlockInstance, Evaluation, InstanceId, ServingBlock};
 
 impl Evaluation<'_> {
     /// The first endpoint of a provider block that is an emulator, and the origin of its address.
-    pub(in crate::engine::plan) fn find_emulator(
+    pub(crate) fn find_emulator(
         &self,
         source: &str,
         provider: &BlockInstance,
@@ -33,7 +33,7 @@ impl Evaluation<'_> {
     }
 
     /// Whether any block of a provider may talk to another server than its cloud.
-    pub(in crate::engine::plan) fn may_use_emulator(&self, rules: &ProviderRules) -> bool {
+    pub(crate) fn may_use_emulator(&self, rules: &ProviderRules) -> bool {
         self.tree.nodes().iter_enumerated().any(|(id, node)| {
             node.module.providers().iter().any(|block| {
                 let source = node.module.provider_source(provider_name(block));
@@ -48,7 +48,7 @@ impl Evaluation<'_> {
 
     /// Whether the object at an address may be on a server whose ids the identity rules refuse. An
     /// address without a `resource` block uses the default configuration of the root module.
-    pub(in crate::engine::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
+    pub(crate) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
         let rules = ProviderRules::for_type(&address.resource_type);
         let (instance, wanted) = match self.resource_at(address) {
             Some(resource) => (resource.module_instance, self.provider_of(&resource)),

@@ -1,6 +1,6 @@
 //! Finds the unknown arguments that certainly have equal values in one module instance.
 
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::patterns::named_symbol;
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol};
@@ -21,7 +21,7 @@ impl Evaluation<'_> {
     /// The code of an argument, if all blocks of the module instance get one value from it.
     ///
     /// That value must not be null, because the provider then generates a name for each resource.
-    pub(in crate::engine::plan) fn constant_code<'b>(
+    pub(crate) fn constant_code<'b>(
         &self,
         resource: &BlockInstance<'b>,
         name: &str,

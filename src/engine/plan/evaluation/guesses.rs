@@ -5,26 +5,26 @@
 
 use std::sync::Arc;
 
-use crate::identity::PlacementPart;
-use crate::identity::mention::Guess;
-use crate::inputs::config::MergedBlock;
-use crate::language::eval::{Type, Value};
+use gantrycd_identity::PlacementPart;
+use gantrycd_identity::mention::Guess;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_language::eval::{Type, Value};
 
 use super::{Evaluation, Evaluations};
 
 /// Stand for an unknown account and an unknown region. They have the forms of real ones.
-pub(in crate::engine::plan) const ANY_ACCOUNT: &str = "999999999999";
+pub(crate) const ANY_ACCOUNT: &str = "999999999999";
 const ANY_REGION: &str = "us-any-9";
 
 /// The evaluations of a stack that guess, from the one that assumes least.
-pub(in crate::engine::plan) struct Guesses<'a> {
+pub(crate) struct Guesses<'a> {
     /// `None` unless the code needs an unknown Terraform workspace.
     workspace: Option<Evaluation<'a>>,
     equal_inputs: Evaluation<'a>,
 }
 
 impl<'a> Guesses<'a> {
-    pub(in crate::engine::plan) fn new(evaluations: &Evaluations<'a>) -> Self {
+    pub(crate) fn new(evaluations: &Evaluations<'a>) -> Self {
         let guess = |base: &Evaluation<'a>, guess| Evaluation {
             guess: Some(guess),
             hides_outputs: true,
@@ -44,11 +44,11 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    pub(in crate::engine::plan) fn equal_inputs(&self) -> &Evaluation<'a> {
+    pub(crate) fn equal_inputs(&self) -> &Evaluation<'a> {
         &self.equal_inputs
     }
 
-    pub(in crate::engine::plan) fn iter(&self) -> impl Iterator<Item = (Guess, &Evaluation<'a>)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Guess, &Evaluation<'a>)> {
         let workspace = self.workspace.iter().map(|it| (Guess::Workspace, it));
         workspace.chain([(Guess::EqualInputs, &self.equal_inputs)])
     }
@@ -77,7 +77,7 @@ impl Evaluation<'_> {
     }
 
     /// The stand-in for an unknown part of a placement.
-    pub(in crate::engine::plan) fn guess_placement(&self, part: PlacementPart) -> Option<Arc<str>> {
+    pub(crate) fn guess_placement(&self, part: PlacementPart) -> Option<Arc<str>> {
         match (self.guess, part) {
             (Some(Guess::EqualInputs), PlacementPart::Account) => Some(ANY_ACCOUNT.into()),
             (Some(Guess::EqualInputs), PlacementPart::Region) => Some(ANY_REGION.into()),

@@ -3,15 +3,16 @@
 //! No state records the comment, so it may belong to the edit that removes the object. A deleted
 //! block loses its comment too.
 
-use crate::engine::plan::model::{ResolvedRow, StackContext, has_gantrycd_tag, rule_input};
-use crate::identity::{Identity, IdentityRegistry, ProviderRules};
-use crate::inputs::state::RecordedRow;
+use gantrycd_identity::{Identity, IdentityRegistry, ProviderRules};
+use gantrycd_inputs::state::RecordedRow;
+
+use crate::model::{ResolvedRow, StackContext, has_gantrycd_tag, rule_input};
 
 use super::Evaluation;
 
 /// The identity of an object that the next apply removes, if only an ignore comment hides it.
 /// `None` if the comment may stand for a realm, because equal ids are then different objects.
-pub(in crate::engine::plan) fn find_ignored_removal(
+pub(crate) fn find_ignored_removal(
     stack: &StackContext,
     registry: &IdentityRegistry,
     evaluation: &Evaluation,

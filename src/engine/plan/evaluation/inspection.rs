@@ -3,12 +3,11 @@
 use std::rc::Rc;
 
 use compact_str::CompactString;
-
-use crate::identity::{InstanceKey, ModulePath};
-use crate::inputs::config::{ConfigFile, MergedBlock};
-use crate::inputs::project::NodeId;
-use crate::language::eval::{Location, Value, ValueEntry};
-use crate::language::syntax::{Expression, NestedBlock};
+use gantrycd_identity::{InstanceKey, ModulePath};
+use gantrycd_inputs::config::{ConfigFile, MergedBlock};
+use gantrycd_inputs::project::NodeId;
+use gantrycd_language::eval::{Location, Value, ValueEntry};
+use gantrycd_language::syntax::{Expression, NestedBlock};
 
 use super::super::model::UnknownReference;
 use super::scope::EvaluationScope;
@@ -16,7 +15,7 @@ use super::secret_sources::SecretSources;
 use super::{BlockInstances, Evaluation, InstanceId, ModuleSymbol, Repetition};
 
 /// An expression with the blocks that repeat it.
-pub(crate) struct InspectedExpression<'a> {
+pub struct InspectedExpression<'a> {
     pub file: &'a ConfigFile,
     pub expression: &'a Expression,
     /// The top-level block, if the expression needs its `each` or `count`.
@@ -26,7 +25,7 @@ pub(crate) struct InspectedExpression<'a> {
 }
 
 /// The value of an expression in one instance.
-pub(crate) struct InspectedValue {
+pub struct InspectedValue {
     pub module: ModulePath,
     pub key: Option<InstanceKey>,
     pub value: Value,
@@ -41,9 +40,9 @@ pub(crate) struct InspectedValue {
 
 /// A variable, and the text that sets it.
 #[derive(Clone)]
-pub(crate) struct ReadInput {
+pub struct ReadInput {
     pub name: CompactString,
-    pub value: Value,
+    pub(crate) value: Value,
     pub location: Location,
     pub is_default: bool,
     /// Whether the user may pass another value, which no known file has.
@@ -66,7 +65,7 @@ impl From<Value> for InspectedValue {
 
 impl Evaluation<'_> {
     /// The values in the first `limit` instances. Unknown instances count as one.
-    pub(in crate::engine::plan) fn inspect(
+    pub(crate) fn inspect(
         mut self,
         node: NodeId,
         inspected: &InspectedExpression,
@@ -181,7 +180,7 @@ impl Evaluation<'_> {
         }
     }
 
-    pub(in crate::engine::plan) fn list_read_inputs(&self) -> Vec<ReadInput> {
+    pub(crate) fn list_read_inputs(&self) -> Vec<ReadInput> {
         let symbols = self.symbol_values.borrow();
         let mut variables = Vec::from_iter(symbols.iter().filter_map(|(key, value)| match key {
             (instance, ModuleSymbol::Variable(name)) => Some((*instance, name, value.as_ref()?)),
@@ -257,7 +256,7 @@ impl Evaluation<'_> {
     }
 
     /// Marks the parts of a unit's `inputs` that its module passes to a sensitive variable or output.
-    pub(in crate::engine::plan) fn hide_passed_inputs(&self, inputs: &Value) -> Value {
+    pub(crate) fn hide_passed_inputs(&self, inputs: &Value) -> Value {
         let sources = self.secret_sources(NodeId::ROOT);
         let entries = inputs.entries().iter().map(|input| {
             let variable = ModuleSymbol::Variable((*input.key).into());

@@ -1,15 +1,16 @@
 //! Lists the instances of a block in all instances of its module, also the unknown ones.
 
-use crate::engine::plan::model::Doubt;
-use crate::identity::{Address, InstanceKey, Mode, ModulePath};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{NodeId, ResourceId};
+use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{NodeId, ResourceId};
+
+use crate::model::Doubt;
 
 use super::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstancePaths, Repetition};
 
 /// An element of the list of a block's instances.
 #[derive(PartialEq, Debug)]
-pub(in crate::engine::plan) enum Instance {
+pub(crate) enum Instance {
     Known(Address),
     /// Stands for any number of instances, also for none. Its address lacks the unknown keys.
     Any(Address, Doubt),
@@ -42,7 +43,7 @@ impl Evaluations<'_> {
 
 impl Evaluation<'_> {
     /// `modules` are the [instances](Self::module_instances) of `node`.
-    pub(in crate::engine::plan) fn list_instances(
+    pub(crate) fn list_instances(
         &self,
         node: NodeId,
         modules: &Option<InstancePaths>,
@@ -104,7 +105,7 @@ impl Evaluation<'_> {
     }
 
     /// The instance of a block at an address. Without a key, it stands for all instances.
-    pub(in crate::engine::plan) fn instance_at<'b>(
+    pub(crate) fn instance_at<'b>(
         &self,
         address: &Address,
         block: &'b MergedBlock,

@@ -4,24 +4,23 @@ use std::cell::OnceCell;
 use std::hash::Hash;
 use std::rc::Rc;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_identity::{InstanceKey, ModulePath, ModuleStep};
+use gantrycd_inputs::config::{Argument, MergedBlock};
+use gantrycd_inputs::project::NodeId;
+use gantrycd_language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
 use rustc_hash::FxHashMap;
-
-use crate::base::limits::Limit;
-use crate::identity::{InstanceKey, ModulePath, ModuleStep};
-use crate::inputs::config::{Argument, MergedBlock};
-use crate::inputs::project::NodeId;
-use crate::language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
 
 use super::{Evaluation, block_key};
 
 index_vec::define_index_type! {
     /// A module instance in one [`Evaluation`]. Each evaluation has its own numbers.
-    pub(crate) struct InstanceId = u32;
+    pub struct InstanceId = u32;
 }
 
 impl InstanceId {
     /// The only instance of the root module.
-    pub(crate) const ROOT: Self = Self::from_raw_unchecked(0);
+    pub const ROOT: Self = Self::from_raw_unchecked(0);
 }
 
 /// An instance of a module.
@@ -33,11 +32,11 @@ pub(super) struct ModuleInstance {
 }
 
 /// The instances of one module node, with their paths.
-pub(crate) type InstancePaths = Vec<(InstanceId, ModulePath)>;
+pub type InstancePaths = Vec<(InstanceId, ModulePath)>;
 
 /// An instance of a block.
 #[derive(Clone, Debug)]
-pub(crate) enum Repetition {
+pub enum Repetition {
     /// The block has neither `count` nor `for_each`.
     Single,
     /// The instance with this key. It has no `each` if only the key is known.
@@ -56,24 +55,24 @@ pub(super) enum RepetitionKey {
 
 /// The value of `each` in an instance.
 #[derive(Clone, Debug)]
-pub(crate) struct EachObject {
+pub struct EachObject {
     pub(super) value: Value,
     /// The location of the key in the configuration.
-    pub(in crate::engine::plan) key_origin: Option<ValueOrigin>,
+    pub(crate) key_origin: Option<ValueOrigin>,
 }
 
 /// All instances of a block.
 #[derive(Clone, Debug)]
-pub(crate) enum BlockInstances {
+pub enum BlockInstances {
     Known(Rc<KnownInstances>),
     Unknown,
 }
 
 /// The instances of a block. Their keys are unique.
 #[derive(Debug)]
-pub(crate) struct KnownInstances {
+pub struct KnownInstances {
     /// In order.
-    pub(crate) all: Vec<Repetition>,
+    pub all: Vec<Repetition>,
     /// Only for a long list.
     by_key: OnceCell<FxHashMap<InstanceKey, usize>>,
 }
@@ -85,11 +84,11 @@ impl KnownInstances {
     }
 
     /// `None` is the key of a block with neither `count` nor `for_each`.
-    pub(in crate::engine::plan) fn contains(&self, key: Option<&InstanceKey>) -> bool {
+    pub(crate) fn contains(&self, key: Option<&InstanceKey>) -> bool {
         key.map_or_else(|| self.is_single(), |key| self.get(key).is_some())
     }
 
-    pub(in crate::engine::plan) fn get(&self, key: &InstanceKey) -> Option<&Repetition> {
+    pub(crate) fn get(&self, key: &InstanceKey) -> Option<&Repetition> {
         const MAX_SEARCHED: usize = 16;
         if self.all.len() <= MAX_SEARCHED {
             return self
@@ -119,7 +118,7 @@ impl FromIterator<Repetition> for BlockInstances {
 impl Evaluation<'_> {
     /// The module instance with this path in the state. `None` if the configuration does not have
     /// it.
-    pub(in crate::engine::plan) fn find_instance(&self, path: &ModulePath) -> Option<InstanceId> {
+    pub(crate) fn find_instance(&self, path: &ModulePath) -> Option<InstanceId> {
         if let Some((last, instance)) = &*self.last_instance.borrow()
             && last == path
         {
@@ -135,7 +134,7 @@ impl Evaluation<'_> {
     }
 
     /// The instance that one step of a path leads to.
-    pub(in crate::engine::plan) fn called_instance(
+    pub(crate) fn called_instance(
         &self,
         caller: InstanceId,
         (name, key): &ModuleStep,
@@ -147,7 +146,7 @@ impl Evaluation<'_> {
     }
 
     /// Represents all instances of a module, without a key.
-    pub(crate) fn any_instance(&self, node: NodeId) -> InstanceId {
+    pub fn any_instance(&self, node: NodeId) -> InstanceId {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
             return InstanceId::ROOT;
         };
@@ -176,7 +175,7 @@ impl Evaluation<'_> {
     }
 
     /// All instances of a module with their paths. `None` if they are unknown.
-    pub(crate) fn module_instances(&self, node: NodeId) -> Option<InstancePaths> {
+    pub fn module_instances(&self, node: NodeId) -> Option<InstancePaths> {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
             return Some(vec![(InstanceId::ROOT, ModulePath::default())]);
         };
@@ -207,7 +206,7 @@ impl Evaluation<'_> {
         self.instances.borrow()[instance].clone()
     }
 
-    pub(in crate::engine::plan) fn module_node(&self, instance: InstanceId) -> NodeId {
+    pub(crate) fn module_node(&self, instance: InstanceId) -> NodeId {
         self.instances.borrow()[instance].module_node
     }
 
@@ -215,7 +214,7 @@ impl Evaluation<'_> {
         self.tree.child(self.module_node(instance), name)
     }
 
-    pub(in crate::engine::plan) fn intern_instance(
+    pub(crate) fn intern_instance(
         &self,
         parent: InstanceId,
         node: NodeId,
@@ -238,7 +237,7 @@ impl Evaluation<'_> {
     }
 
     /// The instance of a block with this key.
-    pub(in crate::engine::plan) fn find_repetition(
+    pub(crate) fn find_repetition(
         &self,
         instance: InstanceId,
         block: &MergedBlock,
@@ -264,11 +263,7 @@ impl Evaluation<'_> {
     }
 
     /// The instances of a block, from its `count` or `for_each`.
-    pub(crate) fn block_instances(
-        &self,
-        instance: InstanceId,
-        block: &MergedBlock,
-    ) -> BlockInstances {
+    pub fn block_instances(&self, instance: InstanceId, block: &MergedBlock) -> BlockInstances {
         if instance == InstanceId::ROOT && block.is_certainly_single() {
             return self.single_instance.clone();
         }
@@ -282,7 +277,7 @@ impl Evaluation<'_> {
     }
 
     /// The number of instances of a block in some module instances. `None` if it is unknown.
-    pub(in crate::engine::plan) fn count_instances(
+    pub(crate) fn count_instances(
         &self,
         block: &MergedBlock,
         modules: &InstancePaths,
@@ -295,7 +290,7 @@ impl Evaluation<'_> {
     }
 
     /// Whether the instance limit is reached. Called modules then get no further instances.
-    pub(in crate::engine::plan) fn lacks_room_for_instances(&self) -> bool {
+    pub(crate) fn lacks_room_for_instances(&self) -> bool {
         self.instance_count.get() == Limit::Instances.maximum()
     }
 
@@ -341,7 +336,7 @@ impl Evaluation<'_> {
     }
 
     /// A boolean argument of the `lifecycle` block, with its default. `None` if it is unknown.
-    pub(in crate::engine::plan) fn lifecycle_flag(
+    pub(crate) fn lifecycle_flag(
         &self,
         instance: InstanceId,
         block: &MergedBlock,
@@ -357,7 +352,7 @@ impl Evaluation<'_> {
 
 impl BlockInstances {
     /// The instances that a `for_each` value creates.
-    pub(in crate::engine::plan) fn from_for_each(each: &Value) -> Self {
+    pub(crate) fn from_for_each(each: &Value) -> Self {
         // Terraform refuses a sensitive `for_each`, because keys are visible.
         if each.is_sensitive() {
             return BlockInstances::Unknown;
@@ -396,7 +391,7 @@ impl BlockInstances {
 }
 
 impl Repetition {
-    pub(crate) fn key(&self) -> Option<&InstanceKey> {
+    pub fn key(&self) -> Option<&InstanceKey> {
         match self {
             Repetition::Keyed(key, _) => Some(key),
             Repetition::Single | Repetition::Unknown => None,
@@ -413,78 +408,8 @@ impl Repetition {
 }
 
 /// Whether a block has `count` or `for_each`, or could have them.
-pub(in crate::engine::plan) fn is_repeated(block: &MergedBlock) -> bool {
+pub(crate) fn is_repeated(block: &MergedBlock) -> bool {
     block.may_hide_repetition()
         || block.attribute("count").is_some()
         || block.attribute("for_each").is_some()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::engine::plan::Action;
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn a_branch_that_is_not_taken_may_be_unknown() {
-        for (argument, key, expected) in [
-            (
-                "count = false ? length(local.zones) : 0",
-                "0",
-                Action::Destroy,
-            ),
-            (
-                "count = false ? data.aws_x.y.size : 0",
-                "0",
-                Action::Destroy,
-            ),
-            ("count = true ? 1 : data.aws_x.y.size", "0", Action::Keep),
-            (
-                "count = true ? length(local.zones) : 0",
-                "0",
-                Action::Unknown,
-            ),
-            ("count = length(local.none)", "0", Action::Destroy),
-            ("count = local.is_on ? 1 : 0", "0", Action::Destroy),
-            ("for_each = toset(local.none)", "\"a\"", Action::Destroy),
-            (
-                "for_each = false ? toset(local.zones) : []",
-                "\"a\"",
-                Action::Destroy,
-            ),
-            (
-                "for_each = false ? { for it in local.zones : it => 1 } : {}",
-                "\"a\"",
-                Action::Destroy,
-            ),
-            (
-                "for_each = false ? data.aws_x.y.map : { a = 1 }",
-                "\"a\"",
-                Action::Keep,
-            ),
-            (
-                "for_each = merge(data.aws_x.y.map, { b = 1 })",
-                "\"a\"",
-                Action::Unknown,
-            ),
-        ] {
-            let fixture = Fixture::new(&format!(
-                r#"
-#- main.tf
-data "aws_x" "y" {{}}
-locals {{
-  zones = data.aws_x.y.names
-  none  = false ? local.zones : []
-  is_on = false ? data.aws_x.y.is_on : false
-}}
-resource "aws_s3_bucket" "b" {{
-  {argument}
-}}
-#- terraform.tfstate
-aws_s3_bucket.b[{key}] arn=arn:aws:s3:::files
-"#
-            ));
-            let action = fixture.snapshot().stacks[0].rows[0].change.action;
-            assert_eq!(action, expected, "{argument}");
-        }
-    }
 }

@@ -3,11 +3,11 @@
 //! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
 //! arguments find the same object in one scope and region.
 
-use crate::identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
-use crate::identity::overlap::OverlapType;
-use crate::identity::stand_in::lookup_stand_in;
-use crate::identity::{PlacementPart, ResourceType, RowAttributes};
-use crate::language::eval::{Value, value_to_json};
+use gantrycd_identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::stand_in::lookup_stand_in;
+use gantrycd_identity::{PlacementPart, ResourceType, RowAttributes};
+use gantrycd_language::eval::{Value, value_to_json};
 
 use super::planned_object::ConfiguredObject;
 use super::{BlockInstance, Evaluation, PlannedObject};
@@ -15,7 +15,7 @@ use super::{BlockInstance, Evaluation, PlannedObject};
 impl Evaluation<'_> {
     /// An evaluation with the same inputs that ignores the recorded results of data sources. Equal
     /// questions of two stacks then give equal texts, whether or not they were applied.
-    pub(in crate::engine::plan) fn with_questions(&self) -> Self {
+    pub(crate) fn with_questions(&self) -> Self {
         Self {
             shows_questions: true,
             ..self.with_objects(Default::default())

@@ -7,14 +7,13 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Source;
+use gantrycd_identity::overlap::KeyValues;
+use gantrycd_identity::template::unknown;
+use gantrycd_language::eval::{BYTES_PER_STEP, YAML_BYTES_PER_STEP};
+use gantrycd_language::syntax::{Expression, SyntaxError, find_ignored_yaml, parse_yaml};
 use rustc_hash::FxHashMap;
-
-use crate::base::limits::Limit;
-use crate::base::text::Source;
-use crate::identity::overlap::KeyValues;
-use crate::identity::template::unknown;
-use crate::language::eval::{BYTES_PER_STEP, YAML_BYTES_PER_STEP};
-use crate::language::syntax::{Expression, SyntaxError, find_ignored_yaml, parse_yaml};
 
 use super::instances::RepetitionKey;
 use super::{BlockInstance, BlockKey, Evaluation, block_key};
@@ -43,7 +42,7 @@ impl Manifests {
 
 impl Evaluation<'_> {
     /// The text at a path such as `metadata.name`, in the YAML of a required argument.
-    pub(in crate::engine::plan) fn read_manifest<'v>(
+    pub(crate) fn read_manifest<'v>(
         &self,
         resource: &BlockInstance,
         argument: &'static str,

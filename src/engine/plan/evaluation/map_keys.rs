@@ -1,15 +1,15 @@
 //! Reads the keys of a map without its values. Most maps of tags show by their keys that they have no
 //! gantrycd tag.
 
-use crate::language::eval::ValueData;
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_language::eval::ValueData;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::patterns::named_symbol;
 use super::{Evaluation, InstanceId};
 
 impl Evaluation<'_> {
     /// Whether an expression certainly is a map whose keys all pass a test.
-    pub(in crate::engine::plan) fn has_only_keys(
+    pub(crate) fn has_only_keys(
         &self,
         instance: InstanceId,
         map: &Expression,

@@ -6,15 +6,15 @@
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashSet};
 
+use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath};
+use gantrycd_inputs::config::{AddressIndex, MergedBlock, MovedBlock};
+use gantrycd_inputs::project::{ModuleTree, NodeId, StackTool};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::StackContext;
-use crate::identity::{Address, InstanceKey, Mode, ModulePath};
-use crate::inputs::config::{AddressIndex, MergedBlock, MovedBlock};
-use crate::inputs::project::{ModuleTree, NodeId, StackTool};
+use crate::model::StackContext;
 
 /// The `moved` blocks of a stack, in the order in which they apply.
-pub(in crate::engine::plan) struct Moves<'a> {
+pub(crate) struct Moves<'a> {
     tree: &'a ModuleTree,
     stack: &'a StackContext,
     blocks: Vec<MoveBlock>,
@@ -52,7 +52,7 @@ impl<'a> Moves<'a> {
 
     /// The new address of each row. `None` if it does not move. Addresses that are still declared
     /// do not move, because Terraform refuses such a block.
-    pub(in crate::engine::plan) fn moved_addresses<'s>(
+    pub(crate) fn moved_addresses<'s>(
         &self,
         addresses: impl Iterator<Item = &'s Address>,
         is_declared: &dyn Fn(&Address) -> bool,
@@ -187,10 +187,7 @@ fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Optio
 
 /// The new path of a module instance, if calls on the path gained or lost `count`. OpenTofu does
 /// not move a module that has no rows of its own.
-pub(in crate::engine::plan) fn recounted_module(
-    stack: &StackContext,
-    path: &ModulePath,
-) -> Option<ModulePath> {
+pub(crate) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Option<ModulePath> {
     let tree = stack.tree.as_ref()?;
     let mut steps = Cow::Borrowed(path.steps());
     let mut node = tree.find(path)?;

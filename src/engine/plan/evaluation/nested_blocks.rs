@@ -1,18 +1,14 @@
 //! Evaluates nested blocks to the list of objects that the provider gets.
 
-use crate::language::eval::{Type, Value, ValueData, ValueEntry};
-use crate::language::syntax::{Body, ExpressionKind, NestedBlock};
+use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
+use gantrycd_language::syntax::{Body, ExpressionKind, NestedBlock};
 
 use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation};
 
 impl Evaluation<'_> {
     /// The value at a path such as `metadata.name`. It is unknown below several nested blocks.
-    pub(in crate::engine::plan) fn argument_at(
-        &self,
-        instance: &BlockInstance,
-        path: &str,
-    ) -> Value {
+    pub(crate) fn argument_at(&self, instance: &BlockInstance, path: &str) -> Value {
         let mut steps = path.split('.');
         let argument = self.argument_or_blocks(instance, steps.next().unwrap_or_default());
         steps.fold(argument, |outer, name| {
@@ -33,11 +29,7 @@ impl Evaluation<'_> {
 
     /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It is
     /// null if there is neither, also if a `dynamic` block creates no block.
-    pub(in crate::engine::plan) fn argument_or_blocks(
-        &self,
-        instance: &BlockInstance,
-        name: &str,
-    ) -> Value {
+    pub(crate) fn argument_or_blocks(&self, instance: &BlockInstance, name: &str) -> Value {
         let block = instance.block;
         if let Some(argument) = block.attribute(name) {
             return self.evaluate(instance.module_instance, &instance.repetition, argument);

@@ -6,21 +6,20 @@
 
 use std::rc::Rc;
 
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, Mode, ModulePath, ModuleStep, RowAttributes};
+use gantrycd_language::eval::Value;
 use rustc_hash::FxHashMap;
-
-use crate::identity::overlap::OverlapType;
-use crate::identity::template::split_path;
-use crate::identity::{Address, Mode, ModulePath, ModuleStep, RowAttributes};
-use crate::language::eval::Value;
 
 use super::{BlockInstance, Evaluation, InstanceId, PlannedObject, Repetition};
 
 /// The recorded attributes of the objects that stay, by their address after `moved` blocks.
-pub(in crate::engine::plan) type LastingObjects<'a> = Rc<FxHashMap<Address, &'a RowAttributes>>;
+pub(crate) type LastingObjects<'a> = Rc<FxHashMap<Address, &'a RowAttributes>>;
 
 impl<'a> Evaluation<'a> {
     /// An evaluation with the same inputs that also resolves references to objects.
-    pub(in crate::engine::plan) fn with_objects(&self, objects: LastingObjects<'a>) -> Self {
+    pub(crate) fn with_objects(&self, objects: LastingObjects<'a>) -> Self {
         Self {
             lasting_objects: Some(objects),
             ..self.with_inputs(self.inputs)
@@ -28,7 +27,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Whether [`Self::with_objects`] could change one of the results so far.
-    pub(in crate::engine::plan) fn needs_objects(&self) -> bool {
+    pub(crate) fn needs_objects(&self) -> bool {
         self.needs_objects.get()
     }
 
@@ -97,10 +96,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// `None` if the key of a module call is unknown.
-    pub(in crate::engine::plan) fn instance_path(
-        &self,
-        mut instance: InstanceId,
-    ) -> Option<ModulePath> {
+    pub(crate) fn instance_path(&self, mut instance: InstanceId) -> Option<ModulePath> {
         let mut steps: Vec<ModuleStep> = Vec::new();
         while let Some(call) = self.calling_block(instance) {
             let name = self.tree.nodes()[self.module_node(instance)].name.clone();

@@ -1,10 +1,11 @@
 //! The data sources that read the outputs of another state.
 
-use crate::engine::plan::model::{ReadTarget, StackContext};
-use crate::inputs::config::{BackendConfig, MergedBlock};
-use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
-use crate::language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
-use crate::language::syntax::ExpressionKind;
+use gantrycd_inputs::config::{BackendConfig, MergedBlock};
+use gantrycd_inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
+use gantrycd_language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
+use gantrycd_language::syntax::ExpressionKind;
+
+use crate::model::{ReadTarget, StackContext};
 
 use super::Evaluation;
 use super::blocks::{BlockInstance, ServingBlock};
@@ -12,24 +13,24 @@ use super::recorded_locations::complete_from_state;
 
 /// A type of data source that reads the outputs of another state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum OutputSource {
+pub enum OutputSource {
     RemoteState,
     TfeOutputs,
 }
 
 impl OutputSource {
-    pub(crate) fn from_type(data_type: &str) -> Option<Self> {
+    pub fn from_type(data_type: &str) -> Option<Self> {
         let mut all = [Self::RemoteState, Self::TfeOutputs].into_iter();
         all.find(|source| source.data_type() == data_type)
     }
 
     /// `None` also if an ignore comment opts the `data` block out.
-    pub(in crate::engine::plan) fn from_block(block: &MergedBlock) -> Option<Self> {
+    pub(crate) fn from_block(block: &MergedBlock) -> Option<Self> {
         let header = block.base().block();
         Self::from_type(header.label()?).filter(|_| !header.is_opted_out)
     }
 
-    pub(in crate::engine::plan) fn data_type(self) -> &'static str {
+    pub(crate) fn data_type(self) -> &'static str {
         match self {
             Self::RemoteState => "terraform_remote_state",
             Self::TfeOutputs => "tfe_outputs",
@@ -37,7 +38,7 @@ impl OutputSource {
     }
 
     /// The attributes whose value is an object of outputs.
-    pub(crate) fn attributes(self) -> &'static [&'static str] {
+    pub fn attributes(self) -> &'static [&'static str] {
         match self {
             Self::RemoteState => &["outputs"],
             Self::TfeOutputs => &["values", "nonsensitive_values"],
@@ -45,7 +46,7 @@ impl OutputSource {
     }
 
     /// The state that one instance of a block reads. `None` if it is unknown.
-    pub(in crate::engine::plan) fn find_state(
+    pub(crate) fn find_state(
         self,
         stack: &StackContext,
         evaluation: &Evaluation,
@@ -55,7 +56,7 @@ impl OutputSource {
     }
 
     /// The same for a block with a syntax error, from the arguments that could be parsed.
-    pub(in crate::engine::plan) fn guess_state(
+    pub(crate) fn guess_state(
         self,
         stack: &StackContext,
         evaluation: &Evaluation,
@@ -69,7 +70,7 @@ impl OutputSource {
     }
 
     /// The address of an unknown state, with `*` for each unknown part of its arguments.
-    pub(in crate::engine::plan) fn find_state_glob(
+    pub(crate) fn find_state_glob(
         self,
         stack: &StackContext,
         evaluation: &Evaluation,
@@ -98,7 +99,7 @@ impl OutputSource {
     }
 
     /// The same as [`Self::find_state`], with the reason for an unknown state.
-    pub(in crate::engine::plan) fn explain_state(
+    pub(crate) fn explain_state(
         self,
         stack: &StackContext,
         evaluation: &Evaluation,

@@ -1,19 +1,19 @@
 //! Evaluates the names that a block gives to its object.
 
-use crate::identity::mention::{
+use gantrycd_identity::mention::{
     Guess, KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
 };
-use crate::identity::search::{SearchType, TextHash};
-use crate::identity::template::split_path;
-use crate::identity::{Address, IdHash, Mode};
-use crate::inputs::config::MergedBlock;
+use gantrycd_identity::search::{SearchType, TextHash};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, IdHash, Mode};
+use gantrycd_inputs::config::MergedBlock;
 
 use super::{BlockInstance, Evaluation, Evaluations, Guesses};
 
 impl Evaluations<'_> {
     /// The names that `find` shows. `find` also returns whether it knows all names. Until it does,
     /// each guess adds further ones.
-    pub(in crate::engine::plan) fn prove_or_guess_names(
+    pub(crate) fn prove_or_guess_names(
         &self,
         guesses: &Guesses,
         find: impl Fn(&Evaluation) -> (Vec<OwnName>, bool),
@@ -31,7 +31,7 @@ impl Evaluations<'_> {
     }
 
     /// The names of the object of a resource, with the tags by which a search may find it.
-    pub(in crate::engine::plan) fn configured_names(
+    pub(crate) fn configured_names(
         &self,
         guesses: &Guesses,
         address: &Address,
@@ -79,7 +79,7 @@ fn add_guessed_names(names: &mut Vec<OwnName>, guessed: Vec<OwnName>, guess: Gue
 
 impl Evaluation<'_> {
     /// The names at some paths, and whether all are known.
-    pub(in crate::engine::plan) fn read_names(
+    pub(crate) fn read_names(
         &self,
         resource: &BlockInstance,
         paths: &[&str],

@@ -4,11 +4,10 @@
 
 use std::cell::RefCell;
 
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::{Location, TextPattern, Value};
+use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
 use rustc_hash::FxHashMap;
-
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Location, TextPattern, Value};
-use crate::language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
 
 use super::scope::EvaluationScope;
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, Repetition};
@@ -18,7 +17,7 @@ pub(super) type SymbolPatterns = RefCell<FxHashMap<(InstanceId, ModuleSymbol), T
 
 impl Evaluation<'_> {
     /// The known parts of an argument. `None` if it is not set. A value that may be null has no known parts.
-    pub(in crate::engine::plan) fn argument_pattern(
+    pub(crate) fn argument_pattern(
         &self,
         instance: &BlockInstance,
         name: &str,
@@ -33,7 +32,7 @@ impl Evaluation<'_> {
     }
 
     /// The known parts of an expression.
-    pub(in crate::engine::plan) fn pattern_in(
+    pub(crate) fn pattern_in(
         &self,
         instance: InstanceId,
         repetition: &Repetition,
@@ -105,7 +104,7 @@ fn known_or(value: Option<&Value>, parts: impl FnOnce() -> Option<TextPattern>) 
 }
 
 /// The variable or the local that an expression names.
-pub(in crate::engine::plan) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
+pub(crate) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
     let ExpressionKind::Attribute(source, name) = &expression.kind else {
         return None;
     };

@@ -6,20 +6,20 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::engine::plan::model::{Endpoint, ScopeKey};
-use crate::identity::{
+use gantrycd_identity::{
     Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
-use crate::inputs::config::{ProviderRef, provider_name};
-use crate::inputs::settings::ScopeSetting;
-use crate::language::eval::Value;
+use gantrycd_inputs::config::{ProviderRef, provider_name};
+use gantrycd_inputs::settings::ScopeSetting;
+use gantrycd_language::eval::Value;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::model::{Endpoint, ScopeKey};
 
 use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
 
 /// A configuration of a provider that has rules.
-pub(in crate::engine::plan) struct PlacedProvider {
+pub(crate) struct PlacedProvider {
     pub key: ProviderKey,
     pub source: String,
     pub rules: &'static ProviderRules,
@@ -63,15 +63,12 @@ pub(super) struct PlacementCache {
 
 impl<'a> Evaluation<'a> {
     /// The configuration that serves a resource. `None` if it is unknown, or has no rules.
-    pub(in crate::engine::plan) fn placed_provider(
-        &self,
-        resource: &BlockInstance,
-    ) -> Option<Rc<PlacedProvider>> {
+    pub(crate) fn placed_provider(&self, resource: &BlockInstance) -> Option<Rc<PlacedProvider>> {
         self.named_provider(resource.module_instance, &self.provider_of(resource)?)
     }
 
     /// Whether the provider of a resource has rules. Its configuration can be unknown.
-    pub(in crate::engine::plan) fn has_provider_rules(&self, resource: &BlockInstance) -> bool {
+    pub(crate) fn has_provider_rules(&self, resource: &BlockInstance) -> bool {
         let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
         let source = self
             .provider_of(resource)
@@ -80,10 +77,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The configuration for an address. Without a block, it is the default configuration of the root module.
-    pub(in crate::engine::plan) fn provider_at(
-        &self,
-        address: &Address,
-    ) -> Option<Rc<PlacedProvider>> {
+    pub(crate) fn provider_at(&self, address: &Address) -> Option<Rc<PlacedProvider>> {
         if let Some(resource) = self.resource_at(address) {
             return self.placed_provider(&resource);
         }
@@ -92,7 +86,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The configuration that a reference in a module instance leads to.
-    pub(in crate::engine::plan) fn named_provider(
+    pub(crate) fn named_provider(
         &self,
         instance: InstanceId,
         wanted: &ProviderRef,
@@ -109,7 +103,7 @@ impl<'a> Evaluation<'a> {
         provider
     }
 
-    pub(in crate::engine::plan) fn read_provider(
+    pub(crate) fn read_provider(
         &self,
         instance: InstanceId,
         wanted: &ProviderRef,
@@ -162,7 +156,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// A part of the placement: the configured one, else the only one in the provider's rows.
-    pub(in crate::engine::plan) fn shown_placement(
+    pub(crate) fn shown_placement(
         &self,
         provider: &PlacedProvider,
         part: PlacementPart,
@@ -262,10 +256,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// All configurations of a provider. `None` if a called module has its own.
-    pub(in crate::engine::plan) fn root_configurations(
-        &self,
-        rules: &ProviderRules,
-    ) -> Option<Vec<ProviderRef>> {
+    pub(crate) fn root_configurations(&self, rules: &ProviderRules) -> Option<Vec<ProviderRef>> {
         let (root, called) = self.tree.nodes().split_first()?;
         if called
             .iter()

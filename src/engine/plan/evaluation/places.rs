@@ -1,17 +1,18 @@
 //! Finds the [`Place`] of a block.
 
-use crate::engine::plan::model::{Endpoint, EndpointProof, Place, PlaceScope};
-use crate::identity::mention::WordHash;
-use crate::identity::search::TextHash;
-use crate::identity::{Address, CLOUDS, LOCATION_ARGUMENTS, PlacementPart, ProviderRules};
-use crate::inputs::config::{MergedBlock, ProviderRef, provider_name};
+use gantrycd_identity::mention::WordHash;
+use gantrycd_identity::search::TextHash;
+use gantrycd_identity::{Address, CLOUDS, LOCATION_ARGUMENTS, PlacementPart, ProviderRules};
+use gantrycd_inputs::config::{MergedBlock, ProviderRef, provider_name};
+
+use crate::model::{Endpoint, EndpointProof, Place, PlaceScope};
 
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider};
 
 impl Evaluations<'_> {
     /// The provider configurations of the root module whose scope the code or the settings name. It
     /// reads no row, so it is fast enough for each key press.
-    pub(in crate::engine::plan) fn list_provider_places(&self) -> Vec<Place> {
+    pub(crate) fn list_provider_places(&self) -> Vec<Place> {
         let mut references = self.with_defaults.root_providers();
         if !self.stack.scopes.is_empty() {
             references.extend(ProviderRules::built_in().map(|it| ProviderRef::from_name(it.name)));
@@ -32,11 +33,7 @@ impl Evaluations<'_> {
     }
 
     /// The place of a resource or a data source.
-    pub(in crate::engine::plan) fn find_place(
-        &self,
-        address: &Address,
-        block: &MergedBlock,
-    ) -> Place {
+    pub(crate) fn find_place(&self, address: &Address, block: &MergedBlock) -> Place {
         self.prove(Place::is_known, |evaluation| {
             let resource = evaluation.instance_at(address, block);
             let place = resource.and_then(|resource| evaluation.find_resource_place(&resource));
@@ -45,7 +42,7 @@ impl Evaluations<'_> {
     }
 
     /// The name of the first cloud that the root module configures or uses. Empty without one.
-    pub(in crate::engine::plan) fn find_main_cloud(&self) -> &'static str {
+    pub(crate) fn find_main_cloud(&self) -> &'static str {
         let root = self.tree.root_module();
         let blocks = root.providers().iter().map(provider_name);
         let resources = root
@@ -60,7 +57,7 @@ impl Evaluations<'_> {
     }
 
     /// The place of the default configuration of a provider in the root module.
-    pub(in crate::engine::plan) fn find_default_place(&self, provider: &str) -> Place {
+    pub(crate) fn find_default_place(&self, provider: &str) -> Place {
         self.prove(Place::is_known, |evaluation| {
             match evaluation.named_provider(InstanceId::ROOT, &ProviderRef::from_name(provider)) {
                 Some(provider) => evaluation.find_provider_place(&provider),

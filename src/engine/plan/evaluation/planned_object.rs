@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
-use crate::identity::{
+use gantrycd_identity::{
     Address, IdHash, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
-use crate::language::eval::Value;
+use gantrycd_language::eval::Value;
 
 use super::{BlockInstance, Evaluation};
 
 /// An object as the next apply leaves it.
-pub(in crate::engine::plan) trait PlannedObject {
+pub(crate) trait PlannedObject {
     fn resource_type(&self) -> &str;
 
     /// An argument, or the nested blocks with this keyword. It is null if it is not set.
@@ -58,24 +58,18 @@ pub(in crate::engine::plan) trait PlannedObject {
 }
 
 /// The object of a resource block.
-pub(in crate::engine::plan) struct ConfiguredObject<'a> {
+pub(crate) struct ConfiguredObject<'a> {
     pub evaluation: &'a Evaluation<'a>,
     pub resource: BlockInstance<'a>,
 }
 
 impl Evaluation<'_> {
     /// The object of the resource at an address. `None` if no block declares it.
-    pub(in crate::engine::plan) fn object_at(
-        &self,
-        address: &Address,
-    ) -> Option<ConfiguredObject<'_>> {
+    pub(crate) fn object_at(&self, address: &Address) -> Option<ConfiguredObject<'_>> {
         Some(self.object(self.resource_at(address)?))
     }
 
-    pub(in crate::engine::plan) fn object<'s>(
-        &'s self,
-        resource: BlockInstance<'s>,
-    ) -> ConfiguredObject<'s> {
+    pub(crate) fn object<'s>(&'s self, resource: BlockInstance<'s>) -> ConfiguredObject<'s> {
         ConfiguredObject {
             evaluation: self,
             resource,

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::{NodeId, normalize};
+use gantrycd_language::syntax::{Body, Call, Expression, ExpressionKind};
 use regex::Regex;
 
-use crate::engine::plan::model::StackContext;
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{NodeId, normalize};
-use crate::language::syntax::{Body, Call, Expression, ExpressionKind};
+use crate::model::StackContext;
 
 use super::{BlockInstances, Evaluation, Repetition};
 

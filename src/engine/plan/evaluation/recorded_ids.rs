@@ -5,12 +5,11 @@
 use std::cell::{OnceCell, RefCell};
 
 use arcstr::ArcStr;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::NodeId;
+use gantrycd_inputs::state::NAMING_ATTRIBUTES;
+use gantrycd_language::eval::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::identity::Address;
-use crate::inputs::project::NodeId;
-use crate::inputs::state::NAMING_ATTRIBUTES;
-use crate::language::eval::Value;
 
 use super::{BlockInstance, Evaluation, InspectedExpression};
 

@@ -1,9 +1,9 @@
 //! Takes the unknown parts of a remote state's address from the last apply of its data source.
 
-use crate::identity::overlap::OverlapType;
-use crate::identity::{ResourceType, RowAttributes};
-use crate::inputs::project::DEFAULT_WORKSPACE;
-use crate::language::eval::{TextPattern, Value, ValueEntry};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{ResourceType, RowAttributes};
+use gantrycd_inputs::project::DEFAULT_WORKSPACE;
+use gantrycd_language::eval::{TextPattern, Value, ValueEntry};
 
 use super::output_sources::{StateLocation, config_pattern};
 use super::{BlockInstance, Evaluation};

@@ -7,18 +7,17 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use gantrycd_identity::mention::ID_ATTRIBUTES;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, Mode, ResourceType, StateRow};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::identity::mention::ID_ATTRIBUTES;
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, Mode, ResourceType, StateRow};
-use crate::inputs::project::RowId;
-use crate::language::eval::Value;
 
 use super::{BlockInstance, Evaluation};
 
 /// The state of a stack, as its expressions see it.
-pub(in crate::engine::plan) struct RecordedReferences<'a> {
+pub(crate) struct RecordedReferences<'a> {
     /// By their address after `moved` blocks.
     rows: FxHashMap<&'a Address, (RowId, &'a StateRow)>,
     /// The data sources with stable results whose arguments are the recorded ones.
@@ -28,7 +27,7 @@ pub(in crate::engine::plan) struct RecordedReferences<'a> {
 }
 
 /// A text with the id of one resource.
-pub(in crate::engine::plan) struct IdReference {
+pub(crate) struct IdReference {
     pub resource: Address,
     /// Whether the text is nothing but that id.
     pub is_whole: bool,
@@ -39,7 +38,7 @@ pub(in crate::engine::plan) struct IdReference {
 }
 
 impl<'a> RecordedReferences<'a> {
-    pub(in crate::engine::plan) fn new(
+    pub(crate) fn new(
         rows: FxHashMap<&'a Address, (RowId, &'a StateRow)>,
         unedited_reads: FxHashSet<RowId>,
     ) -> Self {
@@ -50,7 +49,7 @@ impl<'a> RecordedReferences<'a> {
         }
     }
 
-    pub(in crate::engine::plan) fn find_row(&self, address: &Address) -> Option<RowId> {
+    pub(crate) fn find_row(&self, address: &Address) -> Option<RowId> {
         Some(self.rows.get(address)?.0)
     }
 
@@ -71,10 +70,7 @@ impl<'a> RecordedReferences<'a> {
 
 impl<'a> Evaluation<'a> {
     /// An evaluation with the same inputs that resolves these references.
-    pub(in crate::engine::plan) fn with_references(
-        &self,
-        references: Rc<RecordedReferences<'a>>,
-    ) -> Self {
+    pub(crate) fn with_references(&self, references: Rc<RecordedReferences<'a>>) -> Self {
         Self {
             recorded_references: Some(references),
             ..self.with_inputs(self.inputs)

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use crate::base::text::Span;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{ReadableState, StateAddress};
-use crate::language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_doubt};
-use crate::language::syntax::Expression;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{ReadableState, StateAddress};
+use gantrycd_language::eval::{EvalResult, Marks, Value, ValueEntry, evaluate_with_doubt};
+use gantrycd_language::syntax::Expression;
 
 use super::addresses::{AddressTime, opaque_address};
 use super::endpoint_objects::recorded_identity;
@@ -17,7 +17,7 @@ use super::{BlockInstance, Evaluation, InstanceId, Repetition};
 impl Evaluation<'_> {
     /// An evaluation without the outputs of other stacks. `None` if the stack reads none. The apply
     /// that removes an object also changes the output with its id, so that id proves no harm.
-    pub(in crate::engine::plan) fn without_outputs(&self) -> Option<Self> {
+    pub(crate) fn without_outputs(&self) -> Option<Self> {
         (!self.stack.readable_states.is_empty()).then(|| Self {
             hides_outputs: true,
             ..self.with_inputs(self.inputs)
@@ -25,7 +25,7 @@ impl Evaluation<'_> {
     }
 
     /// An evaluation that asks whether the stack fails with the next outputs of other stacks.
-    pub(in crate::engine::plan) fn for_rehearsal(&self, open_inputs: Option<Value>) -> Self {
+    pub(crate) fn for_rehearsal(&self, open_inputs: Option<Value>) -> Self {
         Self {
             rehearsed_inputs: Some(open_inputs.unwrap_or_else(Value::unknown)),
             ..self.with_inputs(self.inputs)
@@ -33,7 +33,7 @@ impl Evaluation<'_> {
     }
 
     /// See [`evaluate_with_doubt`].
-    pub(in crate::engine::plan) fn evaluate_with_doubt(
+    pub(crate) fn evaluate_with_doubt(
         &self,
         (instance, repetition): (InstanceId, &Repetition),
         file: &ConfigFile,
@@ -122,7 +122,7 @@ impl Evaluation<'_> {
     }
 
     /// The value of an output of the root module.
-    pub(in crate::engine::plan) fn root_output(&self, name: &str) -> Option<Value> {
+    pub(crate) fn root_output(&self, name: &str) -> Option<Value> {
         self.output_value(InstanceId::ROOT, name)
     }
 }

@@ -3,15 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{clean_path, is_encrypted};
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
-use crate::engine::plan::model::UnknownReference;
-use crate::identity::{InstanceKey, Mode};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{NodeId, is_local, normalize};
-use crate::inputs::settings::Tool;
-use crate::language::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
+use gantrycd_base::files::{clean_path, is_encrypted};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::{InstanceKey, Mode};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{NodeId, is_local, normalize};
+use gantrycd_inputs::settings::Tool;
+use gantrycd_language::eval::{
+    Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry,
+};
+
+use crate::model::UnknownReference;
 
 use super::instances::Repetition;
 use super::stored_paths::{install_path, stored_path};
@@ -21,13 +24,13 @@ use super::{Evaluation, InstanceId, ModuleSymbol};
 const STEPS_PER_ENTRY: usize = 20;
 
 /// The scope of an expression in a block of a module instance.
-pub(in crate::engine::plan) struct EvaluationScope<'a> {
-    pub(in crate::engine::plan) evaluation: &'a Evaluation<'a>,
-    pub(in crate::engine::plan) instance: InstanceId,
-    pub(in crate::engine::plan) repetition: &'a Repetition,
-    pub(in crate::engine::plan) file: &'a ConfigFile,
+pub(crate) struct EvaluationScope<'a> {
+    pub(crate) evaluation: &'a Evaluation<'a>,
+    pub(crate) instance: InstanceId,
+    pub(crate) repetition: &'a Repetition,
+    pub(crate) file: &'a ConfigFile,
     /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
-    pub(in crate::engine::plan) loop_variables: &'a [ValueEntry],
+    pub(crate) loop_variables: &'a [ValueEntry],
 }
 
 impl Scope for EvaluationScope<'_> {
@@ -276,53 +279,6 @@ impl Evaluation<'_> {
 }
 
 /// Joins two paths without looking at the disk.
-fn join_module_path(base: &str, source: &str) -> String {
+pub fn join_module_path(base: &str, source: &str) -> String {
     clean_path(&format!("{base}/{}", source.replace('\\', "/")))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::join_module_path;
-    use crate::engine::plan::evaluation::tests::text;
-
-    #[test]
-    fn only_files_of_the_configuration_are_read() {
-        let text_of = |argument: &str| {
-            let fixture = format!(
-                "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n#- b/y.txt\nthere\n"
-            );
-            text(&fixture, "aws_x.b", "it")
-        };
-        assert_eq!(
-            text_of(r#"trimspace(file("x.txt"))"#).as_deref(),
-            Some("hello")
-        );
-        assert_eq!(
-            text_of(r#"trimspace(file("${path.module}/../b/y.txt"))"#).as_deref(),
-            Some("there")
-        );
-        assert_eq!(text_of(r#"file("z.txt")"#), None);
-        assert_eq!(text_of(r#"fileexists("z.txt") ? "a" : "b""#), None);
-        assert_eq!(text_of(r#"file("/etc/hostname")"#), None);
-        assert_eq!(text_of(r#"file("~/.profile")"#), None);
-        assert_eq!(text_of(r#"try(file("/etc/hostname"), "none")"#), None);
-    }
-
-    /// Sources of nested calls, and the `path.module` that Terraform gives them.
-    #[test]
-    fn module_paths_are_built_from_sources() {
-        for (base, way, expected) in [
-            (".", "./m", "m"),
-            (".", "../m", "../m"),
-            (".", "../stack/m", "../stack/m"),
-            (".", "../", ".."),
-            ("m", "../n", "n"),
-            ("m", "..", "."),
-            ("../m", "../../n", "../../n"),
-            ("m", "./././a//b/", "m/a/b"),
-            (".terraform/modules/x", "./y", ".terraform/modules/x/y"),
-        ] {
-            assert_eq!(join_module_path(base, way), expected, "{base} {way}");
-        }
-    }
 }

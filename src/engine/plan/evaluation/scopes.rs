@@ -6,13 +6,14 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::base::cache::Digest;
-use crate::engine::plan::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope};
-use crate::identity::stand_in::stand_in;
-use crate::identity::{CLOUDS, PlacementPart, ProviderRules, StateRow};
-use crate::inputs::config::{ProviderRef, provider_name};
-use crate::inputs::settings::ScopeSetting;
-use crate::language::eval::value_to_json;
+use gantrycd_base::cache::Digest;
+use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::{CLOUDS, PlacementPart, ProviderRules, StateRow};
+use gantrycd_inputs::config::{ProviderRef, provider_name};
+use gantrycd_inputs::settings::ScopeSetting;
+use gantrycd_language::eval::value_to_json;
+
+use crate::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope};
 
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
 
@@ -43,7 +44,7 @@ impl Evaluation<'_> {
     }
 
     /// A part of the placement, also from the settings.
-    pub(in crate::engine::plan) fn placement(
+    pub(crate) fn placement(
         &self,
         provider: &PlacedProvider,
         part: PlacementPart,
@@ -75,11 +76,7 @@ impl Evaluation<'_> {
     ///
     /// A type has none if one of its rows shows a scope. Its new ids would differ from the recorded
     /// ones, so that a moved object would look lost.
-    pub(in crate::engine::plan) fn label(
-        &self,
-        provider: &PlacedProvider,
-        resource_type: &str,
-    ) -> Option<Arc<str>> {
+    pub(crate) fn label(&self, provider: &PlacedProvider, resource_type: &str) -> Option<Arc<str>> {
         let label = provider
             .set_scope()
             .filter(|_| provider.endpoint.is_none())?;
@@ -121,10 +118,7 @@ impl Evaluation<'_> {
     }
 
     /// The scope that a row will show once it is imported, if its provider has a setting.
-    pub(in crate::engine::plan) fn find_imported_scope(
-        &self,
-        row: &StateRow,
-    ) -> Option<ShownScope> {
+    pub(crate) fn find_imported_scope(&self, row: &StateRow) -> Option<ShownScope> {
         let id = recorded_scope(row).filter(|_| !self.stack.scopes.is_empty())?;
         let rules = ProviderRules::for_type(&row.address.resource_type);
         let block = self.inheriting_block(rules, row, PlacementPart::Account)?;
@@ -160,7 +154,7 @@ impl Evaluation<'_> {
     }
 
     /// How each configuration of the root module logs in.
-    pub(in crate::engine::plan) fn list_logins(&self) -> Box<[ProviderLogin]> {
+    pub(crate) fn list_logins(&self) -> Box<[ProviderLogin]> {
         let logins = self.root_providers().into_iter().filter_map(|wanted| {
             let provider = self.root_provider(&wanted)?;
             let names = provider.rules.behavior.login_arguments().iter();
@@ -233,7 +227,7 @@ enum LoginValue {
 
 impl Evaluations<'_> {
     /// The settings that the provider blocks or the state can confirm or contradict.
-    pub(in crate::engine::plan) fn find_shown_scopes(&self) -> Vec<ShownScope> {
+    pub(crate) fn find_shown_scopes(&self) -> Vec<ShownScope> {
         let certain = self.without_defaults;
         if certain.stack.scopes.is_empty() {
             return Vec::new();
@@ -260,23 +254,23 @@ impl Evaluations<'_> {
 
 impl PlacedProvider {
     /// The id or the label that the user sets.
-    pub(in crate::engine::plan) fn set_scope(&self) -> Option<&Arc<str>> {
+    pub(crate) fn set_scope(&self) -> Option<&Arc<str>> {
         self.setting.as_ref()?.value.as_ref()
     }
 
     /// Whether the user sets its scope to `null`.
-    pub(in crate::engine::plan) fn is_turned_off(&self) -> bool {
+    pub(crate) fn is_turned_off(&self) -> bool {
         self.setting.is_some() && self.set_scope().is_none()
     }
 
     /// `NAME` or `NAME.ALIAS`. `None` for a block of a called module.
-    pub(in crate::engine::plan) fn key_in_state(&self) -> Option<String> {
+    pub(crate) fn key_in_state(&self) -> Option<String> {
         let key = self.scope_key.as_ref()?;
         Some(key.as_str().replacen(key.provider(), self.rules.name, 1))
     }
 
     /// The key that the settings lack. One scope cannot stand for all instances of `for_each`.
-    pub(in crate::engine::plan) fn missing_scope(&self) -> Option<&ScopeKey> {
+    pub(crate) fn missing_scope(&self) -> Option<&ScopeKey> {
         let is_repeated = matches!(self.key, Some((_, _, Some(_))));
         let key = self.scope_key.as_ref();
         key.filter(|_| self.setting.is_none() && !is_repeated)

@@ -6,14 +6,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::text::secrets::holds_secret;
+use gantrycd_identity::SensitiveAttributes;
+use gantrycd_inputs::config::{Argument, ConfigFile, MergedBlock, Module};
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::base::text::secrets::holds_secret;
-use crate::identity::SensitiveAttributes;
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
-use crate::inputs::project::{ModuleTree, NodeId};
-use crate::language::eval::{Location, Value};
-use crate::language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 
 use super::ModuleSymbol;
 use super::patterns::named_symbol;

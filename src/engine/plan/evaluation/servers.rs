@@ -1,20 +1,20 @@
 //! Finds the server of each row from the endpoints of its provider configuration.
 
+use gantrycd_identity::{CLOUDS, ProviderRules, Server};
+use gantrycd_inputs::config::ProviderRef;
+use gantrycd_inputs::project::{ModuleTree, RowId};
+use gantrycd_language::eval::{Type, Value};
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{ResolvedRow, RowServers};
-use crate::identity::{CLOUDS, ProviderRules, Server};
-use crate::inputs::config::ProviderRef;
-use crate::inputs::project::{ModuleTree, RowId};
-use crate::language::eval::{Type, Value};
+use crate::model::{ResolvedRow, RowServers};
 
 use super::Evaluation;
 use super::blocks::ServingBlock;
 use super::defaults::Evaluations;
 use super::instances::InstanceId;
 
-pub(in crate::engine::plan) fn find_servers(
+pub(crate) fn find_servers(
     tree: &ModuleTree,
     evaluations: &Evaluations,
     rows: &IndexSlice<RowId, [ResolvedRow]>,

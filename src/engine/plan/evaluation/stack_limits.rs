@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::FileBoundary;
-use crate::base::limits::Limit;
-use crate::base::text::Span;
-use crate::engine::plan::model::ExceededLimits;
-use crate::language::eval::{Budget, Location, Value};
+use gantrycd_base::files::FileBoundary;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{Budget, Location, Value};
+
+use crate::model::ExceededLimits;
 
 use super::{Evaluation, InstanceId};
 
@@ -23,7 +24,7 @@ pub(super) struct StackLimits {
 }
 
 impl Evaluation<'_> {
-    pub(in crate::engine::plan) fn budget(&self) -> &Budget {
+    pub(crate) fn budget(&self) -> &Budget {
         &self.limits.budget
     }
 
@@ -33,12 +34,7 @@ impl Evaluation<'_> {
     }
 
     /// Records that a limit makes the code at a location in a module instance unknown.
-    pub(in crate::engine::plan) fn report_limit(
-        &self,
-        limit: Limit,
-        instance: InstanceId,
-        location: Location,
-    ) {
+    pub(crate) fn report_limit(&self, limit: Limit, instance: InstanceId, location: Location) {
         if limit == Limit::EvaluationDepth {
             self.count_cut();
         }
@@ -51,11 +47,7 @@ impl Evaluation<'_> {
     }
 
     /// Reports the limit that caused the budget's last refusal, if there was one.
-    pub(in crate::engine::plan) fn report_refusal(
-        &self,
-        instance: InstanceId,
-        location: impl FnOnce() -> Location,
-    ) {
+    pub(crate) fn report_refusal(&self, instance: InstanceId, location: impl FnOnce() -> Location) {
         if let Some(limit) = self.budget().take_exceeded() {
             self.report_limit(limit, instance, location());
         }
@@ -90,7 +82,7 @@ impl Evaluation<'_> {
     }
 
     /// Counts new instances. Returns false if the stack would have too many.
-    pub(in crate::engine::plan) fn add_instances(&self, count: usize) -> bool {
+    pub(crate) fn add_instances(&self, count: usize) -> bool {
         let total = self.instance_count.get().saturating_add(count);
         let fits = self.budget().check(Limit::Instances, total);
         if fits {

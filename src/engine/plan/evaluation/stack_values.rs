@@ -1,14 +1,15 @@
 //! Evaluates an argument or the instances of a block of a planned stack.
 
-use crate::engine::plan::model::Stack;
-use crate::identity::Address;
-use crate::inputs::project::ResourceId;
-use crate::language::eval::Value;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_language::eval::Value;
+
+use crate::model::Stack;
 
 use super::Evaluation;
 
 /// The value of an argument at each address. `None` where the stack does not have it.
-pub(crate) fn argument_values<'a>(
+pub fn argument_values<'a>(
     stack: &'a Stack,
     addresses: impl IntoIterator<Item = &'a Address>,
     name: &'a str,
@@ -24,17 +25,13 @@ pub(crate) fn argument_values<'a>(
 }
 
 /// The value of an argument, or of the nested blocks with this name.
-pub(crate) fn argument_or_blocks_value(
-    stack: &Stack,
-    address: &Address,
-    name: &str,
-) -> Option<Value> {
+pub fn argument_or_blocks_value(stack: &Stack, address: &Address, name: &str) -> Option<Value> {
     let evaluation = Evaluation::new(stack.tree.as_ref()?, &stack.input_variables, stack);
     Some(evaluation.argument_or_blocks(&evaluation.resource_at(address)?, name))
 }
 
 /// The number of instances that a resource block declares. `None` if it is unknown.
-pub(crate) fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
+pub fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
     // The user may have overridden a default, so a remote state may have instances that were not
     // read.
     let inputs =

@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::base::files::{clean_path, normalize, relative};
-use crate::inputs::packages::package_root;
-use crate::inputs::project::{ModuleTree, NodeId};
+use gantrycd_base::files::{clean_path, normalize, relative};
+use gantrycd_inputs::packages::package_root;
+use gantrycd_inputs::project::{ModuleTree, NodeId};
 
 const INSTALL_DIRECTORY: &str = ".terraform/modules";
 

@@ -1,14 +1,12 @@
 //! Finds out whether the configuration of a stack can set a gantrycd tag.
 
-use crate::engine::plan::model::TagMention;
-use crate::inputs::config::mentions_gantrycd_tag;
-use crate::inputs::project::{InputVariables, ModuleTree};
-use crate::language::eval::Value;
+use gantrycd_inputs::config::mentions_gantrycd_tag;
+use gantrycd_inputs::project::{InputVariables, ModuleTree};
+use gantrycd_language::eval::Value;
 
-pub(in crate::engine::plan) fn find_tag_mention(
-    tree: &ModuleTree,
-    inputs: &InputVariables,
-) -> TagMention {
+use crate::model::TagMention;
+
+pub(crate) fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
     let modules = || tree.distinct_modules();
     if modules().any(|module| module.may_use_gantrycd_tag() || module.may_decode_data())
         || inputs.values.values().any(value_mentions_gantrycd)

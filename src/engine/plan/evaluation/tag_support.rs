@@ -6,13 +6,13 @@
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
+use gantrycd_identity::{CLOUDS, Mode, TagScheme};
+use gantrycd_inputs::project::{ProviderSchema, TagSupport};
+use gantrycd_inputs::state::RecordedRow;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
-use crate::engine::plan::model::{StackContext, TagObservation};
-use crate::identity::{CLOUDS, Mode, TagScheme};
-use crate::inputs::project::{ProviderSchema, TagSupport};
-use crate::inputs::state::RecordedRow;
+use crate::model::{StackContext, TagObservation};
 
 /// The bundled table of a provider source. Each table has its provider version and its date.
 fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
@@ -29,7 +29,7 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
 }
 
 /// The resource types of all supported providers.
-pub(crate) fn known_resource_types() -> impl Iterator<Item = &'static str> {
+pub fn known_resource_types() -> impl Iterator<Item = &'static str> {
     let sources = CLOUDS.iter().filter_map(|it| it.public_source());
     let tables = sources.filter_map(|source| bundled_table(&source));
     tables.flat_map(|table| table.resources.keys().map(|name| &**name))
@@ -53,7 +53,7 @@ struct TagSupportEntry {
 
 /// The source of a fact about a resource type.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Evidence {
+pub enum Evidence {
     /// The address of a row with tags, or of a complete row without them.
     Row(String),
     /// Name and version of an installed provider.
@@ -82,23 +82,9 @@ impl std::fmt::Display for Evidence {
     }
 }
 
-impl TagSupport {
-    /// Completes a sentence that begins with the resource type.
-    pub fn describe(self, resource_type: &str) -> String {
-        let noun = TagScheme::for_type(resource_type).noun;
-        match self {
-            TagSupport::Map => format!("takes {noun}s"),
-            TagSupport::None => format!("takes no {noun}s"),
-            TagSupport::Blocks => format!("takes {noun}s as blocks, which gantrycd does not read"),
-            TagSupport::Selector => format!("uses its {noun}s to select other objects"),
-            TagSupport::Other => format!("has no {noun}s that gantrycd reads"),
-        }
-    }
-}
-
 /// How a resource type takes tags, if identity tags cannot work there, and the evidence. `None` if
 /// they work or nothing is known. `source` is the full provider source.
-pub(crate) fn missing_support(
+pub fn missing_support(
     stack: &StackContext,
     resource_type: &str,
     source: &str,
@@ -108,17 +94,13 @@ pub(crate) fn missing_support(
 }
 
 /// Whether a resource type takes a map of tags that reaches the state. `None` if nothing is known.
-pub(crate) fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
+pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
     let (takes, _) = known_support(stack, resource_type, source)?;
     Some(takes == TagSupport::Map)
 }
 
 /// Whether a data source type certainly records the tags of the object.
-pub(in crate::engine::plan) fn shows_tags(
-    stack: &StackContext,
-    data_type: &str,
-    source: &str,
-) -> bool {
+pub(crate) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) -> bool {
     let rows = stack.records().map(|it| &it.row);
     let mut rows = rows
         .filter(|row| row.address.mode == Mode::Data && *row.address.resource_type == *data_type);
@@ -131,7 +113,7 @@ pub(in crate::engine::plan) fn shows_tags(
 }
 
 /// How a resource type takes tags, and the evidence. `None` if nothing is known.
-pub(crate) fn find_support(
+pub fn find_support(
     stack: &StackContext,
     resource_type: &str,
     source: &str,

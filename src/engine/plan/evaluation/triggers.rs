@@ -1,19 +1,17 @@
 //! Finds the resources that `replace_triggered_by` names.
 
-use crate::engine::plan::model::TRIGGER;
-use crate::identity::{InstanceKey, Mode};
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::ValueData;
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_identity::{InstanceKey, Mode};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::ValueData;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
+
+use crate::model::TRIGGER;
 
 use super::{BlockInstance, BlockInstances, Evaluation, SourceAttribute, is_repeated};
 
 impl Evaluation<'_> {
     /// The resource instances, each with the path of its attribute. `None` if one of them is unknown.
-    pub(in crate::engine::plan) fn find_triggers(
-        &self,
-        resource: &BlockInstance,
-    ) -> Option<Vec<SourceAttribute>> {
+    pub(crate) fn find_triggers(&self, resource: &BlockInstance) -> Option<Vec<SourceAttribute>> {
         let mut triggers = Vec::new();
         let Some(argument) = resource.block.lifecycle(TRIGGER) else {
             return Some(triggers);

@@ -1,14 +1,15 @@
 //! Finds the calls whose modules were not read.
 
-use crate::engine::plan::model::{Doubt, StackContext};
-use crate::identity::Address;
-use crate::inputs::project::{ModuleTree, NodeId};
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+
+use crate::model::{Doubt, StackContext};
 
 /// A module call, by its caller and its name.
-pub(in crate::engine::plan) type ModuleCall<'a> = (NodeId, &'a str);
+pub(crate) type ModuleCall<'a> = (NodeId, &'a str);
 
 /// The first call above an address whose module was not read.
-pub(in crate::engine::plan) fn find_unread_call<'a>(
+pub(crate) fn find_unread_call<'a>(
     tree: &ModuleTree,
     address: &'a Address,
 ) -> Option<ModuleCall<'a>> {
@@ -30,7 +31,7 @@ pub(in crate::engine::plan) fn find_unread_call<'a>(
 
 impl StackContext {
     /// Why a module above an address was not read. `None` if all were read.
-    pub(crate) fn explain_unread_module(&self, address: &Address) -> Option<Doubt> {
+    pub fn explain_unread_module(&self, address: &Address) -> Option<Doubt> {
         let (caller, call) = find_unread_call(self.tree.as_ref()?, address)?;
         Doubt::for_call(self, caller, call)
     }

@@ -5,15 +5,14 @@
 
 use std::hash::Hasher;
 
+use gantrycd_identity::mention::is_ignored_start;
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, InstanceKey, Mode, ResourceType};
+use gantrycd_inputs::config::{Argument, ConfigFile, MergedBlock};
+use gantrycd_language::eval::{Value, ValueData};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 use rustc_hash::FxHasher;
-
-use crate::identity::mention::is_ignored_start;
-use crate::identity::naming::is_name_argument;
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, InstanceKey, Mode, ResourceType};
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
-use crate::language::eval::{Value, ValueData};
-use crate::language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 
 use super::{BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated};
 
@@ -26,7 +25,7 @@ const COPYING_FUNCTIONS: &str = "coalesce compact concat distinct element flatte
 
 /// Everything that an argument is made of.
 #[derive(Default)]
-pub(in crate::engine::plan) struct ValueSources {
+pub(crate) struct ValueSources {
     pub known: Vec<Value>,
     pub attributes: Vec<SourceAttribute>,
     /// Whether it also needs an unset variable, an unread module, the time or the like.
@@ -38,7 +37,7 @@ pub(in crate::engine::plan) struct ValueSources {
 }
 
 /// A part of a resource or a data source that only its provider knows.
-pub(in crate::engine::plan) struct SourceAttribute {
+pub(crate) struct SourceAttribute {
     pub address: Address,
     /// The attribute, followed by the keys in it. Empty for the whole object.
     pub path: Vec<InstanceKey>,
@@ -46,7 +45,7 @@ pub(in crate::engine::plan) struct SourceAttribute {
 
 impl SourceAttribute {
     /// Whether it is a name or an id of the object, and so lasts as long as that object.
-    pub fn names_object(&self) -> bool {
+    pub(crate) fn names_object(&self) -> bool {
         let (resource_type, Some(InstanceKey::Name(name))) =
             (&self.address.resource_type, self.path.first())
         else {
@@ -60,7 +59,7 @@ impl SourceAttribute {
                 .is_some_and(|known| known.references().any(|(it, _)| it == name.as_str()))
     }
 
-    pub fn may_be_unique_name(&self) -> bool {
+    pub(crate) fn may_be_unique_name(&self) -> bool {
         let resource_type = &self.address.resource_type;
         let is_id = matches!(
             self.path.first(),
@@ -80,11 +79,7 @@ fn keeps_ids(parts: &[TemplatePart]) -> bool {
 
 impl Evaluation<'_> {
     /// The sources of an argument or of nested blocks. `path` can continue in them: `metadata.name`.
-    pub(in crate::engine::plan) fn find_sources(
-        &self,
-        resource: &BlockInstance,
-        path: &str,
-    ) -> ValueSources {
+    pub(crate) fn find_sources(&self, resource: &BlockInstance, path: &str) -> ValueSources {
         let mut search = SourceSearch {
             evaluation: self,
             found: ValueSources::default(),

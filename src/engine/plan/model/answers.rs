@@ -8,11 +8,11 @@ use elsa::sync::FrozenMap;
 
 /// At most one result of each type. So each query needs a result type of its own.
 #[derive(Default)]
-pub(crate) struct Answers(FrozenMap<TypeId, Box<dyn Any + Send + Sync>>);
+pub struct Answers(FrozenMap<TypeId, Box<dyn Any + Send + Sync>>);
 
 impl Answers {
     /// Runs `query` if this is the first call for its type. It may ask for other answers.
-    pub(crate) fn get_or_init<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
+    pub fn get_or_init<T: Any + Send + Sync>(&self, query: impl FnOnce() -> T) -> &T {
         let key = TypeId::of::<T>();
         let cell = match self.0.get(&key) {
             Some(cell) => cell,
@@ -23,7 +23,7 @@ impl Answers {
     }
 
     /// `None` if the query has not run yet.
-    pub(crate) fn get<T: Any>(&self) -> Option<&T> {
+    pub fn get<T: Any>(&self) -> Option<&T> {
         let cell = self.0.get(&TypeId::of::<T>())?;
         cell.downcast_ref::<OnceLock<T>>()?.get()
     }
@@ -32,20 +32,5 @@ impl Answers {
 impl fmt::Debug for Answers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Answers").finish_non_exhaustive()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Answers;
-
-    #[test]
-    fn each_type_is_computed_once_and_may_need_another() {
-        let answers = Answers::default();
-        assert_eq!(answers.get::<u32>(), None);
-        let outer = answers.get_or_init(|| answers.get_or_init(|| 7_u32).to_string());
-        assert_eq!(outer, "7");
-        assert_eq!(answers.get_or_init(|| 8_u32), &7);
-        assert_eq!(answers.get::<u32>(), Some(&7));
     }
 }

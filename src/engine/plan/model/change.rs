@@ -4,9 +4,8 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Identity, NoIdentity, OnConflict};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::{Identity, NoIdentity, OnConflict};
 
 use super::reason::PlanReason;
 use super::replacement::Replacement;
@@ -17,8 +16,8 @@ pub struct Change {
     pub action: Action,
     pub identity_after: IdentityAfter,
     /// The result if the apply creates an object, and an object with `identity_after` exists.
-    pub(crate) on_conflict: Option<OnConflict>,
-    pub(crate) evidence: ChangeEvidence,
+    pub on_conflict: Option<OnConflict>,
+    pub evidence: ChangeEvidence,
 }
 
 /// The action of the next apply on the object of a resource, or on an output.
@@ -58,7 +57,7 @@ pub enum IdentityAfter {
 
 /// The source of a change.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum ChangeEvidence {
+pub enum ChangeEvidence {
     /// It is predicted from the configuration and the state.
     Prediction(PlanReason),
     /// The same with the table of a provider, which can be wrong for some values.
@@ -69,14 +68,14 @@ pub(crate) enum ChangeEvidence {
 
 /// The cause that a real plan gives for a change.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct PlanEvidence {
+pub struct PlanEvidence {
     /// A clause after "because". The deletions of `-destroy` have none.
     pub(crate) cause: Option<ArcStr>,
 }
 
 impl Action {
     /// The verb for the action, and its name in JSON output.
-    pub(crate) fn as_str(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Action::Keep => "keep",
             Action::Update => "update",
@@ -91,7 +90,7 @@ impl Action {
     }
 
     /// The verb after the name of a stack.
-    pub(crate) fn third_person(self) -> &'static str {
+    pub fn third_person(self) -> &'static str {
         match self {
             Action::Keep => "keeps",
             Action::Update => "updates",
@@ -106,7 +105,7 @@ impl Action {
     }
 
     /// Whether the recorded object no longer exists under its name afterwards.
-    pub(crate) fn removes_object(self) -> bool {
+    pub fn removes_object(self) -> bool {
         match self {
             Action::Destroy | Action::Replace | Action::Rename => true,
             Action::Keep
@@ -130,7 +129,7 @@ impl Change {
     }
 
     /// `None` unless the change rests on the table of a provider.
-    pub(crate) fn replacement(&self) -> Option<&Arc<Replacement>> {
+    pub fn replacement(&self) -> Option<&Arc<Replacement>> {
         match &self.evidence {
             ChangeEvidence::Table(replacement) => Some(replacement),
             ChangeEvidence::Prediction(_) | ChangeEvidence::Plan(_) => None,
@@ -153,7 +152,7 @@ impl Change {
 
 impl ChangeEvidence {
     /// The cause of a destruction, a replacement or a new name, as a clause after "because".
-    pub(crate) fn describe_cause(&self) -> Option<String> {
+    pub fn describe_cause(&self) -> Option<String> {
         match self {
             ChangeEvidence::Prediction(reason) => reason.describe_cause(),
             ChangeEvidence::Table(replacement) => Some(replacement.describe()),

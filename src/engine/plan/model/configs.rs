@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::identity::TagScheme;
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{NodeId, ResourceId, RowId};
-use crate::language::eval::Location;
+use gantrycd_identity::TagScheme;
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
+use gantrycd_language::eval::Location;
 
 use super::ignored_tags::IgnoredTags;
 use super::tags::{SectionTags, Tag};
@@ -17,17 +17,17 @@ pub struct ResourceConfig {
     /// Its row, if it has one.
     pub row: Option<RowId>,
     /// The spelling of its tags.
-    pub(crate) scheme: &'static TagScheme,
+    pub scheme: &'static TagScheme,
     /// The resource's own tags.
     pub own_tags: Arc<SectionTags>,
     /// The gantrycd tags in `tag` blocks, which have no effect.
-    pub(crate) block_tags: Box<[(&'static str, Tag)]>,
+    pub block_tags: Box<[(&'static str, Tag)]>,
     pub provider: Arc<ServingProvider>,
 }
 
 impl ResourceConfig {
     /// The identity tag that counts: its own before the default one.
-    pub(crate) fn identity_tag(&self) -> &Tag {
+    pub fn identity_tag(&self) -> &Tag {
         if self.own_tags.identity.is_absent() {
             &self.provider.default_tags.identity
         } else {
@@ -36,7 +36,7 @@ impl ResourceConfig {
     }
 
     /// The gantrycd tags in its `tags` argument and in its tag blocks, with their keys.
-    pub(crate) fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
+    pub fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
         let in_blocks = self.block_tags.iter().map(|(key, tag)| (*key, tag));
         self.own_tags
             .with_keys(self.scheme)
@@ -57,14 +57,14 @@ impl ResourceConfig {
 /// The evaluated tags of one provider block.
 #[derive(Clone, Debug)]
 pub struct ProviderConfig {
-    pub(crate) module_node: NodeId,
+    pub module_node: NodeId,
     pub block: BlockRef,
     /// The spelling of its tags.
-    pub(crate) scheme: &'static TagScheme,
+    pub scheme: &'static TagScheme,
     pub default_tags: Arc<SectionTags>,
     pub ignored_tags: Arc<IgnoredTags>,
     /// Its first endpoint that is an emulator.
-    pub(crate) emulator: Option<(Arc<str>, Location)>,
+    pub emulator: Option<(Arc<str>, Location)>,
     /// The full source of the provider, if it is known.
     pub source: Option<Arc<str>>,
 }

@@ -4,33 +4,32 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
+use gantrycd_identity::replacement::{
+    ComparedArgument, ProviderVersion, ReplacementTable, ValueDigest,
+};
+use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{
+    ResourceId, RowId, StackInput, StackTool, Toolchain, find_provider_version,
+};
+use gantrycd_inputs::state::{RecordedRow, RecordedRows};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
-
-use crate::identity::replacement::{
-    ComparedArgument, ProviderVersion, ReplacementTable, ValueDigest,
-};
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{
-    ResourceId, RowId, StackInput, StackTool, Toolchain, find_provider_version,
-};
-use crate::inputs::state::{RecordedRow, RecordedRows};
 
 use super::answers::Answers;
 
 /// The inputs of a stack, and the facts that follow from its state and its tool alone.
 #[derive(Clone, Debug)]
 pub struct StackContext {
-    pub(crate) input: StackInput,
+    pub input: StackInput,
     /// The rows of the state. The workspace shares that state, so it must not keep them unpacked.
     pub(super) records: RecordedRows,
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
     /// The results that follow from the state alone, so that an edit leaves them valid.
-    pub(in crate::engine::plan) state_answers: Arc<Answers>,
+    pub(crate) state_answers: Arc<Answers>,
     /// Read when a result first depends on it, also a result of a copy.
     toolchain: Arc<OnceLock<Toolchain>>,
     /// By the name of the cloud, as far as they were needed.
@@ -143,7 +142,7 @@ impl StackContext {
     }
 
     /// Whether the results so far are valid for the toolchain that the files name now.
-    pub(crate) fn suits_current_toolchain(&self) -> bool {
+    pub fn suits_current_toolchain(&self) -> bool {
         let used = self.toolchain.get();
         used.is_none_or(|used| *used == self.read_toolchain())
     }
@@ -160,17 +159,17 @@ impl StackContext {
     }
 
     /// The recorded rows with their ids.
-    pub(crate) fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
+    pub fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
         (0..).map(RowId::new).zip(self.records())
     }
 
     /// Whether an ignore comment opts out a resource.
-    pub(crate) fn is_ignored(&self, resource_id: Option<ResourceId>) -> bool {
+    pub fn is_ignored(&self, resource_id: Option<ResourceId>) -> bool {
         resource_id.is_some_and(|id| self.resource(id).base().is_opted_out())
     }
 
     /// The `import` blocks that may name an address, in its module and in those above it.
-    pub(crate) fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
+    pub fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
         let blocks = self
             .tree
             .iter()

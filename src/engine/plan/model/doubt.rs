@@ -3,11 +3,10 @@
 use std::path::Path;
 
 use arcstr::ArcStr;
+use gantrycd_inputs::config::{MissingFiles, Module};
+use gantrycd_inputs::project::{NodeId, StackId, StackInput};
+use gantrycd_inputs::terragrunt::UnitGap;
 use serde::{Deserialize, Serialize};
-
-use crate::inputs::config::{MissingFiles, Module};
-use crate::inputs::project::{NodeId, StackId, StackInput};
-use crate::inputs::terragrunt::UnitGap;
 
 use super::gap::GapReason;
 
@@ -15,7 +14,7 @@ use super::gap::GapReason;
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
-pub(crate) enum Doubt {
+pub enum Doubt {
     #[error("{0} is not installed")]
     ModuleNotInstalled(ArcStr),
     #[error("{0} is outdated")]
@@ -67,7 +66,7 @@ pub(crate) enum Doubt {
 
 impl Doubt {
     /// The doubt about a call in `caller` whose module was not read.
-    pub(crate) fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
+    pub fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
         let path = module_address(stack, caller, Some(call));
         match &stack.tree {
             Some(tree) if tree.is_remote_call(caller, call) => Self::ModuleNotInstalled(path),
@@ -88,17 +87,17 @@ impl Doubt {
         }
     }
 
-    pub(crate) fn for_outdated_module(stack: &StackInput, node: NodeId) -> Self {
+    pub fn for_outdated_module(stack: &StackInput, node: NodeId) -> Self {
         Self::OutdatedModule(module_address(stack, node, None))
     }
 
-    pub(crate) fn for_syntax_error(stack: &StackInput, file: &Path) -> Self {
+    pub fn for_syntax_error(stack: &StackInput, file: &Path) -> Self {
         let file = file.strip_prefix(&stack.root).unwrap_or(file);
         Self::SyntaxError(file.to_string_lossy().replace('\\', "/").into())
     }
 
     /// The doubt about a module that has a syntax error, or may have more blocks than were read.
-    pub(crate) fn for_incomplete_module(stack: &StackInput, module: &Module) -> Self {
+    pub fn for_incomplete_module(stack: &StackInput, module: &Module) -> Self {
         let gap = stack.unit.as_ref().and_then(|unit| unit.gap);
         let gap = gap.filter(|_| module.missing_files == Some(MissingFiles::Terragrunt));
         let mut files = module.files.iter();
@@ -110,7 +109,7 @@ impl Doubt {
     }
 
     /// The gap in the coverage for a resource with this doubt.
-    pub(crate) fn gap(&self) -> GapReason {
+    pub fn gap(&self) -> GapReason {
         match self {
             Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => GapReason::ModuleNotInstalled,
             Self::UnreadModule(_) => GapReason::ModuleNotFound,
@@ -124,7 +123,7 @@ impl Doubt {
 
     /// The step that resolves the doubt about a stack. `None` if the reason already implies the
     /// step, or if no step helps.
-    pub(crate) fn remedy(&self, stack: StackId) -> Option<String> {
+    pub fn remedy(&self, stack: StackId) -> Option<String> {
         match self {
             Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => {
                 Some(format!("run `gantrycd-ls refresh --modules {stack}`"))

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::ScopeKey;
 
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) enum Endpoint {
+pub enum Endpoint {
     /// Has the text for keys, and the proof.
     Known(Arc<str>, EndpointProof),
     /// The block has no address, or a private one.
@@ -17,7 +17,7 @@ pub(crate) enum Endpoint {
 }
 
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) enum EndpointProof {
+pub enum EndpointProof {
     /// Has the value in `scopes`.
     Setting(Arc<str>),
     /// Has the resource whose address the provider block uses, with its stack.
@@ -27,7 +27,7 @@ pub(crate) enum EndpointProof {
 }
 
 /// The endpoint of one resource.
-pub(crate) struct ResourceEndpoint {
+pub struct ResourceEndpoint {
     pub endpoint: Endpoint,
     /// The setting that would declare it.
     pub missing_scope: Option<ScopeKey>,

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_identity::Address;
+use gantrycd_identity::overlap::RuleId;
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::terragrunt::UnitGap;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::ScopeKey;
-use crate::identity::Address;
-use crate::identity::overlap::RuleId;
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::terragrunt::UnitGap;
+use crate::model::ScopeKey;
 
 /// Why resources are not compared, or why their next apply is unknown.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) enum GapReason {
+pub enum GapReason {
     NoState,
     /// The state is outdated, or a part of it is missing.
     OldState,
@@ -81,7 +81,7 @@ pub(crate) enum GapReason {
 
 impl GapReason {
     /// Whether an argument of the provider block closes the gap, and no setting does.
-    pub(crate) fn needs_provider_argument(self) -> bool {
+    pub fn needs_provider_argument(self) -> bool {
         matches!(
             self,
             Self::UnknownScopeWithoutKey | Self::UnknownRegion | Self::UnknownZone
@@ -89,7 +89,7 @@ impl GapReason {
     }
 
     /// Whether it lasts until the user completes the set-up. The others concern one pending change.
-    pub(crate) fn is_of_setup(self) -> bool {
+    pub fn is_of_setup(self) -> bool {
         !matches!(
             self,
             Self::MayReplace
@@ -102,7 +102,7 @@ impl GapReason {
     }
 
     /// Whether a current state closes it.
-    pub(crate) fn needs_state(self) -> bool {
+    pub fn needs_state(self) -> bool {
         matches!(
             self,
             Self::NoState | Self::OldState | Self::UnknownUses | Self::UnknownReplacements
@@ -110,7 +110,7 @@ impl GapReason {
     }
 
     /// Whether the configuration does not give the id of a resource, which its state would have.
-    pub(crate) fn is_of_unknown_id(self) -> bool {
+    pub fn is_of_unknown_id(self) -> bool {
         self.needs_provider_argument()
             || matches!(
                 self,
@@ -119,7 +119,7 @@ impl GapReason {
     }
 
     /// Whether blocks were not read, which may be edited, or use an object of another stack.
-    pub(crate) fn hides_code(self) -> bool {
+    pub fn hides_code(self) -> bool {
         matches!(
             self,
             Self::NoConfiguration
@@ -133,7 +133,7 @@ impl GapReason {
     }
 
     /// The name in JSON output. It must never change.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::NoState => "no-state",
             Self::OldState => "old-state",
@@ -205,10 +205,10 @@ impl From<GapReason> for IdentityGap {
 
 /// The reasons why the resources of providers without identities have no key, or no certain one.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct KeyGaps {
+pub struct KeyGaps {
     /// `None` if the user turns the comparison off.
-    pub by_row: BTreeMap<RowId, Option<GapReason>>,
+    pub(crate) by_row: BTreeMap<RowId, Option<GapReason>>,
     pub missing_scopes: BTreeSet<ScopeKey>,
     /// The contents of any provider whose state hides the name of their parent.
-    pub hidden_parents: Vec<(RuleId, Address)>,
+    pub(crate) hidden_parents: Vec<(RuleId, Address)>,
 }

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use crate::identity::{IDENTITY_TAG, REALM_TAG};
-use crate::language::eval::{Location, Value, ValueData};
+use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
+use gantrycd_language::eval::{Location, Value, ValueData};
 
 /// The `ignore_tags` block of a provider configuration.
 #[derive(Clone, Debug, Default)]
@@ -48,7 +48,7 @@ impl IgnoredTags {
     }
 
     /// The entry that certainly hides a tag, with its location.
-    pub(crate) fn matching_entry(&self, key: &str) -> Option<(&str, Option<&Location>)> {
+    pub fn matching_entry(&self, key: &str) -> Option<(&str, Option<&Location>)> {
         let keys = self.keys.iter().filter(|(entry, _)| **entry == *key);
         let prefixes = self
             .prefixes
@@ -59,12 +59,12 @@ impl IgnoredTags {
     }
 
     /// Whether it may hide a tag.
-    pub(crate) fn may_ignore(&self, key: &str) -> bool {
+    pub fn may_ignore(&self, key: &str) -> bool {
         self.may_have_more || self.matching_entry(key).is_some()
     }
 
     /// Whether it may hide one of the two gantrycd tags.
-    pub(crate) fn may_ignore_gantrycd_tags(&self) -> bool {
+    pub fn may_ignore_gantrycd_tags(&self) -> bool {
         self.may_ignore(IDENTITY_TAG) || self.may_ignore(REALM_TAG)
     }
 }

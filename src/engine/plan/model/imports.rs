@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::identity::{Address, UnreadArgument};
+use gantrycd_identity::{Address, UnreadArgument};
 
 #[derive(Clone, Default, Debug)]
-pub(crate) struct PendingImports {
+pub struct PendingImports {
     pub by_address: BTreeMap<Address, PendingImport>,
     /// Whether a block has further instances, whose addresses are unknown.
-    pub is_partial: bool,
+    pub(crate) is_partial: bool,
 }
 
 #[derive(Clone, Default, Debug)]
-pub(crate) struct PendingImport {
+pub struct PendingImport {
     /// The text that names the object. `None` if it is unknown.
     pub id: Option<Arc<str>>,
     /// Why the block does not fit the imported object, so that the same apply replaces it. It is a
@@ -24,7 +24,7 @@ pub(crate) struct PendingImport {
 
 /// The arguments of one block that an import may not read, and that `ignore_changes` lacks.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct ImportRisks {
+pub struct ImportRisks {
     /// The worst comes first.
     pub unread: Vec<UnreadUse>,
     /// Nothing shows that they do harm, and no real import shows that they do not.
@@ -32,7 +32,7 @@ pub(crate) struct ImportRisks {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct UnreadUse {
+pub struct UnreadUse {
     pub argument: UnreadArgument,
     /// Whether both the value and its harm are certain.
     pub is_certain: bool,
@@ -40,7 +40,7 @@ pub(crate) struct UnreadUse {
 
 impl PendingImports {
     /// The imports whose apply replaces the object or overwrites its secret.
-    pub(crate) fn harmful(&self) -> impl Iterator<Item = (&Address, &PendingImport)> {
+    pub fn harmful(&self) -> impl Iterator<Item = (&Address, &PendingImport)> {
         let imports = self.by_address.iter();
         imports.filter(|(_, it)| it.replacement.is_some() || !it.risks.unread.is_empty())
     }

@@ -3,16 +3,15 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Identity, SENSITIVE};
+use gantrycd_inputs::state::RecordedRow;
 use serde::{Deserialize, Serialize};
-
-use crate::identity::{Identity, SENSITIVE};
-use crate::inputs::state::RecordedRow;
 
 use super::doubt::Doubt;
 
 /// The name or id by which a data source asks for its object after the next apply.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct LookupName {
+pub struct LookupName {
     pub text: ArcStr,
     /// The reason why the data source may be gone, may search, or may ask for another object.
     pub doubt: Option<Doubt>,
@@ -21,7 +20,7 @@ pub(crate) struct LookupName {
 }
 
 impl LookupName {
-    pub(crate) fn certain(text: impl Into<ArcStr>) -> Self {
+    pub fn certain(text: impl Into<ArcStr>) -> Self {
         Self {
             text: text.into(),
             doubt: None,

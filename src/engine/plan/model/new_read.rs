@@ -3,17 +3,16 @@
 use std::fmt;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Address, Mode, ModulePath, ResourceType};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{NodeId, ResourceId, RowId, StackInput};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::{Address, Mode, ModulePath, ResourceType};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{NodeId, ResourceId, RowId, StackInput};
 
 use super::doubt::Doubt;
 
 /// A new or edited data source, or an ephemeral resource. It asks for one object by its name or id.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct NewRead {
+pub struct NewRead {
     /// An ephemeral resource has the mode of a data source here.
     pub address: Address,
     pub block: ReadingBlock,
@@ -23,27 +22,27 @@ pub(crate) struct NewRead {
     /// The id of an object with this name, if its scope is known. A generated part is `?`.
     pub id: Option<ArcStr>,
     /// Whether the name comes from an output of another stack, and so changes with that output.
-    pub follows_output: bool,
+    pub(crate) follows_output: bool,
     /// The reason why the block may have no instance.
     pub doubt: Option<Doubt>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum ReadingBlock {
+pub enum ReadingBlock {
     Data(ResourceId),
     /// Has the position among the `ephemeral` blocks of the module.
     Ephemeral(NodeId, usize),
 }
 
 impl NewRead {
-    pub(crate) fn object_type(&self) -> &str {
+    pub fn object_type(&self) -> &str {
         let own = self.address.resource_type.as_str();
         ResourceType::find(own)
             .reads
             .map_or(own, |(object_type, _)| object_type)
     }
 
-    pub(crate) fn asks_for(&self, resource_type: &str, id: &str) -> bool {
+    pub fn asks_for(&self, resource_type: &str, id: &str) -> bool {
         let known = ResourceType::find(resource_type);
         let has_id = |wanted: &ArcStr| {
             wanted == id
@@ -74,21 +73,21 @@ impl fmt::Display for NewRead {
 }
 
 impl ReadingBlock {
-    pub(crate) fn data_source(self) -> Option<ResourceId> {
+    pub fn data_source(self) -> Option<ResourceId> {
         match self {
             Self::Data(id) => Some(id),
             Self::Ephemeral(..) => None,
         }
     }
 
-    pub(crate) fn node(self) -> NodeId {
+    pub fn node(self) -> NodeId {
         match self {
             Self::Data(id) => id.module_node,
             Self::Ephemeral(node, _) => node,
         }
     }
 
-    pub(crate) fn find(self, stack: &StackInput) -> &MergedBlock {
+    pub fn find(self, stack: &StackInput) -> &MergedBlock {
         match self {
             Self::Data(id) => stack.resource(id),
             Self::Ephemeral(node, position) => &stack.node_module(node).ephemeral_blocks[position],

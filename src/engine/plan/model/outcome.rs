@@ -1,6 +1,6 @@
 //! The change of a resource, with the configuration behind it.
 
-use crate::identity::StateRow;
+use gantrycd_identity::StateRow;
 
 use super::change::{Action, Change, IdentityAfter};
 use super::configs::ResourceConfig;
@@ -16,7 +16,7 @@ pub struct PlannedOutcome {
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity. Only an explanation has it if the
     /// tags stay.
-    pub(crate) planned_row: Option<Box<StateRow>>,
+    pub planned_row: Option<Box<StateRow>>,
 }
 
 impl PlannedOutcome {

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::{AddressGap, NodeId, RowId, StateAddress};
+use gantrycd_inputs::terragrunt::{OutputNeed, Unit, UnreadOutputs};
+use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
-
-use crate::base::text::Span;
-use crate::inputs::project::{AddressGap, NodeId, RowId, StateAddress};
-use crate::inputs::terragrunt::{OutputNeed, Unit, UnreadOutputs};
-use crate::language::eval::Location;
 
 use super::change::Action;
 use super::context::StackContext;
@@ -18,7 +17,7 @@ use super::unknown_reference::UnknownReference;
 
 /// A data source that reads the outputs of a known state.
 #[derive(Clone, Debug)]
-pub(crate) struct RemoteState {
+pub struct RemoteState {
     /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
     /// follow its references.
     pub row: Option<RowId>,
@@ -28,7 +27,7 @@ pub(crate) struct RemoteState {
 
 /// The state that one instance of a data source reads.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum ReadTarget {
+pub enum ReadTarget {
     Known {
         state: StateAddress,
         /// Whether a sensitive value is part of the address.
@@ -45,7 +44,7 @@ pub(crate) enum ReadTarget {
 
 /// The outputs of a stack's root module.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct StackOutputs {
+pub struct StackOutputs {
     /// The action of the next apply on each declared or recorded output.
     pub actions: BTreeMap<ArcStr, Action>,
     /// The names in `actions` that the state may not have yet, sorted.
@@ -55,12 +54,12 @@ pub(crate) struct StackOutputs {
     /// Whether the outputs in the state are known.
     pub are_recorded: bool,
     /// For a unit that was read except for one part: that part, and the outputs of all others.
-    pub partial: Option<Box<(UnreadOutputs, BTreeSet<ArcStr>)>>,
+    pub(crate) partial: Option<Box<(UnreadOutputs, BTreeSet<ArcStr>)>>,
 }
 
 /// A reference to an output of another state.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct OutputRead {
+pub struct OutputRead {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
     /// The name without quotes, or the expression that computes it.
@@ -77,7 +76,7 @@ pub(crate) struct OutputRead {
     /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
     pub is_mocked_without_outputs: bool,
     /// `None` for a reference in a Terragrunt file.
-    pub module_node: Option<NodeId>,
+    pub(crate) module_node: Option<NodeId>,
 }
 
 impl OutputRead {
@@ -103,7 +102,7 @@ impl OutputRead {
     }
 
     /// Whether only an unknown `enabled` of its dependency decides if the reader needs the output.
-    pub(crate) fn fails_if_enabled(&self) -> bool {
+    pub fn fails_if_enabled(&self) -> bool {
         matches!(self.doubt, Some(Doubt::UnknownEnabled(_)))
     }
 }
@@ -176,26 +175,26 @@ impl StackOutputs {
     }
 
     /// The outputs that the next apply removes, sorted.
-    pub(crate) fn removed(&self) -> impl Iterator<Item = &ArcStr> {
+    pub fn removed(&self) -> impl Iterator<Item = &ArcStr> {
         let actions = self.actions.iter();
         actions.filter_map(|(name, action)| (*action == Action::Destroy).then_some(name))
     }
 
     /// Whether the state certainly lacks an output after the next apply.
-    pub(crate) fn will_lack(&self, name: &str) -> bool {
+    pub fn will_lack(&self, name: &str) -> bool {
         self.actions
             .get(name)
             .map_or(self.is_complete, |action| *action == Action::Destroy)
     }
 
     /// The part of a unit that was not read, if no other part declares an output.
-    pub(crate) fn only_possible_source(&self, name: &str) -> Option<&UnreadOutputs> {
+    pub fn only_possible_source(&self, name: &str) -> Option<&UnreadOutputs> {
         let (unread, declared) = self.partial.as_deref()?;
         (!declared.contains(name)).then_some(unread)
     }
 
     /// Whether no file that was read gives the state an output after the next apply.
-    pub(crate) fn seems_to_lack(&self, name: &str) -> bool {
+    pub fn seems_to_lack(&self, name: &str) -> bool {
         self.will_lack(name) || self.only_possible_source(name).is_some()
     }
 }

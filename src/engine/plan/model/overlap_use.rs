@@ -3,15 +3,14 @@
 use std::hash::Hash;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
-use crate::identity::Realm;
-use crate::identity::overlap::{
+use gantrycd_identity::Realm;
+use gantrycd_identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
-use crate::identity::stand_in::has_stand_in;
-use crate::inputs::project::RowId;
-use crate::inputs::published::PublishedOverlap;
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::published::PublishedOverlap;
+use serde::{Deserialize, Serialize};
 
 use super::change::Action;
 use super::doubt::Doubt;
@@ -19,7 +18,7 @@ use super::scopes::KeyScope;
 
 /// One row has a role in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct OverlapUse {
+pub struct OverlapUse {
     pub row: RowId,
     pub key: OverlapKey,
     pub rule: RuleId,
@@ -36,7 +35,7 @@ pub(crate) struct OverlapUse {
 
 /// The parts of a use that most uses lack.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct UseDetails {
+pub struct UseDetails {
     /// The entries of a list, or those that a child stands for.
     pub entries: Box<[ListEntry]>,
     /// The words for the key of a new use. Those of a recorded use follow from its row.
@@ -53,7 +52,7 @@ pub(crate) struct UseDetails {
 
 impl OverlapUse {
     /// A use from the organization index, which stays. `None` if this release lacks its rule.
-    pub(crate) fn from_published(row: RowId, published: &PublishedOverlap) -> Option<Self> {
+    pub fn from_published(row: RowId, published: &PublishedOverlap) -> Option<Self> {
         let details = (!published.entries.is_empty()).then(|| UseDetails {
             entries: published.entries[..].into(),
             ..UseDetails::default()
@@ -69,26 +68,26 @@ impl OverlapUse {
         })
     }
 
-    pub(crate) fn rule(&self) -> &'static OverlapRule {
+    pub fn rule(&self) -> &'static OverlapRule {
         self.rule.rule()
     }
 
-    pub(crate) fn role(&self) -> OverlapRole {
+    pub fn role(&self) -> OverlapRole {
         self.rule().role
     }
 
-    pub(crate) fn entries(&self) -> &[ListEntry] {
+    pub fn entries(&self) -> &[ListEntry] {
         self.details
             .as_ref()
             .map_or(&[], |details| &details.entries)
     }
 
-    pub(crate) fn scope(&self) -> Option<&KeyScope> {
+    pub fn scope(&self) -> Option<&KeyScope> {
         self.details.as_ref()?.scope.as_ref()
     }
 
     /// Whether the key has a label, so that it means nothing to other repositories.
-    pub(crate) fn has_label(&self) -> bool {
+    pub fn has_label(&self) -> bool {
         self.scope().is_some_and(|it| has_stand_in(&it.scope))
     }
 
@@ -98,24 +97,24 @@ impl OverlapUse {
     }
 
     /// See [`UseDetails::is_further_key`].
-    pub(crate) fn is_further_key(&self) -> bool {
+    pub fn is_further_key(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_further_key)
     }
 
     /// See [`UseDetails::is_renamed`].
-    pub(crate) fn is_renamed(&self) -> bool {
+    pub fn is_renamed(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_renamed)
     }
 
     /// Whether both uses are in a slot that resources with their entry can share.
-    pub(crate) fn has_entry_of(&self, other: &Self) -> bool {
+    pub fn has_entry_of(&self, other: &Self) -> bool {
         !self.entries().is_empty()
             && self.role() == OverlapRole::Slot
             && self.entries() == other.entries()
     }
 
     /// The same use in a realm.
-    pub(in crate::engine::plan) fn in_realm(&self, realm: &Realm) -> Self {
+    pub(crate) fn in_realm(&self, realm: &Realm) -> Self {
         let mut used = self.clone();
         used.key = used.key.in_realm(realm);
         if let Some(details) = used.details.as_mut().filter(|it| it.scope.is_some())
@@ -127,24 +126,24 @@ impl OverlapUse {
     }
 
     /// Whether the use starts with the next apply.
-    pub(crate) fn is_new(&self) -> bool {
+    pub fn is_new(&self) -> bool {
         matches!(self.action, Action::Create | Action::Import)
     }
 
     /// Whether the next apply empties the slot or the list, or deletes the parent or the content.
-    pub(crate) fn is_removal(&self) -> bool {
+    pub fn is_removal(&self) -> bool {
         self.action == Action::Destroy
             || self.action == Action::Replace && self.role() == OverlapRole::Parent
     }
 
     /// Whether the stack has the use after its next apply, as far as is known.
-    pub(crate) fn stays(&self) -> bool {
+    pub fn stays(&self) -> bool {
         !matches!(self.action, Action::Destroy | Action::Forget)
     }
 }
 
 /// The uses of one row in a list that is sorted by row.
-pub(crate) fn overlap_uses_of_row(uses: &[OverlapUse], row: RowId) -> &[OverlapUse] {
+pub fn overlap_uses_of_row(uses: &[OverlapUse], row: RowId) -> &[OverlapUse] {
     let rest = &uses[uses.partition_point(|used| used.row < row)..];
     &rest[..rest.partition_point(|used| used.row == row)]
 }

@@ -1,16 +1,15 @@
 //! The account and the region within which a plain name means one object.
 
+use gantrycd_identity::mention::WordHash;
+use gantrycd_identity::search::TextHash;
+use gantrycd_identity::{Address, CLOUDS, LOCATION_ARGUMENTS, ProviderRules, ResourceType};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::mention::WordHash;
-use crate::identity::search::TextHash;
-use crate::identity::{Address, CLOUDS, LOCATION_ARGUMENTS, ProviderRules, ResourceType};
 
 /// Where a resource is, as far as that is known. Each part is a hash, because each name has a place.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
-pub(crate) struct Place {
+pub struct Place {
     /// Providers that talk to the same server have one value.
     pub provider: WordHash,
     /// The alias of its provider block.
@@ -22,7 +21,7 @@ pub(crate) struct Place {
 
 /// An account, a project, a subscription or a server.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum PlaceScope {
+pub enum PlaceScope {
     Id(TextHash),
     /// The user's word for an unknown id.
     Label(TextHash),
@@ -30,7 +29,7 @@ pub(crate) enum PlaceScope {
 
 /// Whether a name means the same object in two places.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum PlaceMatch {
+pub enum PlaceMatch {
     Same,
     Unknown,
     Apart,
@@ -51,7 +50,7 @@ impl Place {
         Self::for_provider(rules.endpoint().map_or(name, |_| rules.scope_name()))
     }
 
-    pub(crate) fn is_in_cloud(self) -> bool {
+    pub fn is_in_cloud(self) -> bool {
         CLOUDS
             .iter()
             .any(|cloud| WordHash::new(cloud.name) == self.provider)
@@ -80,7 +79,7 @@ impl Place {
         self
     }
 
-    pub(crate) fn compare(self, other: Self) -> PlaceMatch {
+    pub fn compare(self, other: Self) -> PlaceMatch {
         if self.provider != other.provider {
             return PlaceMatch::Unknown;
         }
@@ -96,7 +95,7 @@ impl Place {
     }
 
     /// Takes an unknown scope from the provider block or the settings.
-    pub(crate) fn completed_by(mut self, providers: &[Self]) -> Self {
+    pub fn completed_by(mut self, providers: &[Self]) -> Self {
         if self.scope.is_none() {
             let mut providers = providers.iter();
             let own = providers.find(|it| (it.provider, it.alias) == (self.provider, self.alias));

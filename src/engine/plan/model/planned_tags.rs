@@ -7,9 +7,8 @@
 //! 3. The provider adds the default tags, and hides those in `ignore_tags`.
 
 use arcstr::ArcStr;
-
-use crate::identity::{RowAttributes, RowTags, StateRow, opts_out};
-use crate::inputs::config::{IgnoredPart, MergedBlock};
+use gantrycd_identity::{RowAttributes, RowTags, StateRow, opts_out};
+use gantrycd_inputs::config::{IgnoredPart, MergedBlock};
 
 use super::configs::ResourceConfig;
 use super::reason::PlanReason;
@@ -141,7 +140,7 @@ fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
 
 /// Whether `ignore_changes` of a resource may cover a gantrycd tag: a whole map of tags, or the
 /// tag's entry in it.
-pub(crate) fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
+pub fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
     let scheme = resource.tag_scheme();
     resource.may_ignore_changes(&|name, part| {
         (name == scheme.own || name == scheme.sent)

@@ -1,7 +1,7 @@
 //! The reasons for predicted changes.
 
-use crate::identity;
-use crate::inputs::config::MissingFiles;
+use gantrycd_identity as identity;
+use gantrycd_inputs::config::MissingFiles;
 
 /// Why a resource will have its planned identity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -210,89 +210,6 @@ impl Exclusion {
             Exclusion::Disabled => "enabled is false",
             Exclusion::NoRepetition => "its block has no count or for_each",
             Exclusion::ModuleCall => "its module instance is gone",
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::engine::claims::RowRef;
-    use crate::fixture::Fixture;
-
-    /// The reason for the planned identity of the first row of stack `a`.
-    fn reason_name(configuration: &str, row: &str) -> &'static str {
-        let text = format!("#- a/main.tf\n{configuration}\n#- a/terraform.tfstate\n{row}\n");
-        let snapshot = Fixture::new(&text).snapshot();
-        snapshot
-            .planned_outcome(RowRef {
-                stack: snapshot.stacks[0].id,
-                row: 0.into(),
-            })
-            .change
-            .reason()
-            .unwrap()
-            .name()
-    }
-
-    #[test]
-    fn reasons_of_planned_outcomes() {
-        let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
-        let tagged = |tags: &str| format!("resource \"aws_sqs_queue\" \"q\" {{\n  {tags}\n}}");
-        let realm =
-            |value: &str| format!("tags = {{ \"gantrycd:resource-identity-realm\" = {value} }}");
-        let own = tagged(&realm("\"r\""));
-        let variable = "variable \"r\" {\n  default = \"r\"\n}\n";
-        let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [var.x]\n  }\n}\n";
-        let with = |more: &str| format!("{queue} {more}");
-        for (configuration, row, expected) in [
-            (own.clone(), queue.to_owned(), "configured"),
-            (
-                format!("{variable}{}", tagged(&realm("var.r"))),
-                queue.to_owned(),
-                "configured",
-            ),
-            // The state is stronger evidence than a default.
-            (
-                format!("{variable}{}", tagged(&realm("var.r"))),
-                with("realm=s"),
-                "defaults-only",
-            ),
-            (tagged(&realm("var.x")), queue.to_owned(), "not-known"),
-            (tagged(""), queue.to_owned(), "unspoken"),
-            (own.clone(), with("untaggable"), "takes-no-tags"),
-            (
-                tagged(&format!(
-                    "{}\n  lifecycle {{\n    ignore_changes = all\n  }}",
-                    realm("\"r\"")
-                )),
-                queue.to_owned(),
-                "ignores-changes",
-            ),
-            (format!("{ignoring}{own}"), queue.to_owned(), "ignores-tags"),
-            (tagged("count = 0"), queue.to_owned(), "counted-out"),
-            (own.clone(), with("deposed=abcd1234"), "deposed"),
-            (
-                "removed {\n  from = aws_sqs_queue.q\n}".to_owned(),
-                queue.to_owned(),
-                "removed",
-            ),
-            ("locals {}".to_owned(), queue.to_owned(), "undeclared"),
-            (
-                "resource \"aws_sqs_queue\" {".to_owned(),
-                queue.to_owned(),
-                "unfound",
-            ),
-            (
-                "data \"aws_sqs_queue\" \"q\" {}".to_owned(),
-                format!("data.{queue}"),
-                "data-source",
-            ),
-        ] {
-            assert_eq!(
-                reason_name(&configuration, &row),
-                expected,
-                "{configuration}\n{row}"
-            );
         }
     }
 }

@@ -4,19 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::sync::Arc;
 
+use gantrycd_identity::naming::unique_ids;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::{IdHash, MentionKind, ParentObject, StateRow};
+use gantrycd_inputs::project::RowId;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::identity::naming::unique_ids;
-use crate::identity::overlap::OverlapRole;
-use crate::identity::{IdHash, MentionKind, ParentObject, StateRow};
-use crate::inputs::project::RowId;
 
 use super::change::Action;
 use super::stack::Stack;
 
 /// The sorted group of each row that has a related row.
 #[derive(Debug)]
-pub(crate) struct RelatedRemovals(FxHashMap<RowId, Arc<[RowId]>>);
+pub struct RelatedRemovals(FxHashMap<RowId, Arc<[RowId]>>);
 
 impl RelatedRemovals {
     pub(super) fn new(stack: &Stack) -> Self {
@@ -28,7 +27,7 @@ impl RelatedRemovals {
     }
 
     /// The group of a row, including that row. Empty if no other row is related.
-    pub(crate) fn group(&self, row: RowId) -> &[RowId] {
+    pub fn group(&self, row: RowId) -> &[RowId] {
         self.0.get(&row).map_or(&[], |group| group)
     }
 }
@@ -36,7 +35,7 @@ impl RelatedRemovals {
 impl Stack {
     /// The further destroyed rows that some objects need: their settings, parts and parents, and the
     /// objects whose ids they use, such as the key of a table.
-    pub(crate) fn destroyed_parts(&self, rows: &BTreeSet<RowId>) -> BTreeSet<RowId> {
+    pub fn destroyed_parts(&self, rows: &BTreeSet<RowId>) -> BTreeSet<RowId> {
         let mut parts = BTreeSet::<RowId>::new();
         for row in rows {
             if !parts.contains(row) {

@@ -1,14 +1,14 @@
 //! A replacement that the tables of the providers predict.
 
-use crate::identity::Address;
-use crate::inputs::project::RowId;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::RowId;
 
 /// Stands in place of an argument if the `lifecycle` block asks for the replacement.
 pub(crate) const TRIGGER: &str = "replace_triggered_by";
 
 /// The reason why the next apply replaces an object whose name stays.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Replacement {
+pub struct Replacement {
     /// The path of the argument that gets a new value, or [`TRIGGER`].
     pub argument: &'static str,
     /// Set if the argument only follows another resource.
@@ -17,9 +17,9 @@ pub(crate) struct Replacement {
 
 /// The first resource in a chain of replacements.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct CascadeOrigin {
-    pub address: Address,
-    pub event: OriginEvent,
+pub struct CascadeOrigin {
+    pub(crate) address: Address,
+    pub(crate) event: OriginEvent,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -32,7 +32,7 @@ pub(crate) enum OriginEvent {
 
 /// The sign that the next apply may replace an object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum ReplacementDoubt {
+pub enum ReplacementDoubt {
     /// The configured or the recorded value of this argument is unknown.
     Unknown(&'static str),
     /// This argument has another value than the state, but that proves no replacement.
@@ -60,7 +60,7 @@ impl Replacement {
 
 impl ReplacementDoubt {
     /// A clause after "because".
-    pub(crate) fn describe(self) -> String {
+    pub fn describe(self) -> String {
         match self {
             Self::Unknown(TRIGGER) => format!("a resource in `{TRIGGER}` may change"),
             Self::Unknown(argument) => format!("{argument} may differ from its recorded value"),

@@ -4,12 +4,11 @@ use std::fmt;
 use std::ops::Index;
 use std::sync::Arc;
 
+use gantrycd_base::lazy_list::LazyList;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::state::{RecordedRow, RecordedRows};
 use index_vec::{IndexSlice, IndexVec};
-
-use crate::base::lazy_list::LazyList;
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::state::{RecordedRow, RecordedRows};
 
 use super::change::{Change, ChangeEvidence, IdentityAfter};
 use super::context::StackContext;
@@ -76,7 +75,7 @@ impl ResolvedRows {
     }
 
     /// The block that declares a row. It unpacks no recorded row.
-    pub(crate) fn resource_id(&self, row: RowId) -> Option<ResourceId> {
+    pub fn resource_id(&self, row: RowId) -> Option<ResourceId> {
         match self.packed_row(row) {
             Some((_, recorded)) => recorded.resource_id,
             None => self[row].resource_id,
@@ -92,7 +91,7 @@ impl ResolvedRows {
     }
 
     /// It unpacks no recorded row.
-    pub(crate) fn change(&self, row: RowId) -> &Change {
+    pub fn change(&self, row: RowId) -> &Change {
         match self.packed_row(row) {
             Some((packed, recorded)) => &packed.changes[recorded.change as usize],
             None => &self[row].change,

@@ -1,10 +1,10 @@
 //! A resource with its recorded and its planned identity.
 
-use crate::identity::{
+use gantrycd_identity::{
     Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
 };
-use crate::inputs::project::ResourceId;
-use crate::inputs::state::RecordedRow;
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
 use super::doubt::Doubt;
@@ -25,14 +25,14 @@ pub struct ResolvedRow {
     /// The block that declares it.
     pub resource_id: Option<ResourceId>,
     /// The position of its configuration in [`Stack::resource_configs`](super::Stack::resource_configs).
-    pub(in crate::engine::plan) config_index: Option<u32>,
+    pub config_index: Option<u32>,
     pub extras: SparseExtras,
 }
 
 impl ResolvedRow {
     /// Whether its block is gone, and it is unknown whether the apply destroys the object. With a
     /// `removed` block without `destroy`, Terraform does and OpenTofu does not.
-    pub(crate) fn has_open_removal(&self) -> bool {
+    pub fn has_open_removal(&self) -> bool {
         self.change.action == Action::Unknown
             && self.resource_id.is_none()
             && self.extras.doubt == Some(Doubt::UnknownRemoval)
@@ -84,7 +84,7 @@ impl ResolvedRow {
     }
 
     /// The address after `moved` blocks.
-    pub(crate) fn planned_address(&self) -> &Address {
+    pub fn planned_address(&self) -> &Address {
         self.extras.moved_to.as_deref().unwrap_or(&self.address)
     }
 
@@ -119,7 +119,7 @@ impl ResolvedRow {
     }
 
     /// Whether its block may exist, but was not read.
-    pub(crate) fn has_unread_block(&self) -> bool {
+    pub fn has_unread_block(&self) -> bool {
         let doubt = self.extras.doubt.as_ref();
         doubt.is_some_and(|doubt| doubt.gap() != GapReason::UnknownValue)
     }
@@ -130,7 +130,7 @@ impl ResolvedRow {
     }
 
     /// The identity that it claims in the state.
-    pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
+    pub fn recorded_claim(&self) -> Option<&Identity> {
         let claim = self.claim.as_ref()?.as_ref().ok();
         claim.or(self.extras.ignored_removal.as_deref())
     }
@@ -145,7 +145,7 @@ impl ResolvedRow {
     }
 
     /// Whether its stack still manages the recorded object after the next apply, as far as is known.
-    pub(crate) fn keeps_object(&self) -> bool {
+    pub fn keeps_object(&self) -> bool {
         match self.change.action {
             Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {
                 true
@@ -156,7 +156,7 @@ impl ResolvedRow {
     }
 
     /// For a data source: the identity that it reads after the next apply.
-    pub(crate) fn planned_lookup(&self) -> Option<&Identity> {
+    pub fn planned_lookup(&self) -> Option<&Identity> {
         match &self.change.identity_after {
             IdentityAfter::Unchanged => self.lookup.as_deref(),
             IdentityAfter::Reads(identity) => identity.as_ref(),
@@ -182,7 +182,7 @@ impl ResolvedRow {
 }
 
 /// The input of the identity rules for a recorded row.
-pub(crate) fn rule_input<'a>(
+pub fn rule_input<'a>(
     registry: &IdentityRegistry,
     record: &'a RecordedRow,
     ignored: bool,

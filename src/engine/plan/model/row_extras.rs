@@ -3,8 +3,8 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
-use crate::identity::{Address, IdHash, Identity};
-use crate::inputs::config::BlockRef;
+use gantrycd_identity::{Address, IdHash, Identity};
+use gantrycd_inputs::config::BlockRef;
 
 use super::doubt::Doubt;
 use super::lookup_name::LookupName;
@@ -14,15 +14,15 @@ use super::replacement::ReplacementDoubt;
 #[derive(Clone, Debug)]
 pub struct RowExtras {
     /// The reason why its change is not proven. Such a row does not count as compared.
-    pub(crate) doubt: Option<Doubt>,
+    pub doubt: Option<Doubt>,
     /// Set if the next apply may replace its object. That is a gap only if another stack needs it.
-    pub(crate) replacement_doubt: Option<ReplacementDoubt>,
+    pub replacement_doubt: Option<ReplacementDoubt>,
     /// The identity that an ignore comment hides, if the next apply removes its object.
-    pub(crate) ignored_removal: Option<Box<Identity>>,
+    pub ignored_removal: Option<Box<Identity>>,
     /// The id by which an import or a data source names an object whose identity is unknown here.
-    pub(crate) short_id: Option<IdHash>,
+    pub short_id: Option<IdHash>,
     /// For a data source: the name or id by which it asks for its object. `None` if it searches.
-    pub(crate) lookup_name: Option<Arc<LookupName>>,
+    pub lookup_name: Option<Arc<LookupName>>,
     /// The new address, if a `moved` block changes it.
     pub moved_to: Option<Box<Address>>,
     /// The `removed` or `import` block, if there is no `resource` block.
@@ -62,7 +62,7 @@ pub struct SparseExtras(Option<Box<RowExtras>>);
 
 impl SparseExtras {
     /// Changes fields. It allocates only if one of them has a value afterwards.
-    pub(in crate::engine::plan) fn update(&mut self, change: impl FnOnce(&mut RowExtras)) {
+    pub(crate) fn update(&mut self, change: impl FnOnce(&mut RowExtras)) {
         let mut extras = self.0.take().map_or(RowExtras::EMPTY, |extras| *extras);
         change(&mut extras);
         self.0 = (!extras.is_empty()).then(|| extras.into());

@@ -4,35 +4,34 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
+use gantrycd_base::cache::Digest;
+use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_identity::{Address, Realm};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::settings::ScopeSetting;
 use serde::{Deserialize, Serialize};
-
-use crate::base::cache::Digest;
-use crate::identity::overlap::OverlapKey;
-use crate::identity::{Address, Realm};
-use crate::inputs::project::ResourceId;
-use crate::inputs::settings::ScopeSetting;
 
 /// A provider configuration of the root module, as the setting `scopes` names it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct ScopeKey(ArcStr);
+pub struct ScopeKey(ArcStr);
 
 impl ScopeKey {
-    pub(crate) fn new(provider: &str, alias: Option<&str>) -> Self {
+    pub fn new(provider: &str, alias: Option<&str>) -> Self {
         Self(alias.map_or_else(|| provider.into(), |it| format!("{provider}.{it}").into()))
     }
 
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    pub(crate) fn provider(&self) -> &str {
+    pub fn provider(&self) -> &str {
         self.0.split_once('.').map_or(&self.0, |(name, _)| name)
     }
 }
 
 /// A setting for a provider configuration whose block, state or import shows its scope too.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct ShownScope {
+pub struct ShownScope {
     pub key: ScopeKey,
     pub setting: ScopeSetting,
     pub id: Arc<str>,
@@ -42,7 +41,7 @@ pub(crate) struct ShownScope {
 
 /// How a provider configuration of the root module logs in.
 #[derive(Debug)]
-pub(crate) struct ProviderLogin {
+pub struct ProviderLogin {
     pub key: ScopeKey,
     /// Stands for the profile, the role and the like, which can be secrets.
     pub digest: Digest,
@@ -56,7 +55,7 @@ pub(crate) struct ProviderLogin {
 
 /// A name that can exist only once. It may have stand-ins for its unknown parts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum UniqueName {
+pub enum UniqueName {
     Id {
         id: ArcStr,
         realm: Option<Realm>,
@@ -67,7 +66,7 @@ pub(crate) enum UniqueName {
 
 /// The name of a new resource without an identity.
 #[derive(Clone, Debug)]
-pub(crate) struct NewName {
+pub struct NewName {
     pub block: ResourceId,
     pub address: Address,
     pub name: UniqueName,
@@ -87,7 +86,7 @@ pub(crate) struct NewName {
 
 /// The scope in the key of a slot, a list or a parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct KeyScope {
+pub struct KeyScope {
     /// An id, or the stand-in for a label.
     pub scope: CompactString,
     /// For a slot: its key if the scope were unknown.

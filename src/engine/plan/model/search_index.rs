@@ -5,16 +5,15 @@
 
 use std::fmt::Write as _;
 
+use gantrycd_inputs::project::RowId;
 use index_vec::IndexSlice;
-
-use crate::inputs::project::RowId;
 
 use super::row::ResolvedRow;
 
 /// All names in lower case, each after a [`SearchIndex::SEPARATOR`]. Short names rank higher, so
 /// they come first, and a search can stop early.
 #[derive(Debug)]
-pub(crate) struct SearchIndex {
+pub struct SearchIndex {
     text: Box<[u8]>,
     /// In the order of the text.
     pub names: Box<[IndexedName]>,
@@ -22,7 +21,7 @@ pub(crate) struct SearchIndex {
 
 /// A name in the text of a [`SearchIndex`].
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct IndexedName {
+pub struct IndexedName {
     start: u32,
     /// The length in bytes. Only the first `u16::MAX` bytes of a name are searched.
     pub length: u16,
@@ -31,7 +30,7 @@ pub(crate) struct IndexedName {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum IndexedNameKind {
+pub enum IndexedNameKind {
     Stack,
     Address,
     Id,
@@ -57,7 +56,7 @@ impl IndexedName {
 
 impl SearchIndex {
     /// No UTF-8 text contains this byte.
-    pub(crate) const SEPARATOR: u8 = 0xff;
+    pub const SEPARATOR: u8 = 0xff;
 
     pub(crate) fn new(stack: &str, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
         let (unsorted, mut names) = write_names(stack, rows);
@@ -110,38 +109,4 @@ fn write_names(stack: &str, rows: &IndexSlice<RowId, [ResolvedRow]>) -> (String,
         }
     }
     (text, names)
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn recorded_and_planned_names_are_sorted_by_length() {
-        let text = r#"
-#- A/main.tf
-resource "aws_sns_topic" "t" {
-  tags = { "gantrycd:resource-identity-realm" = "Later" }
-}
-#- A/terraform.tfstate
-aws_sns_topic.t id=Id realm=Now arn=arn:aws:sns:eu-west-1:111122223333:T
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-"#;
-        let snapshot = Fixture::new(text).snapshot();
-        let index = snapshot.stacks[0].search_index();
-        let names = index.names.iter().map(|name| {
-            let text = String::from_utf8_lossy(&index.text()[name.start()..name.end()]);
-            format!("{:?} {:?} {text}", name.row(), name.kind)
-        });
-        let expected = [
-            "None Stack a",
-            "Some(0) Id id",
-            "Some(0) Realm now",
-            "Some(0) Realm later",
-            "Some(1) Address data.aws_vpc.v",
-            "Some(0) Address aws_sns_topic.t",
-            "Some(0) Id arn:aws:sns:eu-west-1:111122223333:t",
-        ];
-        assert_eq!(Vec::from_iter(names), expected);
-    }
 }

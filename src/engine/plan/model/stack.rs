@@ -4,14 +4,13 @@ use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use index_vec::IndexVec;
-
-use crate::identity::{
+use gantrycd_identity::{
     Address, IdHash, IdentityRegistry, Mode, ProviderRules, Realm, ResourceType, TagScheme,
 };
-use crate::inputs::project::{ResourceId, RowId, StateAddress};
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::Location;
+use gantrycd_inputs::project::{ResourceId, RowId, StateAddress};
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::Location;
+use index_vec::IndexVec;
 
 use super::answers::Answers;
 use super::change::Action;
@@ -40,48 +39,48 @@ pub struct Stack {
     pub(crate) context: StackContext,
     pub rows: ResolvedRows,
     /// The slots, lists and parents of its rows, sorted by row.
-    pub(crate) overlap_uses: Arc<[OverlapUse]>,
+    pub overlap_uses: Arc<[OverlapUse]>,
     /// The new resources whose identity is unknown, sorted by block.
-    pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
+    pub(crate) unidentified: Box<[UnidentifiedInstances]>,
     /// The names of these resources, as far as they can be compared.
-    pub(crate) new_names: Box<[NewName]>,
-    pub(crate) imports: PendingImports,
-    pub(crate) key_gaps: KeyGaps,
-    pub(in crate::engine::plan) shown_scopes: Box<[ShownScope]>,
+    pub new_names: Box<[NewName]>,
+    pub imports: PendingImports,
+    pub key_gaps: KeyGaps,
+    pub(crate) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
-    pub(crate) successors: Successors,
-    pub(crate) servers: RowServers,
+    pub successors: Successors,
+    pub servers: RowServers,
     /// The places that the provider blocks of the root module and the settings name.
-    pub(in crate::engine::plan) provider_places: Box<[Place]>,
+    pub(crate) provider_places: Box<[Place]>,
     /// The names that rows give up although their blocks stay. Sorted.
-    pub(in crate::engine::plan) ended_names: Box<[(RowId, IdHash)]>,
+    pub(crate) ended_names: Box<[(RowId, IdHash)]>,
     /// The data sources that ask for an object which they have not read before.
-    pub(crate) new_reads: Box<[NewRead]>,
+    pub new_reads: Box<[NewRead]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
     pub provider_configs: Vec<ProviderConfig>,
     /// The address of its own state, if that is known.
-    pub(crate) state_address: Option<StateAddress>,
+    pub state_address: Option<StateAddress>,
     /// The states whose outputs its data sources read.
-    pub(crate) remote_states: Vec<RemoteState>,
+    pub remote_states: Vec<RemoteState>,
     /// Its references to the outputs of these states, sorted by location.
-    pub(crate) output_reads: Vec<OutputRead>,
+    pub output_reads: Vec<OutputRead>,
     /// Its reads whose state or name is unknown, sorted.
-    pub(crate) possible_reads: Vec<(PossibleRead, Location)>,
+    pub possible_reads: Vec<(PossibleRead, Location)>,
     /// Its own outputs.
-    pub(crate) outputs: StackOutputs,
+    pub outputs: StackOutputs,
     /// All realms of its rows after the next apply.
     pub realms: BTreeSet<Realm>,
     pub(crate) footprint: Footprint,
     /// The declared rows, sorted by resource.
     rows_by_resource: Box<[RowId]>,
     /// All copies of a stack share them.
-    pub(in crate::engine::plan) answers: Arc<Answers>,
+    pub(crate) answers: Arc<Answers>,
     /// The strictest spelling that the realm at each location must suit. Built by the first fix.
-    pub(crate) realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
+    pub realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
     /// Whether an endpoint or a recorded row shows that its objects are in an emulator.
-    pub(crate) uses_emulator: bool,
+    pub uses_emulator: bool,
 }
 
 /// The results that the planner collects for [`Stack::new`].
@@ -121,13 +120,13 @@ impl Deref for Stack {
 
 impl Stack {
     /// Whether the next apply adds resources that have no row, because their identity is unknown.
-    pub(crate) fn has_unidentified_resources(&self) -> bool {
+    pub fn has_unidentified_resources(&self) -> bool {
         !self.unidentified.is_empty()
     }
 
     /// The rows whose object the next apply destroys, although it has contents. A deposed object was
     /// replaced by an earlier apply.
-    pub(crate) fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
+    pub fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
         self.rows.indices().filter(|row| {
             matches!(
                 self.rows.change(*row).action,
@@ -141,7 +140,7 @@ impl Stack {
     }
 
     /// The rows of the resources that the next apply adds. A new resource can also lack a row.
-    pub(in crate::engine::plan) fn arriving_rows(&self) -> impl Iterator<Item = RowId> {
+    pub(crate) fn arriving_rows(&self) -> impl Iterator<Item = RowId> {
         let arriving =
             self.rows
                 .unpack_all()
@@ -154,11 +153,11 @@ impl Stack {
         arriving.map(|(id, _)| id)
     }
 
-    pub(in crate::engine::plan) fn unidentified_blocks(&self) -> impl Iterator<Item = ResourceId> {
+    pub(crate) fn unidentified_blocks(&self) -> impl Iterator<Item = ResourceId> {
         self.unidentified.iter().map(|instances| instances.block)
     }
 
-    pub(in crate::engine::plan) fn new(
+    pub(crate) fn new(
         mut context: StackContext,
         mut plan: StackPlan,
         outputs: StackOutputs,
@@ -218,7 +217,7 @@ impl Stack {
     }
 
     /// A copy for work on all rows. It frees the rows that it unpacks.
-    pub(crate) fn temporary(&self) -> Self {
+    pub fn temporary(&self) -> Self {
         let mut copy = self.clone();
         copy.context.records = self.records.temporary();
         copy.rows = self.rows.temporary(&copy.records);
@@ -237,22 +236,22 @@ impl Stack {
     }
 
     /// The states whose outputs it may evaluate, sorted.
-    pub(crate) fn read_states(&self) -> Box<[StateAddress]> {
+    pub fn read_states(&self) -> Box<[StateAddress]> {
         list_read_states(self, &self.remote_states)
     }
 
     /// The evaluated tags of a row, if the plan needed them.
-    pub(crate) fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
+    pub fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[self.rows.config_index(row)? as usize])
     }
 
     /// The same for one of [`Self::rows`].
-    pub(crate) fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
+    pub fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[row.config_index? as usize])
     }
 
     /// The realms of provider blocks, and of resources that have no row.
-    pub(crate) fn realms_without_row<'a>(
+    pub fn realms_without_row<'a>(
         &'a self,
         registry: &'a IdentityRegistry,
     ) -> impl Iterator<Item = (&'a str, Location)> {
@@ -276,7 +275,7 @@ impl Stack {
     }
 
     /// The rows that a resource block declares.
-    pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
+    pub fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
         let resource_of = |at: &RowId| self.rows.resource_id(*at);
         let from = self
             .rows_by_resource
@@ -286,7 +285,7 @@ impl Stack {
         rows.copied()
     }
 
-    pub(crate) fn search_index(&self) -> &SearchIndex {
+    pub fn search_index(&self) -> &SearchIndex {
         self.answers
             .get_or_init(|| SearchIndex::new(&self.name, self.temporary().rows.unpack_all()))
     }
@@ -305,13 +304,13 @@ impl Stack {
         found.filter_map(|successor| successor.address.as_ref())
     }
 
-    pub(crate) fn related_removals(&self) -> &RelatedRemovals {
+    pub fn related_removals(&self) -> &RelatedRemovals {
         self.answers
             .get_or_init(|| RelatedRemovals::new(&self.temporary()))
     }
 
     /// The references of this stack to one output of a state.
-    pub(crate) fn reads_of_output(
+    pub fn reads_of_output(
         &self,
         state: &StateAddress,
         name: &str,
@@ -329,7 +328,7 @@ impl Stack {
     }
 
     /// The references to outputs whose name is at a location.
-    pub(crate) fn reads_at(&self, location: &Location) -> &[OutputRead] {
+    pub fn reads_at(&self, location: &Location) -> &[OutputRead] {
         let reads = &self.output_reads;
         let first = reads.partition_point(|read| read.location < *location);
         let end = reads.partition_point(|read| read.location <= *location);
@@ -337,7 +336,7 @@ impl Stack {
     }
 
     /// The limits that make a part of the stack unknown.
-    pub(crate) fn exceeded_limits(&self) -> ExceededLimits {
+    pub fn exceeded_limits(&self) -> ExceededLimits {
         let cut_call = self.tree.as_ref().and_then(|tree| {
             let (node, limit) = tree.cut_node?;
             let call = tree.nodes()[node].module.calls.blocks().next()?;
@@ -368,39 +367,4 @@ fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<
         .map(|dependency| StateAddress::Unit(dependency.directory.to_path_buf()))
         .chain(remote_states.iter().map(|read| read.address.clone()));
     BTreeSet::from_iter(addresses).into_iter().collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-    use crate::identity::Address;
-
-    #[test]
-    fn the_workspace_is_known_unless_a_service_keeps_the_state() {
-        let is_known = |settings: &str, name: &str| {
-            let text = format!(
-                r#"
-#- a/main.tf
-terraform {{
-  {settings} {{}}
-}}
-resource "aws_vpc" "v" {{
-  cidr_block = terraform.workspace
-}}
-#- .gantrycd/state/a.json
-{{"version": 1, "name": "{name}", "resources": [{{"address": "aws_vpc.v", "attributes": {{}}}}]}}
-"#
-            );
-            let snapshot = Fixture::new(&text).snapshot();
-            let at = snapshot.stack_id(name);
-            let address = Address::parse("aws_vpc.v").unwrap();
-            let value = snapshot.argument_value(at.unwrap(), &address, "cidr_block");
-            value.unwrap().is_wholly_known()
-        };
-        assert!(is_known("backend \"s3\"", "a"));
-        assert!(is_known("backend \"local\"", "a"));
-        assert!(is_known("cloud", "a@dev"));
-        assert!(!is_known("cloud", "a"));
-        assert!(!is_known("backend \"remote\"", "a"));
-    }
 }

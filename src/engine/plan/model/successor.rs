@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
+use gantrycd_identity::Address;
+use gantrycd_identity::naming::{hash_name, id_has_name, id_segments};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::TextPattern;
 use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::Address;
-use crate::identity::naming::{hash_name, id_has_name, id_segments};
-use crate::inputs::project::RowId;
-use crate::language::eval::TextPattern;
 
 use super::doubt::Doubt;
 use super::lookup_name::LookupName;
@@ -19,13 +18,13 @@ use super::row::ResolvedRow;
 
 /// A new or renamed object that may take the place of one that the same apply removes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct Successor {
-    pub(crate) resource_type: ArcStr,
+pub struct Successor {
+    pub resource_type: ArcStr,
     /// `None` if the instances of its block are unknown.
-    pub(crate) address: Option<Address>,
+    pub address: Option<Address>,
     pub(crate) name: SuccessorName,
     /// The reason why the object may get another name, or may not exist.
-    pub(crate) doubt: Option<Doubt>,
+    pub doubt: Option<Doubt>,
 }
 
 /// One block can have several successors, one for each kind of evidence for its name.
@@ -50,7 +49,7 @@ pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet
 
 /// The successors of one stack.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct Successors {
+pub struct Successors {
     all: Box<[Successor]>,
     #[serde(skip)]
     by_name: OnceLock<SuccessorIndex>,
@@ -138,7 +137,7 @@ impl Successors {
     }
 
     /// Those that a reader may find, in their order.
-    pub(crate) fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
+    pub fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
         let index = self.by_name.get_or_init(|| SuccessorIndex::new(&self.all));
         let candidates = index.find(wanted).into_iter().map(|at| &self.all[at]);
         candidates.filter(|it| it.name.may_match(wanted)).collect()

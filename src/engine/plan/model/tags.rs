@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-
-use crate::identity;
-use crate::identity::{SENSITIVE, TagScheme};
-use crate::language::eval::{Location, ValueOrigin};
+use gantrycd_identity as identity;
+use gantrycd_identity::{SENSITIVE, TagScheme};
+use gantrycd_language::eval::{Location, ValueOrigin};
 
 use super::unknown_reference::UnknownReference;
 
@@ -42,12 +41,12 @@ pub struct SectionTags {
     /// `gantrycd:resource-identity-realm`
     pub realm: Tag,
     /// Keys that look like gantrycd tags but have no effect.
-    pub(crate) unrecognized_keys: Vec<UnrecognizedKey>,
+    pub unrecognized_keys: Vec<UnrecognizedKey>,
 }
 
 /// A key that looks like a gantrycd tag but has no effect.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct UnrecognizedKey {
+pub struct UnrecognizedKey {
     /// The location of the key, with quotes.
     pub location: Location,
     pub key: Arc<str>,
@@ -57,7 +56,7 @@ pub(crate) struct UnrecognizedKey {
 
 impl Tag {
     /// A valid realm, and where it is written.
-    pub(crate) fn as_realm(&self, scheme: &TagScheme) -> Option<(&str, Option<Location>)> {
+    pub fn as_realm(&self, scheme: &TagScheme) -> Option<(&str, Option<Location>)> {
         let realm = self
             .text()
             .filter(|text| scheme.parse_realm(text).is_ok())?;
@@ -81,7 +80,7 @@ impl Tag {
     }
 
     /// If the value is unknown: the references that make it so, as far as they are known.
-    pub(crate) fn unknown_references(&self) -> Option<&[UnknownReference]> {
+    pub fn unknown_references(&self) -> Option<&[UnknownReference]> {
         match &self.value {
             ResolvedTagValue::Unknown(references) => Some(references),
             _ => None,
@@ -97,7 +96,7 @@ impl Tag {
     }
 
     /// Where the value was written or computed, also if it is unknown.
-    pub(crate) fn origin(&self) -> Option<&ValueOrigin> {
+    pub fn origin(&self) -> Option<&ValueOrigin> {
         match &self.value {
             ResolvedTagValue::Text(_, origin) => origin.as_ref(),
             _ => self.unknown_origin.as_deref(),
@@ -105,7 +104,7 @@ impl Tag {
     }
 
     /// For an identity tag: whether it opts out. `None` if it is unknown.
-    pub(crate) fn opts_out(&self) -> Option<bool> {
+    pub fn opts_out(&self) -> Option<bool> {
         match &self.value {
             ResolvedTagValue::Absent | ResolvedTagValue::Sensitive => Some(false),
             ResolvedTagValue::Text(text, _) => Some(identity::opts_out(text)),
@@ -114,7 +113,7 @@ impl Tag {
     }
 
     /// Whether the tag certainly is missing.
-    pub(crate) fn is_absent(&self) -> bool {
+    pub fn is_absent(&self) -> bool {
         matches!(self.value, ResolvedTagValue::Absent)
     }
 
@@ -131,7 +130,7 @@ impl Tag {
 
 impl SectionTags {
     /// Whether the section has no gantrycd key at all, not even a null or misspelled one.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         let is_unwritten = |tag: &Tag| tag.is_absent() && tag.key.is_none();
         is_unwritten(&self.identity)
             && is_unwritten(&self.realm)
@@ -145,14 +144,14 @@ impl SectionTags {
         unrecognized_keys: Vec::new(),
     };
 
-    pub const UNKNOWN: Self = Self {
+    pub(crate) const UNKNOWN: Self = Self {
         identity: Tag::without_key(ResolvedTagValue::Unknown(Vec::new())),
         realm: Tag::without_key(ResolvedTagValue::Unknown(Vec::new())),
         unrecognized_keys: Vec::new(),
     };
 
     /// Both tags with their keys.
-    pub(crate) fn with_keys(&self, scheme: &TagScheme) -> [(&'static str, &Tag); 2] {
+    pub fn with_keys(&self, scheme: &TagScheme) -> [(&'static str, &Tag); 2] {
         [
             (scheme.identity_key, &self.identity),
             (scheme.realm_key, &self.realm),
@@ -161,10 +160,7 @@ impl SectionTags {
 
     /// The tags that the state will have, with these own tags over `default`. `None` if a tag that
     /// counts is unknown.
-    pub(crate) fn planned_over(
-        &self,
-        default: &Self,
-    ) -> Option<(identity::RowTags, identity::RowTags)> {
+    pub fn planned_over(&self, default: &Self) -> Option<(identity::RowTags, identity::RowTags)> {
         let over = |own: &Tag, default: &Tag| match own.planned_value()? {
             None => Some((None, default.planned_value()?)),
             own => Some((own.clone(), own)),

@@ -1,6 +1,6 @@
 //! The references that make a value unknown.
 
-use crate::language::eval::Location;
+use gantrycd_language::eval::Location;
 
 /// A reference whose value is unknown.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -13,7 +13,7 @@ pub struct UnknownReference {
 }
 
 impl UnknownReference {
-    pub(crate) fn from_call(function: &str, location: Location) -> Self {
+    pub fn from_call(function: &str, location: Location) -> Self {
         Self {
             reference: format!("{function}(…)").into(),
             location,

@@ -1,14 +1,14 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
+use gantrycd_identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::{Address, ResourceType, StateRow};
+use gantrycd_language::eval::Value;
 use ipnet::IpNet;
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::predict::{NameProof, compare_id};
-use crate::identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
-use crate::identity::overlap::OverlapType;
-use crate::identity::replacement::ArgumentChange;
-use crate::identity::{Address, ResourceType, StateRow};
-use crate::language::eval::Value;
+use crate::evaluation::Evaluations;
+use crate::predict::{NameProof, compare_id};
 
 /// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
 const MAX_PAIRS: usize = 20_000;

@@ -1,11 +1,12 @@
 //! An object that one stack gives up, and that another stack starts to declare.
 
-use crate::engine::plan::model::{Doubt, ImportRisks};
-use crate::identity::{Address, ImportRefusal, OnConflict};
-use crate::inputs::project::RowId;
+use gantrycd_identity::{Address, ImportRefusal, OnConflict};
+use gantrycd_inputs::project::RowId;
+
+use crate::model::{Doubt, ImportRisks};
 
 #[derive(Clone, Debug)]
-pub(crate) struct MovedObject {
+pub struct MovedObject {
     /// Its row in the old stack.
     pub old_row: RowId,
     /// Whether the old stack destroys it. Otherwise that stack only forgets it.
@@ -27,7 +28,7 @@ pub(crate) struct MovedObject {
 
 /// The reason why a pasted block cannot import its object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Mismatch {
+pub enum Mismatch {
     /// The block gives another name, region or replacing argument than the object has.
     OtherValues,
     /// Several blocks or instances fit as well, and all have new labels or keys.
@@ -36,7 +37,7 @@ pub(crate) enum Mismatch {
 
 /// The part of an object that a new one lacks.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Loss {
+pub enum Loss {
     /// Its data, or the means to decrypt the data of other objects.
     Data,
     /// Has the words for it, such as "its messages".
@@ -47,7 +48,7 @@ pub(crate) enum Loss {
 
 /// The action of the new stack on a moved object.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Arrival {
+pub enum Arrival {
     /// Has the result of the creation while the old object exists, if that is known.
     Created(Option<OnConflict>),
     Imported,
@@ -59,7 +60,7 @@ pub(crate) enum Arrival {
 
 /// The reason to take a new resource for an old object. The weakest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum MoveEvidence {
+pub enum MoveEvidence {
     /// It fits the object, which belongs to another moved object. Alone, it shows no move.
     Company,
     /// It has the old address, and no recorded argument differs.
@@ -76,7 +77,7 @@ pub(crate) enum MoveEvidence {
 
 /// How the account and the region of a new resource relate to those of an object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum PlacementMatch {
+pub enum PlacementMatch {
     Same,
     Unknown,
     /// The state does not show them, and the default provider block of the old stack has others.
@@ -85,16 +86,16 @@ pub(crate) enum PlacementMatch {
 }
 
 impl MovedObject {
-    pub(crate) fn is_certain(&self) -> bool {
+    pub fn is_certain(&self) -> bool {
         self.evidence == MoveEvidence::Id
     }
 
-    pub(crate) fn is_irreplaceable(&self) -> bool {
+    pub fn is_irreplaceable(&self) -> bool {
         self.loss.is_some()
     }
 
     /// Whether the new stack has an `import` block that names the object.
-    pub(crate) fn has_import(&self) -> bool {
+    pub fn has_import(&self) -> bool {
         matches!(self.arrival, Arrival::Imported | Arrival::ImportedInPart)
     }
 }

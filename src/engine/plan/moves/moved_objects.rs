@@ -7,13 +7,13 @@ mod renamed_blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_identity::{Address, IdentityRegistry};
+use gantrycd_inputs::project::{NodeId, RowId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{Evaluations, Instance};
-use crate::engine::plan::model::{Action, Doubt, Stack};
-use crate::engine::plan::predict::{generates_new_values, with_evaluations};
-use crate::identity::{Address, IdentityRegistry};
-use crate::inputs::project::{NodeId, RowId};
+use crate::evaluation::{Evaluations, Instance};
+use crate::model::{Action, Doubt, Stack};
+use crate::predict::{generates_new_values, with_evaluations};
 
 use super::moved_object::{Mismatch, MoveEvidence, MovedObject};
 use super::pasted_block::PastedBlock;
@@ -50,7 +50,7 @@ impl LeavingSigns {
 }
 
 /// The objects that `old` gives up, and that new resources of `new` may stand for.
-pub(crate) fn moved_objects(
+pub fn moved_objects(
     old: &Stack,
     new: &Stack,
     pasted: &[PastedBlock],
@@ -66,13 +66,13 @@ pub(crate) fn moved_objects(
 }
 
 /// The addresses of the resources that the next apply creates or imports.
-pub(crate) fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
+pub fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
     let resources = with_evaluations(stack, |it| list_new_resources(it, stack));
     resources.unwrap_or_default().into_keys()
 }
 
 /// The new resources without an import, except for those whose creation takes an object over intact.
-pub(crate) fn resources_lacking_import(stack: &Stack) -> Vec<Address> {
+pub fn resources_lacking_import(stack: &Stack) -> Vec<Address> {
     let resources = with_evaluations(stack, |it| {
         let new = list_new_resources(it, stack).into_keys();
         Vec::from_iter(new.filter(|new| stack.imports_of(new).is_empty() && needs_import(it, new)))

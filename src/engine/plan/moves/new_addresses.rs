@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::sync::Arc;
 
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole};
+use gantrycd_identity::{Address, Mode, ModulePath};
+use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{Evaluations, Instance};
-use crate::engine::plan::model::{Action, Stack};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::overlap::{OverlapEffect, OverlapRole};
-use crate::identity::{Address, Mode, ModulePath};
-use crate::inputs::project::{ResourceId, RowId};
+use crate::evaluation::{Evaluations, Instance};
+use crate::model::{Action, Stack};
+use crate::predict::with_evaluations;
 
 use super::likeness::{Likeness, Pairing, compare_arguments, pair};
 
@@ -26,11 +26,11 @@ struct AddressSearch<'a> {
 }
 
 /// A destroyed row without an entry is not created again.
-pub(crate) type NewAddresses = BTreeMap<RowId, NewAddress>;
+pub type NewAddresses = BTreeMap<RowId, NewAddress>;
 
 /// The new address of a resource whose old one is gone.
 #[derive(Clone, Debug)]
-pub(crate) enum NewAddress {
+pub enum NewAddress {
     /// The new resource has the recorded name, or a new module call declares the same resources.
     Evident(Move),
     /// The object has no name, and only this new resource fits it.
@@ -41,17 +41,17 @@ pub(crate) enum NewAddress {
 
 /// The addresses of a `moved` block in the root module: two resources, or two module calls.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Move {
-    pub(crate) from: Arc<str>,
-    pub(crate) to: Arc<str>,
+pub struct Move {
+    pub from: Arc<str>,
+    pub to: Arc<str>,
 }
 
 impl Move {
-    pub(crate) fn to_block(&self) -> String {
+    pub fn to_block(&self) -> String {
         format!("moved {{\n  from = {}\n  to   = {}\n}}", self.from, self.to)
     }
 
-    pub(crate) fn new(from: &impl Display, to: &impl Display) -> Self {
+    pub fn new(from: &impl Display, to: &impl Display) -> Self {
         Self {
             from: from.to_string().into(),
             to: to.to_string().into(),
@@ -60,7 +60,7 @@ impl Move {
 }
 
 /// The addresses at which the next apply recreates destroyed objects.
-pub(crate) fn new_addresses(stack: &Stack) -> &NewAddresses {
+pub fn new_addresses(stack: &Stack) -> &NewAddresses {
     stack.answers.get_or_init(|| {
         let stack = &stack.temporary();
         with_evaluations(stack, |it| find_new_addresses(it, stack)).unwrap_or_default()

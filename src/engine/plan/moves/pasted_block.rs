@@ -1,13 +1,13 @@
 //! A block that one change deletes from one stack, and a like one that it adds to another.
 
-use crate::identity::Address;
+use gantrycd_identity::Address;
 
 /// The labels of the module calls above a block, and then its own: `db`, `aws_kms_key`, `main`.
-pub(crate) type BlockLabels = Box<[Box<str>]>;
+pub type BlockLabels = Box<[Box<str>]>;
 
 /// Two `resource` blocks of one type, or two `module` blocks.
 #[derive(Clone, Debug)]
-pub(crate) struct PastedBlock {
+pub struct PastedBlock {
     pub old: BlockLabels,
     pub new: BlockLabels,
     pub likeness: BlockLikeness,
@@ -17,7 +17,7 @@ pub(crate) struct PastedBlock {
 
 /// The relation between the texts of two blocks. The weakest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum BlockLikeness {
+pub enum BlockLikeness {
     /// They have the same labels, but another description or name tag.
     OtherDescription,
     /// They are equal, but so are many unrelated blocks. That counts only beside another moved object.
@@ -33,7 +33,7 @@ pub(crate) enum BlockLikeness {
 impl PastedBlock {
     /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if it
     /// is not in this block.
-    pub(crate) fn find_new_address(&self, address: &Address) -> Option<Address> {
+    pub fn find_new_address(&self, address: &Address) -> Option<Address> {
         let inner = strip_labels(address, &self.old)?;
         let labels = Vec::from_iter(self.new.iter().map(|it| &**it).chain(inner));
         let [calls @ .., _, name] = &labels[..] else {
@@ -58,7 +58,7 @@ impl PastedBlock {
     }
 
     /// Whether it declares a resource of the new stack.
-    pub(crate) fn declares(&self, address: &Address) -> bool {
+    pub fn declares(&self, address: &Address) -> bool {
         strip_labels(address, &self.new).is_some()
     }
 }

@@ -6,19 +6,19 @@
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash};
 
+use gantrycd_identity::naming::id_segments;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::{Address, Identity, Mode};
+use gantrycd_inputs::project::{ModuleTree, NodeId, RowId};
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
-use crate::identity::naming::id_segments;
-use crate::identity::overlap::OverlapRole;
-use crate::identity::stand_in::has_stand_in;
-use crate::identity::{Address, Identity, Mode};
-use crate::inputs::project::{ModuleTree, NodeId, RowId};
+use crate::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
 
 /// The strongest kind comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum MoveSign {
+pub enum MoveSign {
     /// An identity, a short id or a slot.
     Id(u64),
     /// The `id` of an `import` block, which mostly lacks the account.
@@ -33,7 +33,7 @@ pub(crate) enum MoveSign {
 
 /// The signs of one stack, each list sorted.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct MoveSigns {
+pub struct MoveSigns {
     pub leaving: Box<[MoveSign]>,
     pub arriving: Box<[MoveSign]>,
 }
@@ -60,7 +60,7 @@ impl MoveSign {
         Self::Name(hash((&address.resource_type, id_segments(id).next_back())))
     }
 
-    pub(crate) fn for_import(address: &Address, id: &str) -> Self {
+    pub fn for_import(address: &Address, id: &str) -> Self {
         Self::ImportId(hash((unversioned_type(address), id)))
     }
 
@@ -69,7 +69,7 @@ impl MoveSign {
         Self::Block(labels.fold(0, |outer, label| hash((outer, label))))
     }
 
-    pub(crate) fn for_block(address: &Address) -> Self {
+    pub fn for_block(address: &Address) -> Self {
         let calls = address.module.steps().iter().map(|(name, _)| &**name);
         Self::for_labels(calls.chain([&*address.resource_type, &*address.name]))
     }
@@ -78,17 +78,17 @@ impl MoveSign {
         Self::Type(hash(resource_type))
     }
 
-    pub(crate) fn is_type(&self) -> bool {
+    pub fn is_type(&self) -> bool {
         matches!(self, Self::Type(_))
     }
 
-    pub(crate) fn is_block(&self) -> bool {
+    pub fn is_block(&self) -> bool {
         matches!(self, Self::Block(_))
     }
 }
 
 impl MoveSigns {
-    pub(in crate::engine::plan) fn new(stack: &Stack) -> Self {
+    pub(crate) fn new(stack: &Stack) -> Self {
         let mut leaving = Vec::new();
         for row in stack.leaving_rows() {
             leaving.extend(stack.leaving_signs(row));
@@ -138,7 +138,7 @@ impl Stack {
     }
 
     /// The signs of the object of a leaving row, the strongest first.
-    pub(in crate::engine::plan) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
+    pub(crate) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
         let (address, claim) = (self.address(row), self.rows[row].recorded_claim());
         let mut signs = Vec::from_iter(claim.map(|it| MoveSign::for_identity(address, it)));
         if let Some(record) = self.record(row) {
@@ -166,7 +166,7 @@ impl Stack {
     }
 
     /// The signs of the objects that the next apply creates or imports.
-    pub(crate) fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
+    pub fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
         let mut signs = Vec::new();
         for id in self.arriving_rows() {
             let row = &self.rows[id];
@@ -237,7 +237,7 @@ impl Stack {
     }
 
     /// The calls whose module was not read, and that have no recorded rows. Each has its caller.
-    pub(crate) fn new_unread_calls(&self) -> Vec<(NodeId, &str)> {
+    pub fn new_unread_calls(&self) -> Vec<(NodeId, &str)> {
         let Some(tree) = &self.tree else {
             return Vec::new();
         };
@@ -263,7 +263,7 @@ impl Stack {
 }
 
 /// The outermost call above an address that has no module in the tree, with its caller.
-pub(in crate::engine::plan) fn first_unread_call<'a>(
+pub(crate) fn first_unread_call<'a>(
     tree: &ModuleTree,
     address: &'a Address,
 ) -> Option<(NodeId, &'a str)> {

@@ -4,13 +4,14 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{AddressTime, Evaluation};
-use crate::engine::plan::model::StackContext;
-use crate::engine::plan::predict::with_evaluations;
-use crate::inputs::project::{AddressOutputs, ModuleTree, StackInput};
-use crate::language::eval::{Value, ValueEntry};
+use gantrycd_inputs::project::{AddressOutputs, ModuleTree, StackInput};
+use gantrycd_language::eval::{Value, ValueEntry};
 
-pub(crate) fn with_address_outputs(input: StackInput) -> StackInput {
+use crate::evaluation::{AddressTime, Evaluation};
+use crate::model::StackContext;
+use crate::predict::with_evaluations;
+
+pub fn with_address_outputs(input: StackInput) -> StackInput {
     let Some(tree) = input.tree.clone().filter(|tree| may_offer_address(tree)) else {
         return input;
     };

@@ -7,15 +7,15 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
+use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup};
+use gantrycd_language::eval::{Location, Value, ValueEntry};
+use gantrycd_language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 use regex::Regex;
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
-use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
-use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
-use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
-use crate::language::eval::{Location, Value, ValueEntry};
-use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
+use crate::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
+use crate::model::{Doubt, OutputRead, PossibleRead, StackContext};
 
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
@@ -65,7 +65,7 @@ fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
 }
 
 /// The reads that a block would have in a module of a stack.
-pub(crate) fn find_output_reads_in_block(
+pub fn find_output_reads_in_block(
     stack: &StackContext,
     node: NodeId,
     block: &BlockRef,

@@ -4,22 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::KeyHash;
+use gantrycd_inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
+use gantrycd_language::eval::{Type, Value, ValueData};
 use serde::{Deserialize, Serialize};
 
-use crate::base::text::KeyHash;
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{Action, Stack, StackContext};
-use crate::engine::plan::overlaps::StackConfiguration;
-use crate::engine::plan::predict::with_evaluations;
-use crate::inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
-use crate::language::eval::{Type, Value, ValueData};
+use crate::evaluation::{Evaluation, Evaluations};
+use crate::model::{Action, Stack, StackContext};
+use crate::overlaps::StackConfiguration;
+use crate::predict::with_evaluations;
 
 /// The effect of a stack's next apply on its recorded outputs.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct OutputChanges {
+pub struct OutputChanges {
     /// The shapes in which each part that may change is unknown. `None` if no part may change.
-    pub(crate) lasting: Option<OutputShapes>,
-    pub(crate) changed: BTreeMap<ArcStr, OutputChange>,
+    pub lasting: Option<OutputShapes>,
+    pub changed: BTreeMap<ArcStr, OutputChange>,
     /// The outputs with a known value that their recorded shape does not confirm. It may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
 }
@@ -35,16 +35,16 @@ pub(super) struct OutputPrediction {
 
 /// A change of one output that can make a reader fail.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct OutputChange {
+pub struct OutputChange {
     /// `None` if the state loses the output.
-    pub(crate) shape: Option<ShapeChange>,
+    pub shape: Option<ShapeChange>,
     /// Whether only the default of a root variable shows the change.
     pub(super) needs_default: bool,
 }
 
 /// A certain difference between two shapes. The first variant is the most likely to break a reader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum ShapeChange {
+pub enum ShapeChange {
     OtherType,
     /// An object loses some keys and gains others.
     OtherKeys,
@@ -59,14 +59,14 @@ pub(crate) enum ShapeChange {
 
 impl ShapeChange {
     /// Whether the destruction of objects can cause the change.
-    pub(crate) fn may_be_teardown(self) -> bool {
+    pub fn may_be_teardown(self) -> bool {
         matches!(self, Self::FewerKeys | Self::FewerElements | Self::NullPart)
     }
 }
 
 impl OutputChanges {
     /// The outputs whose next value can give a reader another plan than the recorded shape does.
-    pub(crate) fn list_telling(&self) -> BTreeSet<&ArcStr> {
+    pub fn list_telling(&self) -> BTreeSet<&ArcStr> {
         let changed = self
             .changed
             .iter()
@@ -78,7 +78,7 @@ impl OutputChanges {
     }
 
     /// Whether the configuration certainly differs from the state. The other changes can last forever.
-    pub(crate) fn are_pending(&self) -> bool {
+    pub fn are_pending(&self) -> bool {
         let mut changes = self.changed.values();
         changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
     }
@@ -295,7 +295,7 @@ pub(super) fn find_reshaped_outputs(
 }
 
 /// The difference between the value of an output and its recorded shape.
-pub(in crate::engine::plan) struct ShapeDifference {
+pub(crate) struct ShapeDifference {
     /// Whether the value certainly has another shape.
     pub is_certain: bool,
     /// Whether the value is unknown where the shape has keys or elements.
@@ -304,7 +304,7 @@ pub(in crate::engine::plan) struct ShapeDifference {
 }
 
 /// `None` if the state has no shape of the output, or no block declares it.
-pub(in crate::engine::plan) fn compare_with_recorded_shape(
+pub(crate) fn compare_with_recorded_shape(
     stack: &StackContext,
     evaluation: &Evaluation,
     name: &str,

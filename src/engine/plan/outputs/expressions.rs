@@ -5,14 +5,15 @@
 
 use std::sync::Arc;
 
-use crate::base::limits::Limit;
-use crate::base::text::Span;
-use crate::engine::plan::model::{OutputRead, PossibleRead};
-use crate::language::eval::{Location, Value, ValueData};
-use crate::language::syntax::{
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::{Location, Value, ValueData};
+use gantrycd_language::syntax::{
     Call, EntryExpression, Expression, ExpressionKind, ForExpression, Guard, KeyExpression, Name,
     Part, Splat, TemplatePart,
 };
+
+use crate::model::{OutputRead, PossibleRead};
 
 use super::trace::{OutputParts, OutputTrace};
 use super::tracer::{OutputTracer, ReadMode, SPLAT_ELEMENT, TraceScope};

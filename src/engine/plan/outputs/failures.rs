@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use arcstr::ArcStr;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::StateAddress;
+use gantrycd_inputs::terragrunt::{OutputNeed, Unit};
+use gantrycd_language::eval::{EvalResult, KeyLookup, Location, Value};
+use gantrycd_language::syntax::Expression;
 
-use crate::base::text::Span;
-use crate::engine::plan::evaluation::InstanceId;
-use crate::engine::plan::model::{Doubt, PossibleRead, StackContext};
-use crate::engine::plan::predict::with_evaluations;
-use crate::inputs::project::StateAddress;
-use crate::inputs::terragrunt::{OutputNeed, Unit};
-use crate::language::eval::{EvalResult, KeyLookup, Location, Value};
-use crate::language::syntax::Expression;
+use crate::evaluation::InstanceId;
+use crate::model::{Doubt, PossibleRead, StackContext};
+use crate::predict::with_evaluations;
 
 use super::changes::find_reshaped_outputs;
 use super::refusals::is_refused;
@@ -52,12 +52,12 @@ pub(super) struct Failures {
 
 impl Failures {
     /// Whether the part fails here too, and with no more doubt.
-    pub fn has(&self, part: &FailingPart, other: &Failure) -> bool {
+    pub(crate) fn has(&self, part: &FailingPart, other: &Failure) -> bool {
         let own = self.expressions.get(part);
         own.is_some_and(|own| own.doubt.is_none() || other.doubt.is_some())
     }
 
-    pub fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
+    pub(crate) fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
         self.is_cut_by_limit
             || self
                 .lost

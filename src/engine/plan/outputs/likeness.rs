@@ -1,14 +1,15 @@
 //! Decides whether an output may be a recorded one under a new name.
 
-use crate::engine::plan::model::Stack;
-use crate::engine::plan::overlaps::StackConfiguration;
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::Mode;
-use crate::identity::overlap::OverlapType;
-use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
-use crate::inputs::state::{OutputShape, RecordedRows};
-use crate::language::eval::{Value, ValueEntry};
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_identity::Mode;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
+use gantrycd_inputs::state::{OutputShape, RecordedRows};
+use gantrycd_language::eval::{Value, ValueEntry};
+use gantrycd_language::syntax::{Expression, ExpressionKind};
+
+use crate::model::Stack;
+use crate::overlaps::StackConfiguration;
+use crate::predict::with_evaluations;
 
 use super::changes::{ShapeComparison, to_visible_part};
 
@@ -18,7 +19,7 @@ struct VisibleOutputs(Option<Value>);
 impl Stack {
     /// Whether the output `new` gets the value that the state has for `old`. `None` if that is unknown:
     /// of a recorded value, only its shape and the resources that it names are kept.
-    pub(crate) fn has_output_value(&self, [old, new]: [&str; 2]) -> Option<bool> {
+    pub fn has_output_value(&self, [old, new]: [&str; 2]) -> Option<bool> {
         let value = self.planned_output(new)?;
         if value.is_null() {
             return Some(false);

@@ -3,21 +3,22 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::model::{Action, Stack, StackContext};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::{Mode, ResourceType};
-use crate::inputs::project::{RowId, StackInput};
-use crate::language::eval::{Location, Value};
+use gantrycd_identity::{Mode, ResourceType};
+use gantrycd_inputs::project::{RowId, StackInput};
+use gantrycd_language::eval::{Location, Value};
+
+use crate::evaluation::Evaluations;
+use crate::model::{Action, Stack, StackContext};
+use crate::predict::with_evaluations;
 
 use super::Rehearsal;
 use super::failures::{Defaults, FailureKind, find_failures};
 
 /// The certain values after the next apply. They can be secrets, so they are never stored or shown.
-pub(crate) struct PassedValues(pub BTreeMap<RowId, Value>);
+pub struct PassedValues(pub BTreeMap<RowId, Value>);
 
 impl PassedValues {
-    pub(crate) fn find(stack: &Stack) -> Self {
+    pub fn find(stack: &Stack) -> Self {
         let stack = &stack.temporary();
         let find = |evaluations: &Evaluations| {
             let rows = stack.records_enumerated();
@@ -53,7 +54,7 @@ fn read_value(evaluations: &Evaluations, stack: &Stack, row: RowId) -> Option<Va
 }
 
 /// The first argument that certainly fails because of the `read_values` of a stack.
-pub(crate) fn find_value_failure(reader: &StackInput) -> Option<Location> {
+pub fn find_value_failure(reader: &StackInput) -> Option<Location> {
     let rehearsal = Rehearsal {
         states: BTreeMap::new(),
         edited: Default::default(),

@@ -1,20 +1,21 @@
 //! Explains which state each instance of a data source reads, or why that is unknown.
 
-use crate::engine::plan::evaluation::{Evaluations, Instance, OutputSource};
-use crate::engine::plan::model::{ReadTarget, Stack, StackContext};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::Address;
-use crate::inputs::project::ResourceId;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::ResourceId;
+
+use crate::evaluation::{Evaluations, Instance, OutputSource};
+use crate::model::{ReadTarget, Stack, StackContext};
+use crate::predict::with_evaluations;
 
 /// The state that each instance of a data source reads. The address is `None` for unknown instances.
-pub(crate) fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
+pub fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
     let has_rows = stack.rows_of_resource(block).next().is_some();
     with_evaluations(stack, |it| explain_targets(it, block, has_rows)).unwrap_or_default()
 }
 
 impl StackContext {
     /// The blocks that read the outputs of a state, without those that opt out.
-    pub(crate) fn state_readers(&self) -> impl Iterator<Item = ResourceId> {
+    pub fn state_readers(&self) -> impl Iterator<Item = ResourceId> {
         let nodes = self
             .tree
             .iter()

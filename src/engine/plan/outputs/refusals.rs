@@ -1,8 +1,8 @@
 //! Decides whether Terraform refuses the value of an argument.
 
-use crate::identity::naming::NamedObjects;
-use crate::inputs::config::MergedBlock;
-use crate::language::eval::{Type, Value, ValueData};
+use gantrycd_identity::naming::NamedObjects;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_language::eval::{Type, Value, ValueData};
 
 use super::tracer::{OutputTracer, TraceScope};
 

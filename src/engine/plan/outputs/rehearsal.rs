@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
+use gantrycd_language::eval::{Location, Value, ValueEntry};
 use parking_lot::Mutex;
 
-use crate::engine::plan::model::{Answers, Doubt, Stack, StackContext};
-use crate::inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
-use crate::language::eval::{Location, Value, ValueEntry};
+use crate::model::{Answers, Doubt, Stack, StackContext};
 
 use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, OutputPrediction, PlannedOutputs, ShapeChange};
@@ -16,17 +16,17 @@ use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, fin
 
 /// The question to one reader.
 #[derive(PartialEq)]
-pub(crate) struct Rehearsal {
-    pub(crate) states: BTreeMap<StateAddress, NextOutputs>,
+pub struct Rehearsal {
+    pub states: BTreeMap<StateAddress, NextOutputs>,
     /// The states whose owner or reader is known to be edited. Only these are searched for misfits.
-    pub(crate) edited: BTreeSet<StateAddress>,
+    pub edited: BTreeSet<StateAddress>,
     /// Whether further stacks read the outputs of the reader.
-    pub(crate) has_readers: bool,
+    pub has_readers: bool,
 }
 
 /// The outputs of one state after its owner's next apply.
 #[derive(PartialEq)]
-pub(crate) struct NextOutputs {
+pub struct NextOutputs {
     owner: StackId,
     values: BTreeMap<ArcStr, Value>,
     is_complete: bool,
@@ -36,7 +36,7 @@ pub(crate) struct NextOutputs {
 
 /// The effect of the next outputs on a reader.
 #[derive(Clone, PartialEq)]
-pub(crate) enum ReadVerdict {
+pub enum ReadVerdict {
     /// Holds the first argument that fails, and the reason why Terraform may not evaluate it.
     Fails(Location, Option<Doubt>),
     Unknown,
@@ -44,17 +44,17 @@ pub(crate) enum ReadVerdict {
 
 /// The answer of one reader. Harmless outputs have no entry.
 #[derive(Clone, Default)]
-pub(crate) struct ReadVerdicts {
+pub struct ReadVerdicts {
     /// By state and changed output.
     pub(crate) changes: BTreeMap<(StateAddress, ArcStr), ReadVerdict>,
     /// The states whose outputs fit the reader neither before nor after the apply.
-    pub(crate) misfits: BTreeMap<StateAddress, ReadVerdict>,
+    pub misfits: BTreeMap<StateAddress, ReadVerdict>,
     /// The reader's own outputs that get another shape because of the changes.
-    pub(crate) reshaped: BTreeSet<ArcStr>,
+    pub reshaped: BTreeSet<ArcStr>,
 }
 
 impl ReadVerdicts {
-    pub(crate) fn changes_of(
+    pub fn changes_of(
         &self,
         state: &StateAddress,
     ) -> impl Iterator<Item = (&ArcStr, &ReadVerdict)> {
@@ -79,7 +79,7 @@ type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
-    pub(crate) fn new(owner: &Stack, changes: &OutputChanges, names: &BTreeSet<&ArcStr>) -> Self {
+    pub fn new(owner: &Stack, changes: &OutputChanges, names: &BTreeSet<&ArcStr>) -> Self {
         let outputs = &owner.outputs;
         let KeptOutputs(planned) = owner
             .answers
@@ -115,7 +115,7 @@ impl NextOutputs {
     }
 
     /// The object with all outputs of `state` after the apply.
-    pub(crate) fn to_next_value(&self, state: &StateAddress) -> Value {
+    pub fn to_next_value(&self, state: &StateAddress) -> Value {
         self.to_value(state, OutputVersion::Next)
     }
 
@@ -146,7 +146,7 @@ impl NextOutputs {
 struct KeptOutputs(PlannedOutputs);
 
 /// Keeps the planned outputs if any of them changes, because its readers then need them.
-pub(crate) fn predict_output_changes(stack: &Stack) -> OutputChanges {
+pub fn predict_output_changes(stack: &Stack) -> OutputChanges {
     let OutputPrediction { changes, planned } = OutputPrediction::new(stack);
     if !changes.changed.is_empty() {
         stack.answers.get_or_init(|| KeptOutputs(planned));
@@ -159,7 +159,7 @@ type LastRehearsal = Mutex<Option<(Rehearsal, ReadVerdicts)>>;
 
 impl Rehearsal {
     /// `answers` belong to the reader.
-    pub(crate) fn perform(self, reader: &StackInput, answers: &Answers) -> ReadVerdicts {
+    pub fn perform(self, reader: &StackInput, answers: &Answers) -> ReadVerdicts {
         let last = answers.get_or_init(LastRehearsal::default);
         if let Some((question, verdicts)) = &*last.lock()
             && *question == self

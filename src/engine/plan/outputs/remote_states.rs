@@ -1,11 +1,11 @@
 //! Finds the states whose outputs the data sources of a stack read.
 
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::project::{ResourceId, RowId, StateAddress};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluations, Instance, OutputSource};
-use crate::engine::plan::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPlan};
-use crate::identity::{Address, Mode};
-use crate::inputs::project::{ResourceId, RowId, StateAddress};
+use crate::evaluation::{BlockInstance, Evaluations, Instance, OutputSource};
+use crate::model::{PlanReason, PlannedOutcome, RemoteState, ResolvedRow, StackPlan};
 
 use super::blocks::find_output_reads;
 
@@ -13,7 +13,7 @@ use super::blocks::find_output_reads;
 type RowsByAddress = FxHashMap<Address, RowId>;
 
 /// Evaluates all these data sources, and adds a row for each instance without one.
-pub(in crate::engine::plan) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan) {
+pub(crate) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan) {
     let blocks = evaluations.stack.state_readers();
     let blocks = blocks.filter(|id| !evaluations.tree.nodes()[id.module_node].is_outdated);
     let mut recorded = None;

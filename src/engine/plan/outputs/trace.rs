@@ -5,10 +5,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_inputs::project::StateAddress;
+use gantrycd_language::eval::{KeyLookup, Value};
 
-use crate::engine::plan::model::Doubt;
-use crate::inputs::project::StateAddress;
-use crate::language::eval::{KeyLookup, Value};
+use crate::model::Doubt;
 
 /// Further alternatives are dropped. They only serve navigation, and can multiply.
 const MAX_ALTERNATIVES: usize = 256;
@@ -52,7 +52,9 @@ pub(super) enum OutputTrace {
 }
 
 impl OutputTrace {
-    pub fn object<K: Into<Arc<str>>>(entries: impl IntoIterator<Item = (K, OutputTrace)>) -> Self {
+    pub(crate) fn object<K: Into<Arc<str>>>(
+        entries: impl IntoIterator<Item = (K, OutputTrace)>,
+    ) -> Self {
         let entries = entries.into_iter().map(|(key, trace)| (key.into(), trace));
         let mut entries: BTreeMap<_, _> = entries.collect();
         entries.retain(|_, trace| !trace.is_empty());
@@ -63,7 +65,7 @@ impl OutputTrace {
         }
     }
 
-    pub fn list(elements: impl IntoIterator<Item = OutputTrace>) -> Self {
+    pub(crate) fn list(elements: impl IntoIterator<Item = OutputTrace>) -> Self {
         let elements = elements.into_iter().enumerate();
         Self::object(elements.map(|(index, trace)| (index.to_string(), trace)))
     }
@@ -97,11 +99,11 @@ impl OutputTrace {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         matches!(self, Self::Empty)
     }
 
-    pub fn alternatives(&self) -> &[OutputTrace] {
+    pub(crate) fn alternatives(&self) -> &[OutputTrace] {
         match self {
             Self::Empty => &[],
             Self::Uncertain(traces) => traces,
@@ -169,7 +171,7 @@ impl OutputTrace {
     }
 
     /// The attribute or element with a key. `None` is an unknown key.
-    pub fn get(&self, key: Option<&str>) -> OutputTrace {
+    pub(crate) fn get(&self, key: Option<&str>) -> OutputTrace {
         match (self, key) {
             (Self::Empty | Self::Outputs(_), _) => Self::Empty,
             (Self::Derived(_), _) => self.clone(),

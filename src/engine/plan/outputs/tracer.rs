@@ -5,19 +5,19 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_base::text::Span;
+use gantrycd_identity::{InstanceKey, Mode};
+use gantrycd_inputs::config::{Argument, BlockRef, ConfigFile, MergedBlock, Module};
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+use gantrycd_language::eval::{Location, Type, Value, ValueEntry};
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
 
-use crate::base::text::Span;
-use crate::engine::plan::evaluation::{
+use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, OutputSource, Repetition,
 };
-use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
-use crate::identity::{InstanceKey, Mode};
-use crate::inputs::config::{Argument, BlockRef, ConfigFile, MergedBlock, Module};
-use crate::inputs::project::{ModuleTree, NodeId};
-use crate::language::eval::{Location, Type, Value, ValueEntry};
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::model::{Doubt, OutputRead, PossibleRead, StackContext};
 
 use super::Rehearsal;
 use super::failures::Failures;
@@ -79,7 +79,7 @@ pub(super) struct TraceScope<'a> {
 }
 
 impl<'a> TraceScope<'a> {
-    pub fn new(instance: InstanceId, file: &'a ConfigFile, mode: ReadMode) -> Self {
+    pub(crate) fn new(instance: InstanceId, file: &'a ConfigFile, mode: ReadMode) -> Self {
         Self {
             instance,
             repetition: Repetition::Single,
@@ -138,7 +138,7 @@ impl<'a> TraceScope<'a> {
     }
 
     /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
-    pub fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
+    pub(crate) fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
         let mut scope = self.clone();
         let element = collection.get(key_text(&repetition).as_deref());
         scope
@@ -152,7 +152,7 @@ impl<'a> TraceScope<'a> {
 }
 
 impl<'a> OutputTracer<'a> {
-    pub fn new(
+    pub(crate) fn new(
         stack: &'a StackContext,
         tree: &'a ModuleTree,
         evaluation: &'a Evaluation<'a>,
@@ -172,12 +172,12 @@ impl<'a> OutputTracer<'a> {
         }
     }
 
-    pub fn module(&self, instance: InstanceId) -> &'a Module {
+    pub(crate) fn module(&self, instance: InstanceId) -> &'a Module {
         &self.tree.nodes()[self.evaluation.module_node(instance)].module
     }
 
     /// `None` if the module of a call was not read, or is outdated.
-    pub fn called_module(&self, call: &str, scope: &TraceScope) -> Option<&'a Module> {
+    pub(crate) fn called_module(&self, call: &str, scope: &TraceScope) -> Option<&'a Module> {
         let node = &self.tree.nodes()[self
             .tree
             .child(self.evaluation.module_node(scope.instance), call)?];
@@ -190,11 +190,11 @@ impl<'a> OutputTracer<'a> {
 
     /// Whether an unknown condition may skip the read of a missing output. A rehearsal knows which
     /// outputs exist, so its condition is unknown for another reason.
-    pub fn may_guard(&self, condition: &Expression) -> bool {
+    pub(crate) fn may_guard(&self, condition: &Expression) -> bool {
         self.rehearsal.is_none() && condition.may_test_presence()
     }
 
-    pub fn evaluate(&self, expression: &Expression, scope: &TraceScope) -> Value {
+    pub(crate) fn evaluate(&self, expression: &Expression, scope: &TraceScope) -> Value {
         if scope.mode == ReadMode::Trial {
             return Value::unknown();
         }

@@ -5,21 +5,21 @@ mod providers;
 use std::cell::{LazyCell, OnceCell, RefCell};
 use std::rc::Rc;
 
+use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+use gantrycd_identity::stand_in::{has_lookup_stand_in, has_stand_in};
+use gantrycd_identity::{Address, Mode, ModulePath, ResourceType};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::RowId;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
-use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
-use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::stand_in::{has_lookup_stand_in, has_stand_in};
-use crate::identity::{Address, Mode, ModulePath, ResourceType};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::RowId;
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, LastingObjects};
+use crate::model::{Action, ResolvedRow, StackContext};
 
 use super::{OverlapRow, values};
 
 /// The evaluations of a stack, from the one that assumes least to the one that assumes most.
-pub(in crate::engine::plan) struct StackConfiguration<'a> {
+pub(crate) struct StackConfiguration<'a> {
     stack: &'a StackContext,
     /// The rows before any is added.
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
@@ -48,7 +48,7 @@ struct CommonList {
 }
 
 impl<'a> StackConfiguration<'a> {
-    pub(in crate::engine::plan) fn new(
+    pub(crate) fn new(
         stack: &'a StackContext,
         rows: &'a IndexSlice<RowId, [ResolvedRow]>,
         evaluations: &'a Evaluations<'a>,
@@ -109,11 +109,7 @@ impl<'a> StackConfiguration<'a> {
         (!values.iter().flatten().any(|text| has_stand_in(text))).then_some(values)
     }
 
-    pub(in crate::engine::plan) fn argument<'v>(
-        &self,
-        address: &Address,
-        path: &str,
-    ) -> KeyValues<'v> {
+    pub(crate) fn argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
         self.prove(are_known, |evaluation| {
             read_argument(evaluation, address, path)
         })
@@ -209,7 +205,7 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    pub(in crate::engine::plan) fn lasting_objects(&self) -> LastingObjects<'a> {
+    pub(crate) fn lasting_objects(&self) -> LastingObjects<'a> {
         let rows = self.stack.records().zip(self.rows);
         let lasting = rows.filter(|(record, row)| {
             let address = &record.row.address;

@@ -8,19 +8,17 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
-
-use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, InstanceId, PlacedProvider, PlannedObject,
-};
-use crate::engine::plan::model::{Action, Endpoint, NewName, UniqueName};
-use crate::identity::overlap::{
+use gantrycd_identity::overlap::{
     KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
 };
-use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
-use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
-use crate::inputs::project::ResourceId;
-use crate::language::eval::{Type, Value};
+use gantrycd_identity::stand_in::{UNKNOWN_PART, stand_in};
+use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_language::eval::{Type, Value};
+use rustc_hash::FxHashMap;
+
+use crate::evaluation::{BlockInstance, BlockInstances, InstanceId, PlacedProvider, PlannedObject};
+use crate::model::{Action, Endpoint, NewName, UniqueName};
 
 use super::{OverlapFinder, OverlapRow, StackConfiguration, values};
 
@@ -29,11 +27,7 @@ pub(super) type NameOwners = FxHashMap<(UniqueName, Option<u64>), (Address, Reso
 
 impl OverlapFinder<'_> {
     /// Adds the names of a resource that the next apply certainly creates.
-    pub(in crate::engine::plan) fn add_new_names(
-        &mut self,
-        row: &OverlapRow,
-        names: &mut Vec<NewName>,
-    ) {
+    pub(crate) fn add_new_names(&mut self, row: &OverlapRow, names: &mut Vec<NewName>) {
         let resource_type = &row.address.resource_type;
         for mut new in self.read_names(row) {
             if new.is_exclusive {

@@ -2,15 +2,15 @@
 //!
 //! Unlike an identity, a key of a type without tags is in the realm of its provider's default tags.
 
-use rustc_hash::FxHashMap;
-
-use crate::engine::plan::evaluation::StackConfigReader;
-use crate::engine::plan::model::{IdentityAfter, OverlapUse, ProviderConfig, StackContext, Tag};
-use crate::identity::overlap::OverlapRole;
-use crate::identity::{
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::{
     Declaration, IdOrigin, Identity, IdentityResult, NoIdentity, ProviderRules, Realm, StateRow,
     opts_out,
 };
+use rustc_hash::FxHashMap;
+
+use crate::evaluation::StackConfigReader;
+use crate::model::{IdentityAfter, OverlapUse, ProviderConfig, StackContext, Tag};
 
 use super::{OverlapRow, StackConfiguration};
 

@@ -1,15 +1,16 @@
 //! Compares the names in the keys of a row with its block. Without an id, only these show whether
 //! the defaults of variables are in use.
 
-use crate::engine::plan::evaluation::{Evaluation, SourceAttribute};
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, Mode, ProviderRules, StateRow};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, Mode, ProviderRules, StateRow};
+
+use crate::evaluation::{Evaluation, SourceAttribute};
 
 use super::configuration::read_attribute;
 use super::values;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::engine::plan) enum KeyNames {
+pub(crate) enum KeyNames {
     /// Also if they are the names of other resources, which have their own prediction.
     Equal,
     /// One needs another unknown value.
@@ -19,11 +20,7 @@ pub(in crate::engine::plan) enum KeyNames {
 
 impl KeyNames {
     /// `address` is that of the block. The row of a cloud has its names in its id, and is skipped.
-    pub(in crate::engine::plan) fn compare(
-        evaluation: &Evaluation,
-        row: &StateRow,
-        address: &Address,
-    ) -> Self {
+    pub(crate) fn compare(evaluation: &Evaluation, row: &StateRow, address: &Address) -> Self {
         if address.mode == Mode::Data
             || ProviderRules::for_type(&address.resource_type).has_identities()
         {

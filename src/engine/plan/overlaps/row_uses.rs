@@ -7,34 +7,35 @@ mod readers;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
-use smallvec::SmallVec;
-
-use crate::engine::plan::evaluation::PlannedObject;
-use crate::engine::plan::model::{
-    Action, IdentityAfter, KeyScope, OverlapUse, ResolvedRow, StackContext, UseDetails,
-};
-use crate::identity::overlap::{
+use gantrycd_identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in, stand_in};
-use crate::identity::template::as_flag;
-use crate::identity::{
+use gantrycd_identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, has_stand_in, stand_in};
+use gantrycd_identity::template::as_flag;
+use gantrycd_identity::{
     Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
 };
-use crate::inputs::project::RowId;
-use crate::inputs::published::PublishedOverlap;
-use crate::inputs::state::RecordedRow;
-use crate::inputs::state::saved_plan::ResourceChange;
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::published::PublishedOverlap;
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_inputs::state::saved_plan::ResourceChange;
+use smallvec::SmallVec;
+
+use crate::evaluation::PlannedObject;
+use crate::model::{
+    Action, IdentityAfter, KeyScope, OverlapUse, ResolvedRow, StackContext, UseDetails,
+    planned_argument,
+};
 
 use super::{StackConfiguration, values};
 
-pub(in crate::engine::plan) use finder::OverlapFinder;
+pub(crate) use finder::OverlapFinder;
 
 type Keys = SmallVec<[OverlapKey; 1]>;
 
 /// A resource, and everything that is known about its next apply.
-pub(in crate::engine::plan) struct OverlapRow<'a> {
+pub(crate) struct OverlapRow<'a> {
     pub position: RowId,
     /// The address after `moved` blocks.
     pub address: &'a Address,
@@ -46,7 +47,7 @@ pub(in crate::engine::plan) struct OverlapRow<'a> {
 }
 
 impl<'a> OverlapRow<'a> {
-    pub fn new(stack: &'a StackContext, position: RowId, resolved: &'a ResolvedRow) -> Self {
+    pub(crate) fn new(stack: &'a StackContext, position: RowId, resolved: &'a ResolvedRow) -> Self {
         Self {
             position,
             address: resolved.planned_address(),
@@ -60,7 +61,7 @@ impl<'a> OverlapRow<'a> {
 
 /// The entry of a real plan for a resource.
 #[derive(Clone, Copy)]
-pub(in crate::engine::plan) struct PlannedChange<'a> {
+pub(crate) struct PlannedChange<'a> {
     pub entry: &'a ResourceChange,
     pub object: &'a dyn PlannedObject,
 }
@@ -444,7 +445,7 @@ impl<'a> RowReader<'a, '_> {
         let before = entry.before.as_ref().and_then(|it| it.arguments.get(name));
         let is_list = after.arguments.get(name)?.as_ref()?.is_array();
         let is_changed = is_list && before != after.arguments.get(name);
-        is_changed.then(|| values::list_entries(rule, &after.argument(name)))?
+        is_changed.then(|| values::list_entries(rule, &planned_argument(after, name)))?
     }
 
     fn recorded(&self, input: KeyInput) -> KeyValues<'a> {
@@ -549,7 +550,7 @@ impl<'a> RowReader<'a, '_> {
                     .map_or_else(values::unknown, |(text, _)| text),
             );
         }
-        Some(values::at_path(&after.argument(name), rest))
+        Some(values::at_path(&planned_argument(after, name), rest))
     }
 
     fn placement(&self, part: PlacementPart) -> KeyValues<'a> {

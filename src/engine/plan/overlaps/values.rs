@@ -1,9 +1,9 @@
 //! Turns recorded attributes and evaluated arguments into the values of keys.
 
-use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
-pub(super) use crate::identity::template::{at_path, known, split_path, unknown};
-use crate::identity::{IdOrigin, Identity, ProviderRules, StateRow};
-use crate::language::eval::{Value, ValueData};
+use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+pub(super) use gantrycd_identity::template::{at_path, known, split_path, unknown};
+use gantrycd_identity::{IdOrigin, Identity, ProviderRules, StateRow};
+use gantrycd_language::eval::{Value, ValueData};
 
 /// The values that a recorded row has itself.
 pub(super) fn recorded<'a>(

@@ -5,23 +5,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use index_vec::IndexVec;
-
-use crate::engine::plan::evaluation::{
-    Evaluation, Evaluations, Guesses, InstanceId, PlannedObject, StackConfigReader,
-    find_tag_mention, takes_tags,
-};
-use crate::engine::plan::model::{ScopeKey, Stack, StackPlan, TagMention};
-use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
-use crate::identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
-use crate::identity::replacement::ArgumentChange;
-use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
-use crate::identity::{
+use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
+use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::stand_in::{UNKNOWN_PART, stand_in};
+use gantrycd_identity::{
     Address, IdHash, Identity, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes,
     SENSITIVE, StateRow,
 };
-use crate::inputs::project::RowId;
-use crate::language::eval::{Type, Value};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::{Type, Value};
+use index_vec::IndexVec;
+
+use crate::evaluation::{
+    Evaluation, Evaluations, Guesses, InstanceId, PlannedObject, StackConfigReader,
+    find_tag_mention, takes_tags,
+};
+use crate::model::{ScopeKey, Stack, StackPlan, TagMention};
+use crate::overlaps::{KeyNames, StackConfiguration};
 
 use super::ids::{IdComparison, NameProof, compare_id, has_other_id, predict_attributes};
 use super::lookup_names::is_instantiated;
@@ -29,7 +29,7 @@ use super::removal::find_destroy_flag;
 use super::{Planner, with_evaluations};
 
 /// The rows that the state has after the first apply of some new resources.
-pub(crate) fn assume_rows(
+pub fn assume_rows(
     stack: &Stack,
     registry: &IdentityRegistry,
     addresses: &BTreeSet<Address>,
@@ -38,7 +38,7 @@ pub(crate) fn assume_rows(
 }
 
 /// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
-pub(crate) fn unscoped_id(
+pub fn unscoped_id(
     stack: &Stack,
     registry: &IdentityRegistry,
     address: &Address,
@@ -47,19 +47,19 @@ pub(crate) fn unscoped_id(
 }
 
 /// The root variables that decide whether some recorded rows exist, and which names they have.
-pub(crate) fn deciding_variables(stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
+pub fn deciding_variables(stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
     with_evaluations(stack, |it| find_deciding_variables(it, stack, rows)).unwrap_or_default()
 }
 
 /// Whether the state would differ with a slightly different value of a root variable.
-pub(crate) fn is_value_shown(stack: &Stack, name: &str) -> bool {
+pub fn is_value_shown(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| {
         has_other_facts_with_other_value(it, stack, name)
     }) == Some(true)
 }
 
 /// Whether the state shows that a root variable has its default.
-pub(crate) fn is_default_in_use(stack: &Stack, name: &str) -> bool {
+pub fn is_default_in_use(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| confirms_default(it, stack, name)) == Some(true)
 }
 

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::ServingBlock;
-use crate::engine::plan::model::{
+use gantrycd_identity::{Address, StateRow};
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::Value;
+
+use crate::evaluation::ServingBlock;
+use crate::model::{
     Action, ChangeEvidence, Doubt, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags,
     Replacement, ResolvedRow, ResourceConfig, UpdatedObject, has_gantrycd_tag,
     may_ignore_tag_changes,
 };
-use crate::identity::{Address, StateRow};
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::Value;
 
 use super::Planner;
 use super::ids::{IdChange, IdComparison, NameProof, compare_id, on_conflict, predict_attributes};

@@ -1,22 +1,18 @@
 //! Plans one resource again, to show the configuration behind its change.
 
+use gantrycd_identity::{Address, IdentityRegistry, ProviderRules};
+use gantrycd_inputs::project::RowId;
 use index_vec::IndexVec;
 
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{PlannedOutcome, ResourceConfig, ResourceEndpoint, Stack};
-use crate::engine::plan::overlaps::StackConfiguration;
-use crate::engine::plan::real_plan::inputs_of_plan;
-use crate::identity::{Address, IdentityRegistry, ProviderRules};
-use crate::inputs::project::RowId;
+use crate::evaluation::{Evaluation, Evaluations};
+use crate::model::{PlannedOutcome, ResourceConfig, ResourceEndpoint, Stack};
+use crate::overlaps::StackConfiguration;
+use crate::real_plan::inputs_of_plan;
 
 use super::{with_evaluations, with_planner};
 
 /// The stored change of a row, with the configuration behind it.
-pub(crate) fn planned_outcome(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    at: RowId,
-) -> PlannedOutcome {
+pub fn planned_outcome(stack: &Stack, registry: &IdentityRegistry, at: RowId) -> PlannedOutcome {
     let outcome = with_planner(stack, registry, |mut it| {
         it.explain_outcome(at, &stack.rows[at])
     });
@@ -24,7 +20,7 @@ pub(crate) fn planned_outcome(
 }
 
 /// The configuration of a resource instance without a row. `None` if no block declares it.
-pub(crate) fn declared_config(
+pub fn declared_config(
     stack: &Stack,
     registry: &IdentityRegistry,
     address: &Address,
@@ -33,7 +29,7 @@ pub(crate) fn declared_config(
 }
 
 /// `None` unless the scope of the resource is a cluster or a server.
-pub(crate) fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
+pub fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
     ProviderRules::for_type(&address.resource_type).endpoint()?;
     let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {
         return with_evaluations(stack, |it| explain_endpoint(it, address))?;

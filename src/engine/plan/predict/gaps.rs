@@ -2,19 +2,17 @@
 
 use std::cell::LazyCell;
 
+use gantrycd_identity::naming::id_has_name;
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType, StateRow};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::Value;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Evaluations, PlannedObject, ServingBlock,
-};
-use crate::engine::plan::model::{Action, Doubt, GapReason, IdentityGap, ResolvedRow};
-use crate::identity::naming::id_has_name;
-use crate::identity::overlap::{OverlapRole, OverlapType};
-use crate::identity::stand_in::last_name;
-use crate::identity::{Address, IdSource, Mode, PlacementPart, ResourceType, StateRow};
-use crate::inputs::project::RowId;
-use crate::language::eval::Value;
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject, ServingBlock};
+use crate::model::{Action, Doubt, GapReason, IdentityGap, ResolvedRow};
 
 use super::Planner;
 use super::ids::{ComparedBlock, NameProof, predict_attributes};

@@ -1,9 +1,10 @@
 //! Joins the rows of a real plan with their blocks.
 
-use crate::engine::plan::model::{IdentityAfter, StackPlan};
-use crate::engine::plan::real_plan::{DeclaringBlocks, resolve_rows};
-use crate::identity::{Address, Mode};
-use crate::inputs::state::saved_plan::SavedPlan;
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::state::saved_plan::SavedPlan;
+
+use crate::model::{IdentityAfter, StackPlan};
+use crate::real_plan::{DeclaringBlocks, resolve_rows};
 
 use super::Planner;
 use super::import_risks::add_planned_risks;

@@ -3,18 +3,19 @@
 use std::cell::LazyCell;
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
-use crate::engine::plan::model::Doubt;
-use crate::engine::plan::overlaps::KeyNames;
-use crate::identity::{
+use gantrycd_identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderRules, RecordedName, ResourceType,
     RowAttributes, StateRow,
 };
-use crate::language::eval::Value;
+use gantrycd_language::eval::Value;
+
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
+use crate::model::Doubt;
+use crate::overlaps::KeyNames;
 
 /// The difference between the id of a recorded object and its configuration.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::engine::plan) enum IdChange {
+pub(crate) enum IdChange {
     /// This argument forces a replacement.
     Replaces(&'static str),
     /// This argument renames the object.
@@ -26,7 +27,7 @@ pub(in crate::engine::plan) enum IdChange {
 
 /// The result of comparing the id of a recorded object with its block.
 #[derive(PartialEq, Eq)]
-pub(in crate::engine::plan) enum IdComparison {
+pub(crate) enum IdComparison {
     /// Each argument in the id has its recorded value, or the block ignores it.
     Same,
     Differs(IdChange),
@@ -34,7 +35,7 @@ pub(in crate::engine::plan) enum IdComparison {
 }
 
 impl IdComparison {
-    pub(in crate::engine::plan) fn change(&self) -> Option<IdChange> {
+    pub(crate) fn change(&self) -> Option<IdChange> {
         match self {
             Self::Differs(change) => Some(*change),
             Self::Same | Self::Unknown(_) => None,
@@ -44,7 +45,7 @@ impl IdComparison {
 
 /// The values that count as proof of another name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::engine::plan) enum NameProof {
+pub(crate) enum NameProof {
     KnownValues,
     /// Also an unknown value whose known parts exclude the recorded name.
     KnownParts,
@@ -68,15 +69,12 @@ pub(super) fn predict_attributes(
 
 /// The result of the apply if the new object at an address already exists. `None` if the result
 /// is unknown, or if the stack imports the object.
-pub(in crate::engine::plan) fn on_conflict(
-    evaluations: &Evaluations,
-    address: &Address,
-) -> Option<OnConflict> {
+pub(crate) fn on_conflict(evaluations: &Evaluations, address: &Address) -> Option<OnConflict> {
     let conflict = evaluations.with_defaults.object_at(address)?.on_conflict();
     conflict.filter(|_| evaluations.stack.imports_of(address).is_empty())
 }
 
-pub(in crate::engine::plan) fn has_predictable_id(resource_type: &str) -> bool {
+pub(crate) fn has_predictable_id(resource_type: &str) -> bool {
     ResourceType::find(resource_type).has_predictable_id()
 }
 
@@ -113,7 +111,7 @@ fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
 }
 
 /// Compares the id of a row with its block.
-pub(in crate::engine::plan) fn compare_id<'a>(
+pub(crate) fn compare_id<'a>(
     evaluation: &Evaluation,
     row: &StateRow,
     proof: NameProof,
@@ -182,7 +180,7 @@ impl ComparedBlock<'_> {
     }
 
     /// Compares the placement, and then `names`. Leaves out the arguments in `ignore_changes`.
-    pub fn changed_arguments<'s>(
+    pub(crate) fn changed_arguments<'s>(
         &'s self,
         names: &'s [RecordedName<'s>],
     ) -> impl Iterator<Item = ChangedArgument<'s>> {
@@ -244,7 +242,7 @@ impl ComparedBlock<'_> {
 }
 
 /// The account or the region that a block sets in place of that of its provider.
-pub(in crate::engine::plan) fn own_placement(
+pub(crate) fn own_placement(
     evaluations: &Evaluations,
     address: &Address,
     part: PlacementPart,

@@ -2,13 +2,14 @@
 
 use std::cmp::Reverse;
 
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{ImportRisks, PendingImport, UnreadUse};
-use crate::identity::template::{at_path, split_path};
-use crate::identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
-use crate::inputs::project::ResourceId;
-use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
-use crate::language::eval::{KeyLookup, Type, Value, ValueData};
+use gantrycd_identity::template::{at_path, split_path};
+use gantrycd_identity::{Address, ImportEffect, ImportEffects, StateRow, UnreadArgument};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
+use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
+
+use crate::evaluation::{Evaluation, Evaluations};
+use crate::model::{ImportRisks, PendingImport, UnreadUse};
 
 /// The result of one argument after an import. The worst comes last.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,7 +20,7 @@ enum ArgumentVerdict {
 }
 
 /// `recorded` is the row of the object in another stack. It only stands in for unknown values.
-pub(in crate::engine::plan) fn find_import_risks(
+pub(crate) fn find_import_risks(
     evaluations: &Evaluations,
     address: &Address,
     recorded: Option<&StateRow>,

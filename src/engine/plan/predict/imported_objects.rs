@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::identity::naming::{id_has_name, is_name_argument};
-use crate::identity::overlap::{OverlapRole, OverlapType};
-use crate::identity::search::SearchType;
-use crate::identity::template::at_path;
-use crate::identity::{
+use gantrycd_identity::naming::{id_has_name, is_name_argument};
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::template::at_path;
+use gantrycd_identity::{
     Address, IdSource, PlacementPart, ProviderRules, RecordedName, ResourceType, RowAttributes,
     StateRow,
 };
-use crate::language::eval::{Type, Value, ValueData};
+use gantrycd_language::eval::{Type, Value, ValueData};
+
+use crate::evaluation::{Evaluation, Evaluations};
 
 use super::Planner;
 use super::ids::{IdChange, NameProof, compare_id};
@@ -174,7 +174,7 @@ impl Planner<'_> {
 }
 
 /// Why the block at an address certainly replaces an imported object, as a clause after "because".
-pub(in crate::engine::plan) fn explain_replacement(
+pub(crate) fn explain_replacement(
     evaluations: &Evaluations,
     row: &StateRow,
     address: &Address,
@@ -217,10 +217,7 @@ fn find_other_scope(
 }
 
 /// Whether a new resource, such as a random suffix, gets other values than any earlier one had.
-pub(in crate::engine::plan) fn generates_new_values(
-    evaluations: &Evaluations,
-    address: &Address,
-) -> bool {
+pub(crate) fn generates_new_values(evaluations: &Evaluations, address: &Address) -> bool {
     if !ResourceType::find(&address.resource_type).is_generated {
         return false;
     }
@@ -233,7 +230,7 @@ pub(in crate::engine::plan) fn generates_new_values(
 
 /// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
 /// unknown, but cannot be the old one if the same apply creates that block.
-pub(in crate::engine::plan) fn explain_regenerated_name(
+pub(crate) fn explain_regenerated_name(
     evaluations: &Evaluations,
     row: &StateRow,
     address: &Address,

@@ -1,19 +1,19 @@
 //! Plans the resources of `import` blocks. Since Terraform 1.16, every module can have them.
 
-use rustc_hash::FxHashSet;
-
-use crate::engine::plan::evaluation::{BlockInstances, Evaluations, InstanceId, Repetition};
-use crate::engine::plan::model::{
-    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags,
-    ShownScope, StackPlan,
-};
-use crate::identity::{
+use gantrycd_identity::{
     Address, Identity, InstanceKey, ModulePath, PlacementPart, ResourceType, RowAttributes,
     StateRow, opts_out,
 };
-use crate::inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
-use crate::inputs::project::NodeId;
-use crate::language::eval::{Value, ValueData};
+use gantrycd_inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
+use gantrycd_inputs::project::NodeId;
+use gantrycd_language::eval::{Value, ValueData};
+use rustc_hash::FxHashSet;
+
+use crate::evaluation::{BlockInstances, Evaluations, InstanceId, Repetition};
+use crate::model::{
+    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags,
+    ShownScope, StackPlan,
+};
 
 use super::Planner;
 use super::ids::own_placement;
@@ -270,10 +270,7 @@ fn list_calls<'a>(
 }
 
 /// Whether a module call above an address chooses the provider configurations.
-pub(in crate::engine::plan) fn passes_providers(
-    evaluations: &Evaluations,
-    address: &Address,
-) -> bool {
+pub(crate) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
     let mut calls = list_calls(evaluations, address).into_iter();
     calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
 }

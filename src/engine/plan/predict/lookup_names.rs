@@ -5,13 +5,12 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, Evaluations, Repetition,
-};
-use crate::engine::plan::model::{Doubt, IdentityAfter, LookupName, ResolvedRow, may_be_named};
-use crate::identity::naming::{SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments};
-use crate::identity::{Address, IdSource, Identity, Mode, SENSITIVE};
-use crate::inputs::state::RecordedRow;
+use gantrycd_identity::naming::{SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments};
+use gantrycd_identity::{Address, IdSource, Identity, Mode, SENSITIVE};
+use gantrycd_inputs::state::RecordedRow;
+
+use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, Repetition};
+use crate::model::{Doubt, IdentityAfter, LookupName, ResolvedRow, may_be_named};
 
 use super::Planner;
 use super::ids::has_predictable_id;
@@ -176,16 +175,13 @@ impl ReadObject<'_> {
 }
 
 /// Whether a data source selects among several objects.
-pub(in crate::engine::plan) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
+pub(crate) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     let mut names = SEARCH_ARGUMENTS.iter();
     names.any(|name| !evaluation.argument_or_blocks(instance, name).is_null())
 }
 
 /// Whether a block and all module calls above it certainly have an instance.
-pub(in crate::engine::plan) fn is_instantiated(
-    evaluation: &Evaluation,
-    instance: &BlockInstance,
-) -> bool {
+pub(crate) fn is_instantiated(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     let exists = match &instance.repetition {
         Repetition::Single => true,
         Repetition::Keyed(key, _) => matches!(
@@ -198,10 +194,7 @@ pub(in crate::engine::plan) fn is_instantiated(
     exists && call.is_none_or(|call| is_instantiated(evaluation, &call))
 }
 
-pub(in crate::engine::plan) fn asks_for_other_object(
-    evaluations: &Evaluations,
-    row: &ResolvedRow,
-) -> bool {
+pub(crate) fn asks_for_other_object(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
     let has_name = |instance: BlockInstance| {
         !searches(evaluations.with_defaults, &instance)
             && name_argument(evaluations.with_defaults, &instance).is_some()

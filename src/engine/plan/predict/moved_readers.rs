@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_identity::{Address, Mode, ProviderRules};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::state::RecordedRow;
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::Instance;
-use crate::engine::plan::model::ResolvedRow;
-use crate::identity::{Address, Mode, ProviderRules};
-use crate::inputs::project::ResourceId;
-use crate::inputs::state::RecordedRow;
+use crate::evaluation::Instance;
+use crate::model::ResolvedRow;
 
 use super::Planner;
 

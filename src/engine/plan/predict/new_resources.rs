@@ -3,22 +3,22 @@
 use std::cell::LazyCell;
 use std::sync::Arc;
 
+use gantrycd_identity as identity;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
+use gantrycd_inputs::config::{MergedBlock, Module};
+use gantrycd_inputs::project::{ResourceId, RowId};
 use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
-use crate::engine::plan::evaluation::{
+use crate::evaluation::{
     BlockInstance, Instance, InstancePaths, is_repeated, shows_tags, takes_tags,
 };
-use crate::engine::plan::model::{
+use crate::model::{
     Action, Change, GapReason, IdentityAfter, IdentityGap, PendingImports, PlanReason,
     PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan, UnidentifiedInstances,
 };
-use crate::identity;
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
-use crate::inputs::config::{MergedBlock, Module};
-use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
 use super::data_sources::{configured_id, lookup_argument, planned_identity};

@@ -1,22 +1,20 @@
 //! Evaluates the name in the block of a reader or a successor, also if it is only partly known.
 
 use arcstr::ArcStr;
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackInput;
+use gantrycd_language::eval::{TextPattern, Value};
+use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Evaluations, InstanceId, Repetition,
-};
-use crate::engine::plan::model::Doubt;
-use crate::identity::naming::is_name_argument;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::StackInput;
-use crate::language::eval::{TextPattern, Value};
-use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId, Repetition};
+use crate::model::Doubt;
 
 /// A name with more expressions than this gets no template. This also ends a cycle of locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
 /// The argument that names the object of a block, and its value. If there are several, `name` wins.
-pub(in crate::engine::plan) fn name_argument(
+pub(crate) fn name_argument(
     evaluation: &Evaluation,
     instance: &BlockInstance,
 ) -> Option<(Box<str>, Value)> {

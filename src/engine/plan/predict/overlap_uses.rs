@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use gantrycd_identity::Mode;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_inputs::project::{ResourceId, RowId};
 use index_vec::IndexVec;
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::model::{
+use crate::model::{
     Action, Doubt, GapReason, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention,
 };
-use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
-use crate::identity::Mode;
-use crate::identity::overlap::OverlapRole;
-use crate::inputs::project::{ResourceId, RowId};
+use crate::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 
 use super::Planner;
 use super::successors::successors_in_unread_modules;

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{Moves, find_ignored_removal};
-use crate::engine::plan::model::{
+use gantrycd_identity::{Address, Mode, ProviderRules};
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::state::RecordedRow;
+
+use crate::evaluation::{Moves, find_ignored_removal};
+use crate::model::{
     Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, Replacement, ResolvedRow,
     ResourceConfig, StackPlan,
 };
-use crate::identity::{Address, Mode, ProviderRules};
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::state::RecordedRow;
 
 use super::Planner;
 use super::data_sources::{configured_id, planned_identity};

@@ -3,20 +3,20 @@
 use std::cell::OnceCell;
 use std::rc::Rc;
 
-use index_vec::IndexSlice;
-
-use crate::engine::plan::evaluation::{
-    ArgumentReading, BlockInstance, Evaluation, RecordedReferences, SourceAttribute,
-};
-use crate::engine::plan::model::{Action, ReplacementDoubt, ResolvedRow, TRIGGER};
-use crate::identity::mention::ID_ATTRIBUTES;
-use crate::identity::replacement::{
+use gantrycd_identity::mention::ID_ATTRIBUTES;
+use gantrycd_identity::replacement::{
     ArgumentChange, ComparedArgument, ReplacementTable, Trait, ValueDigest,
 };
-use crate::identity::template::split_path;
-use crate::identity::{Address, InstanceKey, Mode, ResourceType, StateRow};
-use crate::inputs::project::RowId;
-use crate::language::eval::Value;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, InstanceKey, Mode, ResourceType, StateRow};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::Value;
+use index_vec::IndexSlice;
+
+use crate::evaluation::{
+    ArgumentReading, BlockInstance, Evaluation, RecordedReferences, SourceAttribute,
+};
+use crate::model::{Action, ReplacementDoubt, ResolvedRow, TRIGGER};
 
 use super::Planner;
 use super::lookup_names::asks_for_other_object;

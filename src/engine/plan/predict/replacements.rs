@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use gantrycd_identity::Mode;
+use gantrycd_inputs::project::RowId;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{
+use crate::model::{
     Action, CascadeOrigin, Doubt, IdentityAfter, OriginEvent, PlanReason, Replacement,
     ReplacementDoubt, ResolvedRow,
 };
-use crate::identity::Mode;
-use crate::inputs::project::RowId;
 
 use super::Planner;
 use super::removal::lifecycle_flag;
@@ -262,6 +262,3 @@ impl Replacements {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

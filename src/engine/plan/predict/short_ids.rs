@@ -1,9 +1,10 @@
 //! Plans the data sources that name their object by a short id.
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
-use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
-use crate::identity::{Address, IdHash, Mode, ResourceType};
-use crate::inputs::project::ResourceId;
+use gantrycd_identity::{Address, IdHash, Mode, ResourceType};
+use gantrycd_inputs::project::ResourceId;
+
+use crate::evaluation::{BlockInstance, Evaluation};
+use crate::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
 
 use super::Planner;
 use super::lookup_names::{is_instantiated, searches};

@@ -2,19 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_identity::naming::id_segments;
+use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules};
+use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
+use gantrycd_inputs::state::RecordedRow;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, Evaluations, Instance,
-};
-use crate::engine::plan::model::{
-    Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
-};
-use crate::identity::naming::id_segments;
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
-use crate::inputs::project::{NodeId, ResourceId, RowId};
-use crate::inputs::state::RecordedRow;
+use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, Instance};
+use crate::model::{Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types};
 
 use super::Planner;
 use super::object_names::{name_argument, unknown_name};
@@ -200,7 +196,7 @@ impl Planner<'_> {
 
 /// A module that is outdated may create any object, and so may an unread one without rows. An
 /// unread module with rows may create objects of their types.
-pub(in crate::engine::plan) fn successors_in_unread_modules(
+pub(crate) fn successors_in_unread_modules(
     evaluations: &Evaluations,
     types: &BTreeSet<&str>,
 ) -> Vec<Successor> {

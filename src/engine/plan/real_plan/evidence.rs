@@ -1,9 +1,9 @@
 //! The cause that a real plan gives for a change.
 
 use arcstr::ArcStr;
+use gantrycd_inputs::state::saved_plan::ResourceChange;
 
-use crate::engine::plan::model::PlanEvidence;
-use crate::inputs::state::saved_plan::ResourceChange;
+use crate::model::PlanEvidence;
 
 /// A cause names at most this many arguments.
 const MAX_ARGUMENTS: usize = 3;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{Evaluation, PlannedObject, StackConfigReader};
-use crate::engine::plan::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
-use crate::identity::{
+use gantrycd_identity::{
     IdentityRegistry, IdentityResult, OnConflict, RowAttributes, RowTags, StateRow,
 };
-use crate::inputs::state::saved_plan::{ChangedObject, ResourceChange, SavedPlan};
+use gantrycd_inputs::state::saved_plan::{ChangedObject, ResourceChange, SavedPlan};
+
+use crate::evaluation::{Evaluation, PlannedObject, StackConfigReader};
+use crate::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
 
 use super::placement::PlanPlacements;
 

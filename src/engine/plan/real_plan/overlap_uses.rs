@@ -1,11 +1,11 @@
 //! Finds the slots, lists and parents of the rows of a real plan.
 
+use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{Action, IdentityAfter, StackPlan};
-use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfiguration};
-use crate::inputs::project::RowId;
+use crate::evaluation::{Evaluation, Evaluations};
+use crate::model::{Action, IdentityAfter, StackPlan};
+use crate::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfiguration};
 
 use super::new_objects::ObjectResolver;
 

@@ -6,14 +6,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Address, Mode, PlacementPart, ProviderBehavior, ProviderRules, StateRow};
+use gantrycd_inputs::config::ProviderRef;
+use gantrycd_inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
+use gantrycd_language::eval::Value;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider, PlannedObject};
-use crate::engine::plan::model::StackContext;
-use crate::identity::{Address, Mode, PlacementPart, ProviderBehavior, ProviderRules, StateRow};
-use crate::inputs::config::ProviderRef;
-use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
-use crate::language::eval::Value;
+use crate::evaluation::{Evaluation, InstanceId, PlacedProvider, PlannedObject};
+use crate::model::{StackContext, planned_argument};
 
 /// The key of a provider configuration, and a part of its placement.
 type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
@@ -40,7 +40,7 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
 
     /// Where the plan has an unknown value, the configuration may know more.
     fn argument(&self, name: &str) -> Value {
-        let planned = self.after.argument(name);
+        let planned = planned_argument(self.after, name);
         if planned.is_known()
             || self
                 .after
@@ -76,7 +76,7 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         } = self;
         let provider = placements.find_provider(&entry.address);
         let behavior = ProviderRules::behavior_for(&after.row.provider);
-        let own = behavior.configured_placement(&|name| after.argument(name));
+        let own = behavior.configured_placement(&|name| planned_argument(after, name));
         let configured = own
             .get(part)
             .or_else(|| provider.as_ref()?.configured.get(part));

@@ -1,15 +1,15 @@
 //! Finds the names of the objects that a real plan creates in place of removed ones.
 
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::{Address, PlacementPart, ProviderRules};
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
 use index_vec::IndexSlice;
 
-use crate::engine::plan::evaluation::PlannedObject;
-use crate::engine::plan::model::{
-    Action, Doubt, ResolvedRow, Successor, SuccessorName, removed_types,
+use crate::evaluation::PlannedObject;
+use crate::model::{
+    Action, Doubt, ResolvedRow, Successor, SuccessorName, planned_argument, removed_types,
 };
-use crate::identity::naming::is_name_argument;
-use crate::identity::{Address, PlacementPart, ProviderRules};
-use crate::inputs::project::RowId;
-use crate::inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
 
 use super::new_objects::ObjectResolver;
 
@@ -61,7 +61,7 @@ fn leaves_region(entry: &ResourceChange) -> bool {
     let behavior = ProviderRules::for_type(&entry.address.resource_type).behavior;
     let regions = [&entry.before, &entry.after].map(|object| {
         let argument = behavior.placement_argument(PlacementPart::Region)?;
-        object.as_ref()?.argument(argument).to_visible_text()
+        planned_argument(object.as_ref()?, argument).to_visible_text()
     });
     matches!(regions, [Some(old), Some(new)] if old != new)
 }

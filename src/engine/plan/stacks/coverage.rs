@@ -7,24 +7,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::RuleId;
+use gantrycd_identity::{
+    Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, ResourceType, Support,
+};
+use gantrycd_inputs::config::{ConfigFile, MissingFiles, Module};
+use gantrycd_inputs::project::{ModuleTree, ResourceId, RowId, is_editable, relative};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{ModuleCall, find_unread_call};
-use crate::engine::plan::model::{
+use crate::evaluation::{ModuleCall, find_unread_call};
+use crate::model::{
     Doubt, GapReason, IdentityAfter, PendingImport, ResolvedRow, Stack, UnidentifiedInstances,
     overlap_uses_of_row,
 };
-use crate::identity::overlap::RuleId;
-use crate::identity::{
-    Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, ResourceType, Support,
-};
-use crate::inputs::config::{ConfigFile, MissingFiles, Module};
-use crate::inputs::project::{ModuleTree, ResourceId, RowId, is_editable, relative};
 
 /// The coverage of one stack, if its state is current.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct StackCoverage {
+pub struct StackCoverage {
     pub compared: usize,
     pub gaps: BTreeMap<GapReason, GapExtent>,
     /// The compared rows that the next apply may replace. Those that other stacks need are a gap.
@@ -36,7 +36,7 @@ pub(crate) struct StackCoverage {
 
 /// The resources and modules that are not compared for one reason.
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct GapExtent {
+pub struct GapExtent {
     /// A module without known resources counts as one.
     pub resources: usize,
     /// The module calls that were not read, with the root modules of Terragrunt units.
@@ -46,7 +46,7 @@ pub(crate) struct GapExtent {
 }
 
 impl GapExtent {
-    pub(crate) fn add_cause(&mut self, cause: &str) {
+    pub fn add_cause(&mut self, cause: &str) {
         if !self.causes.contains(cause) {
             self.causes.insert(cause.into());
         }
@@ -55,7 +55,7 @@ impl GapExtent {
 
 /// The coverage of one resource.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ResourceCoverage {
+pub enum ResourceCoverage {
     Compared,
     NotCompared(GapReason),
     /// It has nothing to compare, or the user opts it out.
@@ -63,7 +63,7 @@ pub(crate) enum ResourceCoverage {
 }
 
 impl ResourceCoverage {
-    pub(crate) fn gap(self) -> Option<GapReason> {
+    pub fn gap(self) -> Option<GapReason> {
         match self {
             Self::NotCompared(reason) => Some(reason),
             Self::Compared | Self::LeftOut => None,
@@ -72,7 +72,7 @@ impl ResourceCoverage {
 }
 
 impl StackCoverage {
-    pub(in crate::engine::plan) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+    pub(crate) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
         let mut coverage = Self {
             hidden_parents: stack.key_gaps.hidden_parents.clone(),
             ..Self::default()
@@ -212,7 +212,7 @@ impl StackCoverage {
 }
 
 impl Stack {
-    pub(crate) fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
+    pub fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
         let (row, record) = (&self.rows[id], self.record(id));
         let is_deposed = record.is_some_and(|it| it.row.deposed.is_some());
         if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
@@ -295,11 +295,7 @@ impl Stack {
     }
 
     /// The coverage of the new instances of a block that have no row.
-    pub(crate) fn block_coverage(
-        &self,
-        id: ResourceId,
-        registry: &IdentityRegistry,
-    ) -> ResourceCoverage {
+    pub fn block_coverage(&self, id: ResourceId, registry: &IdentityRegistry) -> ResourceCoverage {
         let Some(instances) = self
             .find_unidentified(id)
             .filter(|_| !self.is_ignored(Some(id)))

@@ -1,21 +1,20 @@
 //! Answers a user's questions about the values in a stack. They need no plan.
 
-use crate::engine::plan::evaluation::{
-    BlockInstances, Evaluation, InspectedExpression, InspectedValue,
-};
-use crate::identity::ModulePath;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::NodeId;
-use crate::inputs::terragrunt::{DependentInput, list_marked_texts};
-use crate::language::eval::{Budget, Value};
-use crate::language::syntax::Expression;
+use gantrycd_identity::ModulePath;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::NodeId;
+use gantrycd_inputs::terragrunt::{DependentInput, list_marked_texts};
+use gantrycd_language::eval::{Budget, Value};
+use gantrycd_language::syntax::Expression;
+
+use crate::evaluation::{BlockInstances, Evaluation, InspectedExpression, InspectedValue};
 
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
     /// The values of an expression in the first `limit` instances of a module node. `unit_inputs`
     /// have the marks of the secrets that Terragrunt passes.
-    pub(crate) fn inspect(
+    pub fn inspect(
         &self,
         node: NodeId,
         inspected: &InspectedExpression,
@@ -32,7 +31,7 @@ impl LazyStack {
 
     /// Makes the value of an expression of the stack's unit agree with its module: adds the outputs of its
     /// dependencies, and hides the inputs that the module passes on as secrets.
-    pub(crate) fn complete_unit_value(
+    pub fn complete_unit_value(
         &self,
         (file, expression): (&ConfigFile, &Expression),
         value: &Value,
@@ -54,7 +53,7 @@ impl LazyStack {
 
     /// The instances of a call in the module of `caller`, even if the called module was not read.
     /// `None` if they are unknown.
-    pub(crate) fn call_instances(&self, caller: NodeId, name: &str) -> Option<Vec<ModulePath>> {
+    pub fn call_instances(&self, caller: NodeId, name: &str) -> Option<Vec<ModulePath>> {
         let context = self.evaluation_context();
         let evaluation = Evaluation::new(self.tree.as_ref()?, &self.input_variables, &context);
         let call = self.node_module(caller).calls.get(name)?;

@@ -3,14 +3,13 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use crate::base::cache::Digest;
-use crate::base::files::Overlay;
-use crate::engine::plan::evaluation::Evaluation;
-use crate::engine::plan::model::{
-    Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext,
-};
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{StackInput, Toolchain};
+use gantrycd_base::cache::Digest;
+use gantrycd_base::files::Overlay;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{StackInput, Toolchain};
+
+use crate::evaluation::Evaluation;
+use crate::model::{Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackContext};
 
 use super::outline::StackOutline;
 use super::planning::plan_in_context;
@@ -18,16 +17,16 @@ use super::planning::plan_in_context;
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
 /// a query needs its rows.
 #[derive(Clone)]
-pub(crate) struct LazyStack {
+pub struct LazyStack {
     input: StackInput,
-    pub(crate) outline: StackOutline,
+    pub outline: StackOutline,
     /// Stands for everything that planning reads. `None` if its results cannot be cached.
-    pub(crate) digest: Option<Digest>,
+    pub digest: Option<Digest>,
     /// The number of read paths that the digest covers.
     digested_paths: usize,
     planning: Planning,
     /// The results of slow queries. The cache can have them without a plan.
-    pub(crate) answers: Arc<Answers>,
+    pub answers: Arc<Answers>,
 }
 
 #[derive(Clone)]
@@ -44,10 +43,10 @@ enum Planning {
 
 /// The files that the cached plan of a stack has read, as they were then.
 #[derive(Clone, Default)]
-pub(crate) struct PinnedFiles {
+pub struct PinnedFiles {
     /// `None` if its expressions have read no file.
-    pub(crate) overlay: Option<Overlay>,
-    pub(crate) data_files: DataFiles,
+    pub overlay: Option<Overlay>,
+    pub data_files: DataFiles,
 }
 
 /// The fields of the input can be used without a plan.
@@ -60,16 +59,12 @@ impl Deref for LazyStack {
 }
 
 impl LazyStack {
-    pub(crate) fn planned(
-        stack: Stack,
-        registry: &IdentityRegistry,
-        digest: Option<Digest>,
-    ) -> Self {
+    pub fn planned(stack: Stack, registry: &IdentityRegistry, digest: Option<Digest>) -> Self {
         let (input, outline) = (stack.input.clone(), StackOutline::new(&stack, registry));
         Self::new(input, outline, digest, Planning::Done(stack.into()))
     }
 
-    pub(crate) fn deferred(
+    pub fn deferred(
         input: StackInput,
         (outline, digest): (StackOutline, Digest),
         registry: &Arc<IdentityRegistry>,
@@ -102,7 +97,7 @@ impl LazyStack {
     }
 
     /// Plans the stack if that has not happened yet.
-    pub(crate) fn force(&self) -> &Arc<Stack> {
+    pub fn force(&self) -> &Arc<Stack> {
         match &self.planning {
             Planning::Done(stack) => stack,
             Planning::Deferred {
@@ -123,7 +118,7 @@ impl LazyStack {
         }
     }
 
-    pub(crate) fn if_planned(&self) -> Option<&Arc<Stack>> {
+    pub fn if_planned(&self) -> Option<&Arc<Stack>> {
         match &self.planning {
             Planning::Done(stack) => Some(stack),
             Planning::Deferred { stack, .. } => stack.get(),
@@ -131,7 +126,7 @@ impl LazyStack {
     }
 
     /// The same stack without its unpacked rows.
-    pub(crate) fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
+    pub fn into_packed(mut self, registry: &Arc<IdentityRegistry>) -> Self {
         if let Planning::Done(stack) = self.planning {
             let stack = Arc::unwrap_or_clone(stack).into_packed(registry);
             self.planning = Planning::Done(stack.into());
@@ -140,21 +135,21 @@ impl LazyStack {
     }
 
     /// Drops the parsed bodies of its root module, unless the user is editing the stack.
-    pub(crate) fn drop_inactive_bodies(&self) {
+    pub fn drop_inactive_bodies(&self) {
         if self.if_planned().is_none_or(|stack| stack.rows.is_packed()) {
             self.drop_root_bodies();
         }
     }
 
     /// The number of its rows that are in memory.
-    pub(crate) fn unpacked_row_count(&self) -> usize {
+    pub fn unpacked_row_count(&self) -> usize {
         let of_state = self.state.as_ref().map(|it| it.file.rows.unpacked_count());
         let of_stack = self.if_planned().map(|it| it.unpacked_row_count());
         of_state.max(of_stack).unwrap_or(0)
     }
 
     /// Whether planning with these inputs would give the same result.
-    pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
+    pub fn has_same_inputs(&self, other: &StackInput) -> bool {
         self.input == *other && self.file_dependencies_unchanged()
     }
 
@@ -163,7 +158,7 @@ impl LazyStack {
         self.read_log.path_count() > self.digested_paths
     }
 
-    pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+    pub fn file_dependencies_unchanged(&self) -> bool {
         let has_same_toolchain = match &self.planning {
             Planning::Done(stack) => stack.suits_current_toolchain(),
             Planning::Deferred { toolchain, .. } => *toolchain == self.read_toolchain(),
@@ -172,7 +167,7 @@ impl LazyStack {
     }
 
     /// The files outside of the configuration in which its findings can be located.
-    pub(crate) fn data_files(&self) -> Option<&DataFiles> {
+    pub fn data_files(&self) -> Option<&DataFiles> {
         let files = match &self.planning {
             Planning::Done(stack) => &stack.footprint.data_files,
             Planning::Deferred { files, .. } => &files.data_files,
@@ -181,12 +176,12 @@ impl LazyStack {
     }
 
     /// The context for an evaluation that needs no plan.
-    pub(in crate::engine::plan) fn evaluation_context(&self) -> StackContext {
+    pub(crate) fn evaluation_context(&self) -> StackContext {
         StackContext::without_observed_types(self.input.clone())
     }
 
     /// How the provider configurations of its root module log in. It needs no plan.
-    pub(crate) fn logins(&self) -> &[ProviderLogin] {
+    pub fn logins(&self) -> &[ProviderLogin] {
         self.answers.get_or_init::<Box<[ProviderLogin]>>(|| {
             let Some(tree) = &self.input.tree else {
                 return Box::default();
@@ -198,7 +193,7 @@ impl LazyStack {
 
     /// Whether one of its provider configurations logs in like that of another stack. Without
     /// `other_key`, any configuration of the same provider counts there.
-    pub(crate) fn has_same_login(
+    pub fn has_same_login(
         &self,
         key: &ScopeKey,
         other: &Self,
@@ -212,5 +207,14 @@ impl LazyStack {
             None => login.key.provider() == key.provider(),
         });
         other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
+    }
+
+    /// `None` if a result that depends on this stack must not be cached.
+    pub fn cacheable_digest(&self) -> Option<Digest> {
+        if self.has_read_further_files() {
+            None
+        } else {
+            self.digest
+        }
     }
 }

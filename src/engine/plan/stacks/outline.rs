@@ -2,44 +2,44 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_identity::{IdentityRegistry, Mode, NoIdentity, Realm};
+use gantrycd_inputs::project::StateAddress;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{Action, IdentityAfter, ResolvedRow, ShownScope, Stack};
-use crate::engine::plan::moves::MoveSigns;
-use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
-use crate::inputs::project::StateAddress;
+use crate::model::{Action, IdentityAfter, ResolvedRow, ShownScope, Stack};
+use crate::moves::MoveSigns;
 
 use super::coverage::StackCoverage;
 
 /// It is cached, so these queries plan no stack.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct StackOutline {
+pub struct StackOutline {
     /// All realms of its rows after the next apply.
-    pub(crate) realms: BTreeSet<Realm>,
+    pub realms: BTreeSet<Realm>,
     /// See [`Stack::realms_without_row`].
-    pub(crate) realms_without_row: BTreeSet<Box<str>>,
+    pub realms_without_row: BTreeSet<Box<str>>,
     /// The managed resources of supported providers that have neither an identity nor a slot, and do
     /// not opt out.
-    pub(crate) rows_not_compared: usize,
+    pub rows_not_compared: usize,
     /// The number of recorded rows with an identity.
-    pub(crate) recorded_claims: usize,
+    pub recorded_claims: usize,
     /// Whether the next apply removes the object of a row.
-    pub(crate) removes_objects: bool,
+    pub removes_objects: bool,
     /// Whether one of these objects has contents.
-    pub(crate) loses_data: bool,
+    pub loses_data: bool,
     /// Whether no new object replaces one of those.
-    pub(crate) destroys_data: bool,
+    pub destroys_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
-    pub(crate) has_harmful_imports: bool,
-    pub(crate) move_signs: MoveSigns,
-    pub(crate) coverage: StackCoverage,
+    pub has_harmful_imports: bool,
+    pub move_signs: MoveSigns,
+    pub coverage: StackCoverage,
     /// See [`Stack::read_states`].
-    pub(crate) read_states: Box<[StateAddress]>,
-    pub(crate) shown_scopes: Box<[ShownScope]>,
+    pub read_states: Box<[StateAddress]>,
+    pub shown_scopes: Box<[ShownScope]>,
 }
 
 impl StackOutline {
-    pub(in crate::engine::plan) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+    pub(crate) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
         let not_compared = stack
             .rows
             .unpack_all()

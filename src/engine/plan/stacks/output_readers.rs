@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{ReadableStates, RowId};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{Stack, overlap_uses_of_row};
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{ReadableStates, RowId};
+use crate::model::{Stack, overlap_uses_of_row};
 
 use super::planning::plan_stack;
 
 impl Stack {
     /// The rows that would lose a planned id, key or removal if the stack knew only `states`.
-    pub(crate) fn find_rows_that_need_outputs(
+    pub fn find_rows_that_need_outputs(
         &self,
         states: ReadableStates,
         registry: &IdentityRegistry,

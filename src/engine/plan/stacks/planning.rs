@@ -1,24 +1,21 @@
 //! Plans a stack: its rows, its reads and its outputs.
 
-use crate::base::work::Work;
-use crate::engine::plan::model::{
+use gantrycd_base::work::Work;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{StackInput, StackOrigin, StateAddress};
+
+use crate::model::{
     Doubt, LookupName, OutputRead, PossibleRead, ResolvedRow, Stack, StackContext, StackOutputs,
     StackPlan,
 };
-use crate::engine::plan::outputs::plan_remote_states;
-use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow};
-use crate::engine::plan::predict::{Planner, with_planner};
-use crate::engine::plan::real_plan::{resolve_outputs, resolve_rows};
-use crate::engine::plan::uses::{find_ended_names, find_new_reads};
-use crate::identity::IdentityRegistry;
-use crate::inputs::project::{StackInput, StackOrigin, StateAddress};
+use crate::outputs::plan_remote_states;
+use crate::overlaps::{OverlapFinder, OverlapRow};
+use crate::predict::{Planner, with_planner};
+use crate::real_plan::{resolve_outputs, resolve_rows};
+use crate::uses::{find_ended_names, find_new_reads};
 
 /// Plans a stack. `before` is the same stack before an edit.
-pub(crate) fn plan_stack(
-    input: StackInput,
-    registry: &IdentityRegistry,
-    before: Option<&Stack>,
-) -> Stack {
+pub fn plan_stack(input: StackInput, registry: &IdentityRegistry, before: Option<&Stack>) -> Stack {
     let context = StackContext::new(input, before.map(|stack| &stack.context));
     plan_in_context(context, registry)
 }

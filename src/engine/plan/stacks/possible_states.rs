@@ -1,17 +1,18 @@
 //! Finds every state that a data source may read. Unlike a dependency, this also counts blocks that
 //! opt out or have no instance.
 
-use crate::engine::plan::evaluation::{
+use gantrycd_identity::InstanceKey;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{NodeId, StateAddress};
+
+use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, OutputSource, Repetition, is_repeated,
 };
-use crate::identity::InstanceKey;
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{NodeId, StateAddress};
 
 use super::lazy_stack::LazyStack;
 
 /// The state of one instance of a data source.
-pub(crate) enum PossibleState {
+pub enum PossibleState {
     Known(StateAddress),
     /// The address has `*` for each unknown part.
     Matching(StateAddress),
@@ -20,7 +21,7 @@ pub(crate) enum PossibleState {
 
 impl LazyStack {
     /// The state for each key of a block in the module of `node`. `None` stands for all keys.
-    pub(crate) fn possible_states(
+    pub fn possible_states(
         &self,
         node: NodeId,
         block: &MergedBlock,

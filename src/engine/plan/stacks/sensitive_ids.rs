@@ -4,19 +4,18 @@
 use std::cmp::Reverse;
 
 use arcstr::ArcStr;
-
-use crate::identity::{IdOrigin, SENSITIVE};
+use gantrycd_identity::{IdOrigin, SENSITIVE};
 
 use super::lazy_stack::LazyStack;
 use super::stack_list::Stacks;
 
 impl LazyStack {
-    pub(in crate::engine::plan) fn has_sensitive_names(&self) -> bool {
+    pub(crate) fn has_sensitive_names(&self) -> bool {
         (self.state.as_ref()).is_some_and(|state| state.file.has_sensitive_names)
     }
 
     /// The recorded ids with a sensitive name. The stack is planned only if it has some.
-    pub(crate) fn sensitive_ids(&self) -> impl Iterator<Item = &ArcStr> {
+    pub fn sensitive_ids(&self) -> impl Iterator<Item = &ArcStr> {
         let stack = self.has_sensitive_names().then(|| self.force());
         let rows = stack
             .into_iter()
@@ -36,7 +35,7 @@ impl LazyStack {
 impl Stacks {
     /// The sensitive ids of all stacks. One can be the start of another, so the longest is the
     /// first.
-    pub(crate) fn sensitive_ids(&self) -> &[ArcStr] {
+    pub fn sensitive_ids(&self) -> &[ArcStr] {
         if let Some(known) = self.sensitive_ids.get() {
             return known;
         }
@@ -48,7 +47,7 @@ impl Stacks {
     }
 
     /// Replaces the sensitive ids in a short text.
-    pub(crate) fn hide_sensitive_ids(&self, mut text: String) -> String {
+    pub fn hide_sensitive_ids(&self, mut text: String) -> String {
         for id in self.sensitive_ids() {
             if text.contains(id.as_str()) {
                 text = text.replace(id.as_str(), SENSITIVE);

@@ -4,11 +4,11 @@ use std::ops::Index;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
+use gantrycd_inputs::project::StackId;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::Stack;
-use crate::inputs::project::StackId;
+use crate::model::Stack;
 
 use super::lazy_stack::LazyStack;
 
@@ -22,11 +22,11 @@ pub struct Stacks {
     positions: Arc<FxHashMap<StackId, usize>>,
     /// See [`Self::with_temporary`].
     temporary: Option<Arc<Stack>>,
-    pub(in crate::engine::plan) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
+    pub(crate) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
 }
 
 impl Stacks {
-    pub(crate) fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
+    pub fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
         debug_assert!(sorted.is_sorted_by(|a, b| a.id < b.id));
         let positions = sorted.iter().map(|stack| stack.id).zip(0..);
         Self {
@@ -38,7 +38,7 @@ impl Stacks {
     }
 
     /// The same list with new versions of some stacks.
-    pub(crate) fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
+    pub fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
         let mut stacks = self.clone();
         stacks.temporary = None;
         for new in versions {
@@ -52,14 +52,14 @@ impl Stacks {
     }
 
     /// The same list, in which the id of a stack gives a [temporary copy](Stack::temporary).
-    pub(crate) fn with_temporary(&self, id: StackId) -> Self {
+    pub fn with_temporary(&self, id: StackId) -> Self {
         Self {
             temporary: self.get(id).map(|stack| stack.temporary().into()),
             ..self.clone()
         }
     }
 
-    pub(crate) fn has_same_ids(&self, other: &Self) -> bool {
+    pub fn has_same_ids(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.positions, &other.positions) || self.ids().eq(other.ids())
     }
 
@@ -71,22 +71,22 @@ impl Stacks {
         self.sorted.is_empty()
     }
 
-    pub(crate) fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
+    pub fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
         match &self.temporary {
             Some(stack) if stack.id == id => Some(stack),
             _ => Some(self.get_lazy(id)?.force()),
         }
     }
 
-    pub(crate) fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
+    pub fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
         Some(&self.sorted[*self.positions.get(&id)?])
     }
 
-    pub(crate) fn lazy(&self, id: StackId) -> &Arc<LazyStack> {
+    pub fn lazy(&self, id: StackId) -> &Arc<LazyStack> {
         &self.sorted[self.position(id)]
     }
 
-    pub(crate) fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
+    pub fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
         self.sorted.iter()
     }
 
@@ -101,16 +101,16 @@ impl Stacks {
         self.iter_lazy().map(|stack| stack.force())
     }
 
-    pub(crate) fn par_plan_all(&self) -> impl IndexedParallelIterator<Item = &Arc<Stack>> {
+    pub fn par_plan_all(&self) -> impl IndexedParallelIterator<Item = &Arc<Stack>> {
         self.sorted.par_iter().map(|stack| stack.force())
     }
 
     /// The position of a stack in the order of names.
-    pub(crate) fn position(&self, id: StackId) -> usize {
+    pub fn position(&self, id: StackId) -> usize {
         self.positions[&id]
     }
 
-    pub(crate) fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
+    pub fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
         self.iter_lazy().map(|stack| stack.id)
     }
 }

@@ -5,17 +5,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{Overlay, links_to, normalize};
-use crate::engine::plan::evaluation::find_read_files;
-use crate::inputs::project::{
+use gantrycd_base::files::{Overlay, links_to, normalize};
+use gantrycd_inputs::project::{
     WORKSPACE_FILE, is_module_file, local_directories, may_set_variables,
 };
+
+use crate::evaluation::find_read_files;
 
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
     /// The paths whose change can affect the stack, also through links. They may be deleted.
-    pub(crate) fn used_paths<'a>(&self, paths: &'a BTreeSet<PathBuf>) -> Vec<&'a PathBuf> {
+    pub fn used_paths<'a>(&self, paths: &'a BTreeSet<PathBuf>) -> Vec<&'a PathBuf> {
         let Some(tree) = &self.tree else {
             return Vec::new();
         };
@@ -50,7 +51,7 @@ impl LazyStack {
     }
 
     /// Whether an expression may have another value with the files of an overlay.
-    pub(crate) fn reads_from(&self, overlay: &Overlay) -> bool {
+    pub fn reads_from(&self, overlay: &Overlay) -> bool {
         // Most changes have only module files, and then no stack is searched.
         let mut data_files = overlay.paths().filter(|path| !is_module_file(path));
         self.read_log.stamps().keys().any(|it| overlay.affects(it))
@@ -58,7 +59,7 @@ impl LazyStack {
     }
 
     /// The files and directories that its expressions, and those of its unit, have read so far.
-    pub(crate) fn read_paths(&self) -> impl Iterator<Item = Arc<Path>> {
+    pub fn read_paths(&self) -> impl Iterator<Item = Arc<Path>> {
         let of_unit = self.unit.iter().flat_map(|unit| unit.read_files());
         self.read_log.stamps().into_keys().chain(of_unit.cloned())
     }

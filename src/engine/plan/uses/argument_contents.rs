@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::{FoundId, IdFinder};
+use gantrycd_identity::naming::{id_segments, is_name_argument};
+use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::{Address, IdHash, Mention, Mode, ResourceType};
+use gantrycd_language::eval::{Value, value_to_json};
 
-use crate::engine::plan::evaluation::{Evaluations, SourceAttribute};
-use crate::engine::plan::model::{Doubt, Stack};
-use crate::engine::plan::predict::{asks_for_other_object, has_predictable_id, name_argument};
-use crate::identity::mention::{FoundId, IdFinder};
-use crate::identity::naming::{id_segments, is_name_argument};
-use crate::identity::stand_in::last_name;
-use crate::identity::{Address, IdHash, Mention, Mode, ResourceType};
-use crate::language::eval::{Value, value_to_json};
+use crate::evaluation::{Evaluations, SourceAttribute};
+use crate::model::{Doubt, Stack};
+use crate::predict::{asks_for_other_object, has_predictable_id, name_argument};
 
 use super::found_ids::find_ids_in;
 use super::future_uses::FutureUse;
@@ -20,17 +20,17 @@ use super::future_uses::FutureUse;
 /// The objects that an argument may name. A user's state has only the hash of an id, so the owner
 /// must supply the type and the name to compare them with.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(crate) struct ArgumentContent {
+pub struct ArgumentContent {
     /// Its known texts, each after the innermost key or argument above it.
-    pub texts: Vec<(Arc<str>, Arc<str>)>,
+    pub(crate) texts: Vec<(Arc<str>, Arc<str>)>,
     /// Whether it is a plain name, or a list of them. The provider may record the id of a name.
-    pub has_only_names: bool,
+    pub(crate) has_only_names: bool,
     /// Set if a part of it is unknown.
-    pub doubt: Option<Doubt>,
+    pub(crate) doubt: Option<Doubt>,
     /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
-    pub objects: Vec<SuppliedObject>,
+    pub(crate) objects: Vec<SuppliedObject>,
     /// The type and the question of each data source in it. `None` if it has other unknown sources.
-    pub reads: Option<BTreeSet<(ArcStr, String)>>,
+    pub(crate) reads: Option<BTreeSet<(ArcStr, String)>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -42,7 +42,7 @@ pub(crate) struct SuppliedObject {
 
 impl ArgumentContent {
     /// Whether the argument still names an object. `id` is empty if the owner has no full id.
-    pub(crate) fn decide(&self, resource_type: &str, id: &str) -> FutureUse {
+    pub fn decide(&self, resource_type: &str, id: &str) -> FutureUse {
         let is_its_name = |text: &str| {
             id_segments(text).any(|it| !it.is_empty() && it.eq_ignore_ascii_case(last_name(id)))
         };
@@ -87,7 +87,7 @@ impl ArgumentContent {
     }
 
     /// Whether an edit has taken away a source that may have supplied the id.
-    pub(crate) fn has_lost_source(&self, before: &FutureUse) -> bool {
+    pub fn has_lost_source(&self, before: &FutureUse) -> bool {
         match (before, &self.reads) {
             (FutureUse::DependsOnObject(before), Some(reads)) => {
                 before.reads.as_ref().is_some_and(|old| {

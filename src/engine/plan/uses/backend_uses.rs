@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::mention::{Pointer, ReferringType, WordHash};
+use gantrycd_identity::{Mode, can_mention};
 use serde_json::Value as Json;
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::model::{Place, Stack};
-use crate::identity::mention::{Pointer, ReferringType, WordHash};
-use crate::identity::{Mode, can_mention};
+use crate::evaluation::Evaluations;
+use crate::model::{Place, Stack};
 
 use super::declared_names::LinkedBlock;
 use super::found_ids::{find_ids_in_json, to_mentions};

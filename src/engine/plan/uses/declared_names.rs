@@ -3,23 +3,23 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::{Guess, NameForm, OwnName, PlainName, TypeWords};
+use gantrycd_identity::search::TextHash;
+use gantrycd_identity::{Address, IdHash, PlacementPart, ResourceType};
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::saved_plan::ResourceAction;
+use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{ANY_ACCOUNT, Evaluations, Guesses, PlannedObject};
-use crate::engine::plan::model::{Action, Place, Stack};
-use crate::identity::mention::{Guess, NameForm, OwnName, PlainName, TypeWords};
-use crate::identity::search::TextHash;
-use crate::identity::{Address, IdHash, PlacementPart, ResourceType};
-use crate::inputs::project::RowId;
-use crate::inputs::state::saved_plan::ResourceAction;
-use crate::language::eval::Location;
+use crate::evaluation::{ANY_ACCOUNT, Evaluations, Guesses, PlannedObject};
+use crate::model::{Action, Place, Stack};
 
 use super::object_names::{ObjectName, RecordedPlaces, list_recorded_names};
 use super::using_blocks::{UsingBlock, UsingInstance};
 
 /// A name or an id that an object has only after the next apply. Without a state, these are all.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct DeclaredName {
+pub struct DeclaredName {
     pub name: ObjectName,
     pub row: Option<RowId>,
     pub block: Arc<LinkedBlock>,
@@ -27,7 +27,7 @@ pub(crate) struct DeclaredName {
 
 /// One instance of a block at an end of a link.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct LinkedBlock {
+pub struct LinkedBlock {
     /// As Terraform would print it.
     pub address: ArcStr,
     pub location: Option<Location>,

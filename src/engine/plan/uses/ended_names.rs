@@ -5,17 +5,18 @@
 
 use std::cell::LazyCell;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluations, Guesses};
-use crate::engine::plan::model::{Action, PlanReason, ResolvedRow, StackPlan};
-use crate::identity::mention::{NameForm, OwnName, PlainName, ReferringType};
-use crate::identity::template::split_path;
-use crate::identity::{IdHash, Mode, ResourceType, StateRow};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::RowId;
-use crate::inputs::state::saved_plan::{ResourceAction, ResourceChange};
+use gantrycd_identity::mention::{NameForm, OwnName, PlainName, ReferringType};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{IdHash, Mode, ResourceType, StateRow};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
+
+use crate::evaluation::{BlockInstance, Evaluations, Guesses};
+use crate::model::{Action, PlanReason, ResolvedRow, StackPlan};
 
 /// Sorted. A real plan has them in its changes instead.
-pub(in crate::engine::plan) fn find_ended_names(
+pub(crate) fn find_ended_names(
     evaluations: &Evaluations,
     plan: &StackPlan,
 ) -> Vec<(RowId, IdHash)> {
@@ -134,16 +135,14 @@ fn is_ended(
     new.is_some_and(|new| new.id != name.id) && !resource.block.may_ignore_path(&name.path)
 }
 
-impl ResourceChange {
-    /// Whether its update or replacement ends a name of its object.
-    pub(super) fn ends_name(&self, name: &OwnName) -> bool {
-        let Some(after) = &self.after else {
-            return false;
-        };
-        let mut unknown = after.unknown_attributes.iter();
-        if unknown.any(|it| **it == *split_path(&name.path).0) {
-            return self.action == ResourceAction::Replace;
-        }
-        after.row.attributes.names.iter().all(|it| it.id != name.id)
+/// Whether an update or replacement ends a name of its object.
+pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
+    let Some(after) = &change.after else {
+        return false;
+    };
+    let mut unknown = after.unknown_attributes.iter();
+    if unknown.any(|it| **it == *split_path(&name.path).0) {
+        return change.action == ResourceAction::Replace;
     }
+    after.row.attributes.names.iter().all(|it| it.id != name.id)
 }

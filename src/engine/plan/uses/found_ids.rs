@@ -1,16 +1,16 @@
 //! Finds the ids and names in a value, by the rules for states.
 
+use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
+use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
+use gantrycd_language::eval::Value;
+use gantrycd_language::syntax::ExpressionKind;
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
-use crate::identity::mention::{FoundId, IdFinder, ReferringType};
-use crate::identity::{Address, IdHash, Mention, MentionKind};
-use crate::language::eval::Value;
-use crate::language::syntax::ExpressionKind;
+use crate::evaluation::{BlockInstance, Evaluation};
 
 /// The ids in the value of an argument that [bind](MentionKind::Binding) its resource.
-pub(crate) fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
+pub fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
     let mut found = find_ids_in(value);
     found.retain(|it| it.kind_in(&address.resource_type, argument) == Some(MentionKind::Binding));
     Vec::from_iter(found.iter().map(|it| it.id))

@@ -2,16 +2,16 @@
 //!
 //! The state proves the use. So it lasts until the configuration or a real plan proves its end.
 
+use gantrycd_identity::mention::{has_objects, is_found_object, is_hint};
+use gantrycd_identity::{Mention, Mode, is_echo, is_kept_if_unset};
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::{Location, Value};
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::mention::{has_objects, is_found_object, is_hint};
-use crate::identity::{Mention, Mode, is_echo, is_kept_if_unset};
-use crate::inputs::project::RowId;
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::{Location, Value};
+use crate::evaluation::{Evaluation, Evaluations};
+use crate::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
+use crate::predict::with_evaluations;
 
 use super::argument_contents::{ArgumentContent, read_content};
 use super::found_ids::{evaluate_document, has_hash};
@@ -28,7 +28,7 @@ struct UsingRow<'a> {
 
 /// The result of a stack's next apply for a recorded mention, as far as its configuration shows.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum FutureUse {
+pub enum FutureUse {
     Stays,
     MayStay(Doubt),
     Ends,
@@ -46,7 +46,7 @@ pub(crate) enum FutureUse {
 pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Location>)>;
 
 /// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.
-pub(crate) fn future_use<'a>(
+pub fn future_use<'a>(
     stack: &'a Stack,
     used: &RowMention,
 ) -> Option<&'a (FutureUse, Option<Location>)> {

@@ -1,12 +1,11 @@
 //! Finds the mentions of a block that no state has, and that hold only under a [`Guess`].
 
-use crate::engine::plan::evaluation::{
-    ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Guesses,
-};
-use crate::identity::mention::{Guess, PlainName, Pointer, find_names_in_ids, replace_accounts};
-use crate::identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
-use crate::identity::{Address, IdHash, Mention, MentionKind};
-use crate::language::eval::Value;
+use gantrycd_identity::mention::{Guess, PlainName, Pointer, find_names_in_ids, replace_accounts};
+use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
+use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
+use gantrycd_language::eval::Value;
+
+use crate::evaluation::{ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Guesses};
 
 use super::using_blocks::UsingBlock;
 

@@ -8,18 +8,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::{Guess, ReferringType};
+use gantrycd_identity::naming::OWNER_ARGUMENTS;
+use gantrycd_identity::search::TextHash;
+use gantrycd_identity::{Address, IdHash, Mention, Mode, PlacementPart, ResourceType, StateRow};
+use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::{Location, Value};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
-use crate::engine::plan::model::{Doubt, NewRead, Place, PlaceScope, Stack};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::mention::{Guess, ReferringType};
-use crate::identity::naming::OWNER_ARGUMENTS;
-use crate::identity::search::TextHash;
-use crate::identity::{Address, IdHash, Mention, Mode, PlacementPart, ResourceType, StateRow};
-use crate::inputs::project::RowId;
-use crate::language::eval::{Location, Value};
+use crate::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
+use crate::model::{Doubt, NewRead, Place, PlaceScope, Stack};
+use crate::predict::with_evaluations;
 
 use super::backend_uses::find_backend_uses;
 use super::declared_names::{DeclaredName, LinkedBlock, NameSearch, list_planned_names};
@@ -33,7 +33,7 @@ use super::using_blocks::{
 
 /// The ids and names that only the configuration of a stack shows.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct ArgumentIds {
+pub struct ArgumentIds {
     /// Those that it mentions.
     pub known: Arc<[IdArgument]>,
     pub unknown: Vec<UnknownId>,
@@ -43,7 +43,7 @@ pub(crate) struct ArgumentIds {
 
 impl ArgumentIds {
     /// All that it mentions or declares.
-    pub(crate) fn hashes(&self) -> impl Iterator<Item = IdHash> {
+    pub fn hashes(&self) -> impl Iterator<Item = IdHash> {
         let mentioned = self.known.iter().map(|it| it.mention.id);
         mentioned.chain(self.declared.iter().map(|it| it.name.id))
     }
@@ -51,7 +51,7 @@ impl ArgumentIds {
 
 /// An argument has an id or a name that the state does not have there.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct IdArgument {
+pub struct IdArgument {
     pub mention: Mention,
     /// `None` unless the block is a resource with a row.
     pub row: Option<RowId>,
@@ -72,7 +72,7 @@ pub(crate) struct IdArgument {
 
 impl IdArgument {
     /// The name of the argument. Without a row, the address of the block comes first.
-    pub(crate) fn part(&self) -> ArcStr {
+    pub fn part(&self) -> ArcStr {
         match self.row {
             Some(_) => self.mention.attribute.clone(),
             None => format!("{}.{}", self.block.address, self.mention.attribute).into(),
@@ -91,7 +91,7 @@ enum Evidence {
 }
 
 /// Evaluates all arguments of a stack. Its plan needs only few of them.
-pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
+pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
     let stack = &stack.temporary();
     let found = with_evaluations(stack, |evaluations| {
         let guesses = Guesses::new(evaluations);

@@ -4,30 +4,29 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use rustc_hash::{FxHashMap, FxHashSet};
-use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::model::{
-    Action, IdentityAfter, Place, ResolvedRow, Stack, overlap_uses_of_row,
-};
-use crate::identity::mention::{NameForm, ReferringType, is_found_object, is_hint};
-use crate::identity::overlap::OverlapRole;
-use crate::identity::search::SearchType;
-use crate::identity::{
+use gantrycd_identity::mention::{NameForm, ReferringType, is_found_object, is_hint};
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{
     IdHash, IdOrigin, Mention, Mode, NoIdentity, PlacementPart, ProviderRules, Realm, ResourceType,
     StateRow, is_echo,
 };
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::RowId;
-use crate::inputs::state::RecordedRow;
-use crate::inputs::state::saved_plan::ResourceChange;
-use crate::language::syntax::ExpressionKind;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_inputs::state::saved_plan::ResourceChange;
+use gantrycd_language::syntax::ExpressionKind;
+use rustc_hash::{FxHashMap, FxHashSet};
+use serde::{Deserialize, Serialize};
+
+use super::ended_names::ends_name;
+use crate::model::{Action, IdentityAfter, Place, ResolvedRow, Stack, overlap_uses_of_row};
 
 use super::object_names::{ObjectName, OwnNames, RecordedPlaces, list_recorded_names};
 
 /// The ids that a stack owns, mentions and loses.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct StackIds {
+pub struct StackIds {
     pub owned: Arc<OwnedIds>,
     /// The mentions of objects that the stack does not manage, sorted by row.
     pub mentions: Box<[RowMention]>,
@@ -41,7 +40,7 @@ pub(crate) struct StackIds {
 
 /// The ids of the objects in one state.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct OwnedIds {
+pub struct OwnedIds {
     /// Sorted by row.
     pub ids: Box<[(RowId, IdHash)]>,
     /// Sorted by row.
@@ -60,7 +59,7 @@ pub(crate) struct RecordedIds {
 
 /// A row mentions an id or a name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct RowMention {
+pub struct RowMention {
     pub row: RowId,
     pub mention: Mention,
     /// `Create` or `Destroy` if the next apply starts or ends the mention, otherwise `Keep`. Only a
@@ -75,7 +74,7 @@ pub(crate) struct RowMention {
 
 /// The ids that name no object after the next apply of a row, unless a new object gets them.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct LostIds {
+pub struct LostIds {
     pub row: RowId,
     pub ids: Box<[IdHash]>,
     pub names: Box<[IdHash]>,
@@ -84,33 +83,33 @@ pub(crate) struct LostIds {
 }
 
 impl LostIds {
-    pub(crate) fn ids_and_names(&self) -> impl Iterator<Item = IdHash> {
+    pub fn ids_and_names(&self) -> impl Iterator<Item = IdHash> {
         self.ids.iter().chain(&self.names).copied()
     }
 }
 
 impl StackIds {
     /// The names of a row, each with all that is known of its place.
-    pub(crate) fn names_of_row(&self, row: RowId) -> impl Iterator<Item = ObjectName> {
+    pub fn names_of_row(&self, row: RowId) -> impl Iterator<Item = ObjectName> {
         self.owned.names_of_row(row).map(|name| ObjectName {
             place: name.place.completed_by(&self.provider_places),
             ..*name
         })
     }
 
-    pub(crate) fn mentions_of_row(&self, row: RowId) -> &[RowMention] {
+    pub fn mentions_of_row(&self, row: RowId) -> &[RowMention] {
         let rest = &self.mentions[self.mentions.partition_point(|it| it.row < row)..];
         &rest[..rest.partition_point(|it| it.row == row)]
     }
 
-    pub(crate) fn lost_by_row(&self, row: RowId) -> Option<&LostIds> {
+    pub fn lost_by_row(&self, row: RowId) -> Option<&LostIds> {
         let position = self.lost.binary_search_by_key(&row, |lost| lost.row);
         Some(&self.lost[position.ok()?])
     }
 }
 
 impl OwnedIds {
-    pub(crate) fn ids_of_row(&self, row: RowId) -> impl Iterator<Item = IdHash> {
+    pub fn ids_of_row(&self, row: RowId) -> impl Iterator<Item = IdHash> {
         let rest = &self.ids[self.ids.partition_point(|(owner, _)| *owner < row)..];
         let own = rest.iter().take_while(move |(owner, _)| *owner == row);
         own.map(|(_, id)| *id)
@@ -123,7 +122,7 @@ impl OwnedIds {
     }
 
     /// Whether two states certainly have no account or no region in common.
-    pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
+    pub fn is_apart_from(&self, other: &Self) -> bool {
         let mut parts = self.placements.iter().zip(&other.placements);
         parts.any(|(own, other)| {
             !own.is_empty() && !other.is_empty() && own.iter().all(|it| !other.contains(it))
@@ -132,7 +131,7 @@ impl OwnedIds {
 }
 
 impl StackIds {
-    pub(crate) fn new(stack: &Stack) -> Self {
+    pub fn new(stack: &Stack) -> Self {
         let recorded = stack.state_answers.get_or_init(|| read_state(stack));
         let changes = changes_by_row(stack);
         let mut mentions = Vec::new();
@@ -416,7 +415,7 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     let own_names = recorded.own_names();
     let is_lost = |id: &IdHash| match (own_names.iter().find(|name| name.id == *id), change) {
         _ if row.change.action == Action::Destroy => true,
-        (Some(name), Some(change)) => change.ends_name(name),
+        (Some(name), Some(change)) => ends_name(change, name),
         (Some(_), None) => ended.contains(&(at, *id)),
         // The block of the new object shows whether that has the tag too.
         (None, _) => row.change.action == Action::Replace,

@@ -5,26 +5,24 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::naming::{OWNER_ARGUMENTS, id_prefixes};
+use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_language::eval::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{
+use crate::evaluation::{
     BlockInstance, Evaluated, Evaluation, Evaluations, Instance, PlacedProvider, PlannedObject,
 };
-use crate::engine::plan::model::{
-    Doubt, IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan,
-};
-use crate::engine::plan::predict::{name_argument, searches};
-use crate::identity::naming::{OWNER_ARGUMENTS, id_prefixes};
-use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::ResourceId;
-use crate::language::eval::Value;
+use crate::model::{Doubt, IdentityAfter, NewRead, ReadingBlock, ResolvedRow, StackPlan};
+use crate::predict::{name_argument, searches};
 
 /// Finds a part of the placement that neither a provider block nor its resources show.
 type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
 /// The blocks whose name is known, sorted by address.
-pub(in crate::engine::plan) fn find_new_reads(
+pub(crate) fn find_new_reads(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
     plan: &StackPlan,

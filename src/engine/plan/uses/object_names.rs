@@ -2,19 +2,19 @@
 
 use std::cell::LazyCell;
 
+use gantrycd_identity::mention::{Fit, NameForm, OwnName, PlainName, TypeWords, WordHash};
+use gantrycd_identity::search::{NAME_TAG, TextHash};
+use gantrycd_identity::{
+    Address, IdHash, Mention, PlacementPart, ProviderRules, ResourceType, StateRow,
+};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::model::{Place, PlaceMatch, PlaceScope};
-use crate::identity::mention::{Fit, NameForm, OwnName, PlainName, TypeWords, WordHash};
-use crate::identity::search::{NAME_TAG, TextHash};
-use crate::identity::{
-    Address, IdHash, Mention, PlacementPart, ProviderRules, ResourceType, StateRow,
-};
+use crate::model::{Place, PlaceMatch, PlaceScope};
 
 /// A name of an object, with everything that decides whether an equal text means this object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) struct ObjectName {
+pub struct ObjectName {
     pub id: IdHash,
     /// See [`OwnName::parent`].
     pub parent: Option<IdHash>,
@@ -25,7 +25,7 @@ pub(crate) struct ObjectName {
 }
 
 impl ObjectName {
-    pub(crate) fn new(name: &OwnName, address: &Address, place: Place) -> Self {
+    pub fn new(name: &OwnName, address: &Address, place: Place) -> Self {
         Self {
             id: name.id,
             parent: name.parent,
@@ -37,7 +37,7 @@ impl ObjectName {
     }
 
     /// Whether a user of this name would find the object of the other one just as well.
-    pub(crate) fn is_served_by(&self, other: &Self) -> bool {
+    pub fn is_served_by(&self, other: &Self) -> bool {
         let has_other_parent = self.parent.zip(other.parent).is_some_and(|(a, b)| a != b);
         self.id == other.id
             && (self.form == NameForm::Generated

@@ -3,27 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use gantrycd_identity::search::{
+    GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash,
+};
+use gantrycd_identity::{StateRow, TagScheme};
+use gantrycd_inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange};
 use serde::{Deserialize, Serialize};
-
-use crate::identity::search::{GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash};
-use crate::identity::{StateRow, TagScheme};
-use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange};
 
 /// The properties of an object, as far as they are known.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct ObjectProperties {
+pub struct ObjectProperties {
     /// `None` is an unknown value.
-    pub(in crate::engine::plan) values: BTreeMap<TextHash, Option<TextHash>>,
+    pub(crate) values: BTreeMap<TextHash, Option<TextHash>>,
     /// The tags that the configuration shows. A wildcard needs their texts, which are never stored.
     #[serde(skip)]
-    pub(in crate::engine::plan) texts: BTreeMap<TextHash, Arc<str>>,
+    pub(crate) texts: BTreeMap<TextHash, Arc<str>>,
     /// Whether the object certainly has no further tags.
-    pub(in crate::engine::plan) is_complete: bool,
+    pub(crate) is_complete: bool,
 }
 
 impl ObjectProperties {
     /// Nothing is known about a row whose state hides its properties.
-    pub(crate) fn recorded(row: &StateRow) -> Self {
+    pub fn recorded(row: &StateRow) -> Self {
         let properties = row.attributes.properties.as_deref();
         let values = properties.into_iter().flatten();
         Self {
@@ -35,7 +36,7 @@ impl ObjectProperties {
 
     /// The properties after an update. The state is the best evidence for an unknown value.
     /// `is_kept` says whether the apply leaves a property alone although it differs.
-    pub(in crate::engine::plan) fn updating(
+    pub(crate) fn updating(
         mut self,
         recorded: &[Property],
         is_kept: impl Fn(&Property) -> bool,
@@ -57,54 +58,56 @@ impl ObjectProperties {
     }
 
     /// Whether one of the recorded properties is gone, or has another value.
-    pub(in crate::engine::plan) fn loses_any(&self, recorded: &[Property]) -> bool {
+    pub(crate) fn loses_any(&self, recorded: &[Property]) -> bool {
         let mut properties = recorded.iter();
         properties.any(|it| self.values.get(&it.name) != Some(&Some(it.value)))
     }
 
     /// Gives a new object an id that no search asks for yet.
-    pub(in crate::engine::plan) fn generate_id(&mut self) {
+    pub(crate) fn generate_id(&mut self) {
         let id = Some(TextHash::new(""));
         self.values.insert(TextHash::new(GENERATED_ATTRIBUTE), id);
     }
 }
 
-impl ResourceChange {
-    /// The properties of an object that the plan updates or imports.
-    pub(in crate::engine::plan) fn updated_properties(&self) -> Option<ObjectProperties> {
-        let recorded = self.before.as_ref()?.row.attributes.properties.as_deref()?;
-        let is_kept = matches!(self.action, ResourceAction::Keep | ResourceAction::Update);
-        let planned = self.after.as_ref().filter(|_| is_kept)?.properties()?;
-        Some(planned.updating(recorded, |_| false))
-    }
-
-    /// The properties of an object that the plan adds to the stack.
-    pub(in crate::engine::plan) fn new_properties(&self) -> Option<ObjectProperties> {
-        if matches!(self.action, ResourceAction::Keep | ResourceAction::Update) {
-            return self.updated_properties().filter(|_| self.is_import);
-        }
-        let mut properties = self.after.as_ref()?.properties()?;
-        properties.generate_id();
-        Some(properties)
-    }
+/// The properties of an object that the plan updates or imports.
+pub(crate) fn properties_after_update(change: &ResourceChange) -> Option<ObjectProperties> {
+    let recorded = change
+        .before
+        .as_ref()?
+        .row
+        .attributes
+        .properties
+        .as_deref()?;
+    let is_kept = matches!(change.action, ResourceAction::Keep | ResourceAction::Update);
+    let planned = planned_properties(change.after.as_ref().filter(|_| is_kept)?)?;
+    Some(planned.updating(recorded, |_| false))
 }
 
-impl ChangedObject {
-    fn properties(&self) -> Option<ObjectProperties> {
-        let resource_type = &self.row.address.resource_type;
-        let (search_type, scheme) = (
-            SearchType::find(resource_type)?,
-            TagScheme::for_type(resource_type),
-        );
-        let is_unknown = |name: &str| self.unknown_attributes.iter().any(|it| **it == *name);
-        let known = self.row.attributes.properties.as_deref()?;
-        let has_tags = known.iter().any(|it| it.kind != PropertyKind::Attribute);
-        let mut properties = ObjectProperties::recorded(&self.row);
-        // The provider plans the map of all tags as unknown if it is empty.
-        properties.is_complete = !(is_unknown(scheme.own) || has_tags && is_unknown(scheme.sent));
-        for name in search_type.attributes().filter(|name| is_unknown(name)) {
-            properties.values.insert(TextHash::new(name), None);
-        }
-        Some(properties)
+/// The properties of an object that the plan adds to the stack.
+pub(crate) fn new_properties(change: &ResourceChange) -> Option<ObjectProperties> {
+    if matches!(change.action, ResourceAction::Keep | ResourceAction::Update) {
+        return properties_after_update(change).filter(|_| change.is_import);
     }
+    let mut properties = planned_properties(change.after.as_ref()?)?;
+    properties.generate_id();
+    Some(properties)
+}
+
+fn planned_properties(object: &ChangedObject) -> Option<ObjectProperties> {
+    let resource_type = &object.row.address.resource_type;
+    let (search_type, scheme) = (
+        SearchType::find(resource_type)?,
+        TagScheme::for_type(resource_type),
+    );
+    let is_unknown = |name: &str| object.unknown_attributes.iter().any(|it| **it == *name);
+    let known = object.row.attributes.properties.as_deref()?;
+    let has_tags = known.iter().any(|it| it.kind != PropertyKind::Attribute);
+    let mut properties = ObjectProperties::recorded(&object.row);
+    // The provider plans the map of all tags as unknown if it is empty.
+    properties.is_complete = !(is_unknown(scheme.own) || has_tags && is_unknown(scheme.sent));
+    for name in search_type.attributes().filter(|name| is_unknown(name)) {
+        properties.values.insert(TextHash::new(name), None);
+    }
+    Some(properties)
 }

@@ -3,23 +3,23 @@
 //! Nothing is known about the meaning of its arguments. So an object fits if it has each name that the
 //! data source asks for, and that its old object had too.
 
+use gantrycd_identity::mention::ReferringType;
+use gantrycd_identity::{IdHash, Mode, StateRow, can_mention};
+use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations, Instance};
-use crate::engine::plan::model::{Action, ResolvedRow, Stack};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::mention::ReferringType;
-use crate::identity::{IdHash, Mode, StateRow, can_mention};
-use crate::inputs::project::{ResourceId, RowId};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance};
+use crate::model::{Action, ResolvedRow, Stack};
+use crate::predict::with_evaluations;
 
 use super::found_ids::{find_ids_in, to_mentions};
 
 /// The names in the top-level arguments of a data source.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Question(Box<[IdHash]>);
+pub struct Question(Box<[IdHash]>);
 
 /// `None` if the block is gone, or has a name that its last apply did not have.
-pub(in crate::engine::plan) fn find_unchanged_question(
+pub(crate) fn find_unchanged_question(
     evaluations: &Evaluations,
     row: &ResolvedRow,
     recorded: &StateRow,
@@ -51,7 +51,7 @@ pub(in crate::engine::plan) fn find_unchanged_question(
 
 impl Question {
     /// Whether the stack of a removed object has another one that fits, after its next apply.
-    pub(crate) fn finds_other_object(&self, owner: &Stack, removed: RowId) -> bool {
+    pub fn finds_other_object(&self, owner: &Stack, removed: RowId) -> bool {
         let owner = &owner.temporary();
         let Some(old) = owner.record(removed).map(|record| &record.row) else {
             return false;
@@ -126,7 +126,7 @@ fn list_written_texts(evaluation: &Evaluation, resource: &BlockInstance) -> FxHa
 
 /// Whether the code of a stack has a key that ends with a name, as in `local.settings["/shop/db"]` or
 /// `local.settings.db`.
-pub(crate) fn may_select_entry(stack: &Stack, name: &str) -> bool {
+pub fn may_select_entry(stack: &Stack, name: &str) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);
     let is_in_word = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');

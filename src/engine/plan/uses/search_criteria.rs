@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Evaluations};
-use crate::engine::plan::model::{Doubt, ResolvedRow, Stack};
-use crate::engine::plan::predict::{is_instantiated, name_argument, searches, with_evaluations};
-use crate::identity::search::{
+use gantrycd_identity::search::{
     FILTER_BLOCK, Property, PropertyKind, SearchType, TAG_FILTER, TextHash, to_attribute_form,
 };
-use crate::inputs::project::RowId;
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::{TextPattern, Value};
+use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::{TextPattern, Value};
+use serde::{Deserialize, Serialize};
+
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations};
+use crate::model::{Doubt, ResolvedRow, Stack};
+use crate::predict::{is_instantiated, name_argument, searches, with_evaluations};
 
 use super::object_properties::ObjectProperties;
 use super::searchable_objects::has_all_keys;
@@ -39,26 +39,26 @@ struct ConfiguredCriterion {
 
 /// The criteria of a data source, which are the same as in its last apply.
 #[derive(Debug)]
-pub(crate) struct Search {
-    pub(crate) criteria: Vec<Criterion>,
+pub struct Search {
+    pub criteria: Vec<Criterion>,
     /// The reason why the data source may be gone, or may ask for something else.
-    pub(crate) doubt: Option<Doubt>,
+    pub doubt: Option<Doubt>,
 }
 
 /// A property must have one of some values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct Criterion {
+pub struct Criterion {
     pub(crate) name: TextHash,
     /// The name as a filter or an argument spells it. `None` if only the state has the criterion.
-    pub(crate) label: Option<Arc<str>>,
+    pub label: Option<Arc<str>>,
     /// `None` if any value may match.
-    pub(crate) values: Option<Vec<TextHash>>,
+    pub values: Option<Vec<TextHash>>,
     /// The wanted values, if one of them has a wildcard.
     patterns: Vec<Arc<str>>,
 }
 
 /// The search of a recorded data source. `None` if it no longer counts.
-pub(crate) fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
+pub fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
     let record = stack.record(row)?;
     let properties = record.row.attributes.properties.as_deref();
     let find = |evaluations: &Evaluations| {
@@ -127,7 +127,7 @@ pub(super) fn read_search(
 
 impl Search {
     /// The search of a data source whose block cannot be read.
-    pub(in crate::engine::plan) fn recorded(properties: &[Property], doubt: Doubt) -> Self {
+    pub(crate) fn recorded(properties: &[Property], doubt: Doubt) -> Self {
         Self {
             criteria: recorded_criteria(properties).collect(),
             doubt: Some(doubt),
@@ -279,7 +279,7 @@ impl ConfiguredSearch {
 
 impl Criterion {
     /// `None` if it is unknown.
-    pub(crate) fn matches(&self, object: &ObjectProperties) -> Option<bool> {
+    pub fn matches(&self, object: &ObjectProperties) -> Option<bool> {
         if !self.patterns.is_empty()
             && let Some(text) = object.texts.get(&self.name)
         {
@@ -297,7 +297,7 @@ impl Criterion {
     }
 
     /// Whether an object that the search has found certainly stops to meet it.
-    pub(crate) fn is_lost(&self, before: &ObjectProperties, after: &ObjectProperties) -> bool {
+    pub fn is_lost(&self, before: &ObjectProperties, after: &ObjectProperties) -> bool {
         // A state has no text for a wildcard, so the edit of the tag is the evidence.
         let is_edited = !self.patterns.is_empty()
             && before.values.get(&self.name) != after.values.get(&self.name);
@@ -305,7 +305,7 @@ impl Criterion {
     }
 
     /// Whether the object has the property, but with another value.
-    pub(crate) fn is_contradicted_by(&self, object: &ObjectProperties) -> bool {
+    pub fn is_contradicted_by(&self, object: &ObjectProperties) -> bool {
         object.values.contains_key(&self.name) && self.matches(object) == Some(false)
     }
 }

@@ -3,54 +3,53 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use gantrycd_identity::search::{Property, PropertyKind, SearchType, TextHash, to_attribute_form};
+use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
+use gantrycd_inputs::config::IgnoredPart;
+use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{
+use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ServingBlock,
 };
-use crate::engine::plan::model::{Action, ResolvedRow, Stack};
-use crate::engine::plan::predict::{successors_in_unread_modules, with_evaluations};
-use crate::identity::search::{Property, PropertyKind, SearchType, TextHash, to_attribute_form};
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
-use crate::inputs::config::IgnoredPart;
-use crate::inputs::project::{ResourceId, RowId};
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::{KeyLookup, Type, Value, ValueData};
+use crate::model::{Action, ResolvedRow, Stack};
+use crate::predict::{successors_in_unread_modules, with_evaluations};
 
-use super::object_properties::ObjectProperties;
+use super::object_properties::{ObjectProperties, new_properties, properties_after_update};
 
 /// The account and the region of an object. A search sees only one of each.
-pub(crate) type SearchScope = [Option<Arc<str>>; 2];
+pub type SearchScope = [Option<Arc<str>>; 2];
 
-pub(in crate::engine::plan) const SCOPE_PARTS: [PlacementPart; 2] =
-    [PlacementPart::Account, PlacementPart::Region];
+pub(crate) const SCOPE_PARTS: [PlacementPart; 2] = [PlacementPart::Account, PlacementPart::Region];
 
 /// An object that exists after the next apply, and that a search can find.
 #[derive(Debug)]
-pub(crate) struct SearchableObject {
+pub struct SearchableObject {
     /// `None` for an object that the apply creates.
-    pub(crate) row: Option<RowId>,
+    pub row: Option<RowId>,
     /// The usual resource type of such objects.
-    pub(crate) object_type: &'static str,
-    pub(crate) scope: SearchScope,
-    pub(crate) properties: ObjectProperties,
+    pub object_type: &'static str,
+    pub scope: SearchScope,
+    pub properties: ObjectProperties,
 }
 
 /// The objects of one stack that searches can find after its next apply.
 #[derive(Debug)]
-pub(crate) struct SearchableObjects {
+pub struct SearchableObjects {
     /// The recorded ones come first, sorted by row.
     pub all: Box<[SearchableObject]>,
     /// The rows whose object is removed or loses a property. Sorted.
     pub changed_rows: Arc<[RowId]>,
 }
 
-pub(crate) fn recorded_scope(row: &StateRow) -> SearchScope {
+pub fn recorded_scope(row: &StateRow) -> SearchScope {
     let behavior = ProviderRules::behavior_for(&row.provider);
     SCOPE_PARTS.map(|part| behavior.recorded_placement(row, part).map(Arc::from))
 }
 
-pub(crate) fn searchable_objects(stack: &Stack) -> &SearchableObjects {
+pub fn searchable_objects(stack: &Stack) -> &SearchableObjects {
     stack
         .answers
         .get_or_init(|| find_searchable_objects(&stack.temporary()))
@@ -106,15 +105,15 @@ fn changes_in_plan(stack: &Stack) -> ObjectChanges {
             .into_iter()
             .flat_map(|plan| &plan.changes)
     };
-    let updated =
-        entries().filter_map(|entry| Some((RowId::new(entry.row?), entry.updated_properties()?)));
+    let updated = entries()
+        .filter_map(|entry| Some((RowId::new(entry.row?), properties_after_update(entry)?)));
     let scope = common_scope(stack);
     let new = entries().filter_map(|entry| {
         Some(SearchableObject {
             row: None,
             object_type: SearchType::find(&entry.address.resource_type)?.finds,
             scope: scope.clone(),
-            properties: entry.new_properties()?,
+            properties: new_properties(entry)?,
         })
     });
     ObjectChanges {

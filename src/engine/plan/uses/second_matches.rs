@@ -4,18 +4,18 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
+use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules};
+use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{Evaluations, Instance, PlannedObject};
-use crate::engine::plan::model::{Action, IdentityAfter, Stack};
-use crate::engine::plan::predict::with_evaluations;
-use crate::identity::search::{FILTER_BLOCK, SearchType};
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
-use crate::inputs::project::{ResourceId, RowId};
+use crate::evaluation::{Evaluations, Instance, PlannedObject};
+use crate::model::{Action, IdentityAfter, Stack};
+use crate::predict::with_evaluations;
 
 use super::declared_names::LinkedBlock;
-use super::object_properties::ObjectProperties;
+use super::object_properties::{ObjectProperties, new_properties};
 use super::search_criteria::{Criterion, MOST_RECENT, read_search};
 use super::searchable_objects::{
     SCOPE_PARTS, SearchScope, common_scope, configured_properties, find_searchable_objects,
@@ -23,37 +23,37 @@ use super::searchable_objects::{
 
 /// A recorded data source that fails with a second result, and whose criteria are all known.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct ExactSearch {
+pub struct ExactSearch {
     pub row: RowId,
     pub object_type: ArcStr,
     pub scope: SearchScope,
-    pub criteria: Vec<Criterion>,
+    pub(crate) criteria: Vec<Criterion>,
     /// One for each of [`SearchType::switches`].
     switches: Vec<bool>,
 }
 
 /// An object that the next apply certainly creates, or gives other properties.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct GainedObject {
+pub struct GainedObject {
     pub block: Arc<LinkedBlock>,
     pub object_type: ArcStr,
     pub scope: SearchScope,
     /// `None` for a new object.
-    pub before: Option<ObjectProperties>,
-    pub after: ObjectProperties,
+    pub(crate) before: Option<ObjectProperties>,
+    pub(crate) after: ObjectProperties,
     /// One for each of [`SearchType::switches`].
     switches: Vec<bool>,
 }
 
 impl ExactSearch {
-    pub(crate) fn matches(&self, object: &ObjectProperties) -> bool {
+    pub fn matches(&self, object: &ObjectProperties) -> bool {
         self.criteria
             .iter()
             .all(|it| it.matches(object) == Some(true))
     }
 
     /// Whether an object certainly starts to meet the criteria.
-    pub(crate) fn gains(&self, object: &GainedObject) -> bool {
+    pub fn gains(&self, object: &GainedObject) -> bool {
         let fails = |old| {
             self.criteria
                 .iter()
@@ -65,7 +65,7 @@ impl ExactSearch {
     }
 }
 
-pub(crate) fn list_exact_searches(stack: &Stack) -> Vec<ExactSearch> {
+pub fn list_exact_searches(stack: &Stack) -> Vec<ExactSearch> {
     let stack = &stack.temporary();
     let find = |evaluations: &Evaluations| {
         let rows = stack.records_enumerated();
@@ -128,7 +128,7 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
 }
 
 /// Only for a stack whose rows are all known. Otherwise each object would look new.
-pub(crate) fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
+pub fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
     let stack = &stack.temporary();
     // Few stacks need these objects again, so the stack does not keep them.
     let objects = find_searchable_objects(stack);
@@ -173,7 +173,7 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
     if let Some(plan) = stack.saved_plan() {
         for entry in plan.changes.iter().filter(|entry| !entry.is_import) {
             if let Some((search_type, after)) =
-                SearchType::find(&entry.address.resource_type).zip(entry.new_properties())
+                SearchType::find(&entry.address.resource_type).zip(new_properties(entry))
             {
                 add(&entry.address, search_type, scope.clone(), after);
             }

@@ -4,23 +4,21 @@
 //! only while another stack removes an object.
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::KeyMeaning;
+use gantrycd_identity::naming::{id_prefixes, is_name_argument};
+use gantrycd_identity::{Address, Mode, ProviderRules, ResourceType};
+use gantrycd_language::eval::{TextPattern, Type};
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, Evaluations, OutputSource, SourceAttribute,
-};
-use crate::engine::plan::model::{NewRead, may_be_named};
-use crate::identity::mention::KeyMeaning;
-use crate::identity::naming::{id_prefixes, is_name_argument};
-use crate::identity::{Address, Mode, ProviderRules, ResourceType};
-use crate::language::eval::{TextPattern, Type};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, OutputSource, SourceAttribute};
+use crate::model::{NewRead, may_be_named};
 
 use super::mentioned_ids::LostIds;
 use super::using_blocks::{BlockKind, UsingBlock, UsingInstance};
 
 /// An argument that may have the id of another stack's object.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct UnknownId {
+pub struct UnknownId {
     /// Such as `data.aws_sns_topic.sales.name`.
     pub argument: String,
     candidates: Candidates,
@@ -51,7 +49,7 @@ impl UnknownId {
     }
 
     /// Whether it may be an id of a removed object.
-    pub(crate) fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
+    pub fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
         let lost_id = lost.full_id.as_deref();
         match &self.candidates {
             Candidates::ByName { data_type, name } => {

@@ -3,15 +3,16 @@
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
-use crate::engine::plan::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
-use crate::engine::plan::model::{Action, Doubt, IdentityAfter, Place, Stack};
-use crate::identity::mention::{IdFinder, Pointer, ReferringType, has_objects};
-use crate::identity::naming::{is_id_argument, is_name_argument};
-use crate::identity::{Address, Mention, Mode, ModulePath, ResourceType, can_mention};
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{NodeId, ResourceId, RowId};
-use crate::language::eval::{Location, Value};
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_identity::mention::{IdFinder, Pointer, ReferringType, has_objects};
+use gantrycd_identity::naming::{is_id_argument, is_name_argument};
+use gantrycd_identity::{Address, Mention, Mode, ModulePath, ResourceType, can_mention};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_language::syntax::{Expression, ExpressionKind};
+
+use crate::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
+use crate::model::{Action, Doubt, IdentityAfter, Place, Stack};
 
 use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
 

@@ -1,11 +1,11 @@
 //! Edits of lists and objects in a settings file. All other text stays as it is.
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
 use hcl::Value;
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::constant_text;
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+use crate::config::ConfigFile;
+use crate::settings::constant_text;
 
 use super::format::{MAX_WIDTH, SettingsFormat, indented_lines};
 

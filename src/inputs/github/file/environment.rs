@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use hcl::Value;
 
-use crate::inputs::github::file::FieldDiff;
-use crate::inputs::github::scope::SettingScope;
+use crate::github::file::FieldDiff;
+use crate::github::scope::SettingScope;
 
 use super::Variable;
 
@@ -15,22 +15,22 @@ pub struct Environment {
     /// As written.
     pub name: String,
     /// In minutes.
-    pub(crate) wait_timer: Option<u32>,
+    pub wait_timer: Option<u32>,
     /// Who may approve a deployment.
-    pub(crate) reviewers: Option<Vec<Reviewer>>,
+    pub reviewers: Option<Vec<Reviewer>>,
     /// Whether the user who started a deployment cannot approve it.
-    pub(crate) prevent_self_review: Option<bool>,
+    pub prevent_self_review: Option<bool>,
     /// Whether administrators can deploy without approval.
-    pub(crate) can_admins_bypass: Option<bool>,
+    pub can_admins_bypass: Option<bool>,
     /// The branches and tags that can be deployed.
-    pub(crate) deployment_branch_policy: Option<BranchPolicy>,
+    pub deployment_branch_policy: Option<BranchPolicy>,
     /// Its own variables.
     pub variables: Option<Vec<Variable>>,
 }
 
 /// Who may approve a deployment.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Reviewer {
+pub enum Reviewer {
     /// The login of a user.
     User(String),
     /// The slug of a team of the organisation.
@@ -39,7 +39,7 @@ pub(crate) enum Reviewer {
 
 /// Which branches and tags can be deployed to an environment.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum BranchPolicy {
+pub enum BranchPolicy {
     /// All.
     Any,
     /// Branches with protection rules.
@@ -72,7 +72,7 @@ impl BranchPolicy {
 
 impl Environment {
     /// The settings of a new environment.
-    pub(crate) const GITHUB_DEFAULT: Self = Self {
+    pub const GITHUB_DEFAULT: Self = Self {
         name: String::new(),
         wait_timer: Some(0),
         reviewers: Some(Vec::new()),
@@ -82,12 +82,12 @@ impl Environment {
         variables: None,
     };
 
-    pub fn scope(&self) -> SettingScope {
+    pub(crate) fn scope(&self) -> SettingScope {
         SettingScope::Environment(self.name.clone())
     }
 
     /// The settings after a declaration is applied to this environment.
-    pub(crate) fn updated_by(&self, declared: &Self) -> Self {
+    pub fn updated_by(&self, declared: &Self) -> Self {
         let (old, new) = (self.clone(), declared.clone());
         // `prevent_self_review` is a part of the rule that GitHub removes with the last reviewer
         let removes_rule = new.reviewers.as_ref().is_some_and(Vec::is_empty);
@@ -107,7 +107,7 @@ impl Environment {
 
     /// The settings that are set, except name and variables. Equal settings have equal values: lists
     /// are sorted sets, and reviewers are in lower case.
-    pub(crate) fn fields(&self) -> impl Iterator<Item = (&'static str, Value)> + use<> {
+    pub fn fields(&self) -> impl Iterator<Item = (&'static str, Value)> + use<> {
         let policy = self.deployment_branch_policy.as_ref();
         let fields = [
             ("wait_timer", self.wait_timer.map(Value::from)),
@@ -125,7 +125,7 @@ impl Environment {
     }
 
     /// The fields that both have, with different values.
-    pub(crate) fn diff(&self, new: &Self) -> Vec<FieldDiff> {
+    pub fn diff(&self, new: &Self) -> Vec<FieldDiff> {
         let changed = new.fields().filter_map(|(name, after)| {
             let (_, before) = self.fields().find(|(known, _)| *known == name)?;
             (before != after).then_some(FieldDiff {
@@ -138,7 +138,7 @@ impl Environment {
     }
 
     /// The patterns of a custom policy, each with its type: `branch` or `tag`.
-    pub(crate) fn patterns(&self) -> BTreeSet<(&str, &str)> {
+    pub fn patterns(&self) -> BTreeSet<(&str, &str)> {
         let Some(BranchPolicy::Custom { branches, tags }) = &self.deployment_branch_policy else {
             return BTreeSet::new();
         };

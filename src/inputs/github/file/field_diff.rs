@@ -6,7 +6,7 @@ use serde::Serialize;
 /// A changed key, with its values as the settings file writes them. `before` is null in a creation,
 /// and `after` in a deletion.
 #[derive(Clone, PartialEq, Debug, Serialize)]
-pub(crate) struct FieldDiff {
+pub struct FieldDiff {
     pub name: &'static str,
     pub before: Value,
     pub after: Value,

@@ -1,9 +1,9 @@
 //! Writes settings as HCL or YAML. Keys with GitHub's default or an empty list are left out.
 
+use gantrycd_language::syntax::{string_literal, yaml_string};
 use hcl::Value;
 
-use crate::inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS};
-use crate::language::syntax::{string_literal, yaml_string};
+use crate::github::paths::{HCL_SETTINGS, YAML_SETTINGS};
 
 use super::Environment;
 
@@ -12,7 +12,7 @@ pub(super) const MAX_WIDTH: usize = 100;
 
 /// The language of a settings file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub(crate) enum SettingsFormat {
+pub enum SettingsFormat {
     Hcl,
     Yaml,
 }
@@ -35,7 +35,7 @@ impl SettingsFormat {
     }
 
     /// A value on one line.
-    pub(crate) fn inline(self, value: &Value) -> String {
+    pub fn inline(self, value: &Value) -> String {
         match value {
             Value::String(text) if self == Self::Yaml => yaml_string(text),
             Value::String(text) => string_literal(text),

@@ -1,9 +1,7 @@
 //! The table of all keys in a settings file. Reading, checking, completion and hover use it.
 
-use crate::inputs::settings::keys::SettingsValue::{
-    Bool, Number, Objects, Section, Text, Texts, Word,
-};
-use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, key, word};
+use crate::settings::keys::SettingsValue::{Bool, Number, Objects, Section, Text, Texts, Word};
+use crate::settings::keys::{SettingsKey, SettingsKeys, key, word};
 
 /// The keys at the top level.
 pub fn keys() -> SettingsKeys {

@@ -1,13 +1,13 @@
 //! The names, values and numbers of settings that GitHub accepts.
 
-use crate::inputs::github::scope::SettingScope;
+use crate::github::scope::SettingScope;
 
 pub(super) const MAX_REVIEWERS: usize = 6;
 pub(super) const MAX_VARIABLES_OF_ENVIRONMENT: usize = 100;
 pub(super) const MAX_VARIABLES_OF_REPOSITORY: usize = 500;
 
 /// The number of variables that GitHub allows in a scope.
-pub(crate) fn max_variables(scope: &SettingScope) -> usize {
+pub fn max_variables(scope: &SettingScope) -> usize {
     match scope {
         SettingScope::Repository => MAX_VARIABLES_OF_REPOSITORY,
         SettingScope::Environment(_) => MAX_VARIABLES_OF_ENVIRONMENT,

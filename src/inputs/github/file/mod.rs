@@ -15,26 +15,26 @@ mod update;
 
 use std::sync::Arc;
 
-use crate::base::text::{capitalize, end_sentence};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::SettingsProblem;
-use crate::language::eval::Location;
-use crate::language::syntax::Expression;
+use gantrycd_base::text::{capitalize, end_sentence};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::Expression;
+
+use crate::config::ConfigFile;
+use crate::settings::SettingsProblem;
 
 use super::scope::SettingScope;
 
-pub use environment::Environment;
-pub(crate) use environment::{BranchPolicy, Reviewer};
-pub(crate) use field_diff::FieldDiff;
-pub(crate) use format::SettingsFormat;
-pub(crate) use limits::max_variables;
-pub(crate) use other_tools::is_for_other_tool;
-pub(crate) use path::SettingPath;
+pub use environment::{BranchPolicy, Environment, Reviewer};
+pub use field_diff::FieldDiff;
+pub use format::SettingsFormat;
+pub use limits::max_variables;
+pub use other_tools::is_for_other_tool;
+pub use path::SettingPath;
 
 use path::Provenance;
 
 /// The error for a YAML file beside an HCL file.
-pub(crate) const TWO_SETTINGS_FILES: &str = "The repository has two settings files, so `github apply` \
+pub const TWO_SETTINGS_FILES: &str = "The repository has two settings files, so `github apply` \
     rejects both. Move these settings to `settings.hcl`, then delete this file.";
 
 /// A settings file of a repository.
@@ -52,7 +52,7 @@ pub struct SettingsFile {
 }
 
 /// A mistake in a settings file, its consequence and the help, as sentences.
-pub(crate) fn rejection_message(problem: &SettingsProblem) -> String {
+pub fn rejection_message(problem: &SettingsProblem) -> String {
     let (title, help) = (&problem.title, end_sentence(capitalize(&problem.details())));
     format!("{title}, so `github apply` rejects the file. {help}")
 }
@@ -76,23 +76,23 @@ impl SettingsFile {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct RepositorySettings {
     /// `None` if the file has no section `environments`.
-    pub(crate) environments: Option<SettingsSection<Environment>>,
+    pub environments: Option<SettingsSection<Environment>>,
     /// The variables of the repository. `None` if the file has no section `variables`.
-    pub variables: Option<SettingsSection<Variable>>,
+    pub(crate) variables: Option<SettingsSection<Variable>>,
 }
 
 /// A list at the top level.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct SettingsSection<T> {
     /// Whether `github apply` deletes what exists on GitHub, but not in `items`.
-    pub(crate) prune: bool,
+    pub prune: bool,
     /// In the order of the file.
     pub items: Vec<T>,
 }
 
 /// A scope whose variables the file declares.
 #[derive(Debug)]
-pub(crate) struct ManagedScope {
+pub struct ManagedScope {
     pub scope: SettingScope,
     /// The logical path of the list.
     pub path: SettingPath,
@@ -101,21 +101,21 @@ pub(crate) struct ManagedScope {
 }
 
 impl RepositorySettings {
-    pub(crate) fn declared_environments(&self) -> &[Environment] {
+    pub fn declared_environments(&self) -> &[Environment] {
         self.environments
             .as_ref()
             .map_or(&[], |section| &section.items)
     }
 
     /// Whether the section `environments` has `prune = true`.
-    pub(crate) fn prunes_environments(&self) -> bool {
+    pub fn prunes_environments(&self) -> bool {
         self.environments
             .as_ref()
             .is_some_and(|section| section.prune)
     }
 
     /// The repository and the environments that have a list of variables, in this order.
-    pub(crate) fn managed_scopes(&self) -> Vec<ManagedScope> {
+    pub fn managed_scopes(&self) -> Vec<ManagedScope> {
         let repository = self.variables.clone().map(|variables| ManagedScope {
             scope: SettingScope::Repository,
             path: SettingPath::new("variables"),
@@ -149,8 +149,9 @@ pub struct Variable {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_base::text::Source;
+
     use super::*;
-    use crate::base::text::Source;
 
     fn read(path: &str, text: &str) -> SettingsFile {
         let file = ConfigFile::parse(std::path::Path::new(path).into(), Source::new(text));

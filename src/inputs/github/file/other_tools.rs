@@ -1,8 +1,9 @@
 //! Recognises a `.github/settings.yml` of another tool: the Probot app "Settings", safe-settings or
 //! gh-settings.
 
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::Expression;
+use gantrycd_language::syntax::Expression;
+
+use crate::config::ConfigFile;
 
 use super::keys;
 
@@ -46,7 +47,7 @@ const FOREIGN_KEYS: &[(&str, &[&str])] = &[
 ];
 
 /// Whether a file is YAML without our sections, or with a key of another tool.
-pub(crate) fn is_for_other_tool(file: &ConfigFile) -> bool {
+pub fn is_for_other_tool(file: &ConfigFile) -> bool {
     let Some(root) = file.yaml() else {
         return false;
     };

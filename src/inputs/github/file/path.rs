@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use crate::language::syntax::Expression;
+use gantrycd_language::syntax::Expression;
 
 /// Keys and indexes, separated by dots.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -31,7 +31,7 @@ impl SettingPath {
     }
 
     /// The keys and indexes.
-    pub fn parts(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn parts(&self) -> impl Iterator<Item = &str> {
         self.0.split('.')
     }
 

@@ -4,14 +4,14 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
 use hcl::Value;
 
-use crate::base::text::Span;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::names::{environment_key, stored_variable_name};
-use crate::inputs::settings::keys::SettingsSource;
-use crate::inputs::settings::{SettingsFix, SettingsProblem, SettingsValidator, read_tree};
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+use crate::config::ConfigFile;
+use crate::github::names::{environment_key, stored_variable_name};
+use crate::settings::keys::SettingsSource;
+use crate::settings::{SettingsFix, SettingsProblem, SettingsValidator, read_tree};
 
 use super::edit::{SettingsEditor, has_alias};
 use super::limits::{

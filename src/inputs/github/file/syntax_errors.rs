@@ -1,9 +1,10 @@
 //! Reports the text of a settings file that cannot be read.
 
-use crate::base::text::{Span, capitalize};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::{SettingsFix, SettingsValidator};
-use crate::language::syntax::{IgnoredYaml, find_ignored_yaml};
+use gantrycd_base::text::{Span, capitalize};
+use gantrycd_language::syntax::{IgnoredYaml, find_ignored_yaml};
+
+use crate::config::ConfigFile;
+use crate::settings::{SettingsFix, SettingsValidator};
 
 /// Reports the syntax errors of the file.
 pub(super) fn report_syntax_errors(file: &ConfigFile, validator: &mut SettingsValidator) {

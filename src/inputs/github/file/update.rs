@@ -6,13 +6,13 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{EntryExpression, Expression, ExpressionKind};
 use hcl::Value;
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::names::{environment_key, stored_variable_name};
-use crate::inputs::settings::{constant_text, read_tree};
-use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+use crate::config::ConfigFile;
+use crate::github::names::{environment_key, stored_variable_name};
+use crate::settings::{constant_text, read_tree};
 
 use super::edit::{SettingsEditor, SpanEdit, has_alias};
 use super::format::is_default;
@@ -20,7 +20,7 @@ use super::{SettingPath, SettingsFile, rejection_message};
 
 /// Why a settings file cannot be updated.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum UpdateError {
+pub enum UpdateError {
     #[error("it has YAML aliases, so one edit could change several settings")]
     Aliases,
     #[error("the result has an error: {0}")]
@@ -36,11 +36,7 @@ pub(crate) enum UpdateError {
 impl SettingsFile {
     /// The text with the exported settings. With `prune`, it lacks the environments and variables
     /// that are not exported.
-    pub(crate) fn updated_text(
-        &self,
-        exported: &Value,
-        prune: bool,
-    ) -> Result<String, UpdateError> {
+    pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, UpdateError> {
         if has_alias(&self.tree) {
             return Err(UpdateError::Aliases);
         }

@@ -6,10 +6,9 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::Expression;
 use regex::{Captures, Regex};
-
-use crate::base::text::Span;
-use crate::language::syntax::Expression;
 
 use super::directory::join;
 use super::environment_variables::EnvironmentVariables;
@@ -19,7 +18,7 @@ use super::terraform_call::{TerraformCall, TerraformCommand, find_terraform_call
 use super::text::{Contexts, TextPart, WorkflowText, evaluate};
 
 /// Stands for the steps of a directory that the workflow computes.
-pub(crate) const COMPUTED_STEPS: &str = "\u{e002}";
+pub const COMPUTED_STEPS: &str = "\u{e002}";
 
 /// Matches the result of [`name_unknown`].
 static NAMED_UNKNOWN: LazyLock<Regex> =
@@ -30,27 +29,27 @@ static SHELL_VARIABLE: LazyLock<Regex> =
 
 /// The options `-backend-config` of one call of `init`.
 #[derive(Clone, PartialEq, Default, Debug)]
-pub(crate) struct BackendOptions {
+pub struct BackendOptions {
     /// Relative to the directory of the call.
-    pub(crate) files: Vec<String>,
-    pub(crate) arguments: Vec<BackendOption>,
+    pub files: Vec<String>,
+    pub arguments: Vec<BackendOption>,
     /// The directory of the call if each `cd` has an effect. It can contain [`COMPUTED_STEPS`].
-    pub(crate) directory: Option<String>,
+    pub directory: Option<String>,
 }
 
 /// `-backend-config=NAME=VALUE`
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct BackendOption {
-    pub(crate) name: String,
+pub struct BackendOption {
+    pub name: String,
     /// `None` if it is unknown. It can contain [`COMPUTED_STEPS`].
-    pub(crate) value: Option<String>,
+    pub value: Option<String>,
     /// The number of files before it. The later files override it.
-    pub(crate) earlier_files: usize,
+    pub earlier_files: usize,
 }
 
 impl BackendOptions {
     /// Reads the options among the words of a command.
-    pub(crate) fn read(words: &[String]) -> Self {
+    pub fn read(words: &[String]) -> Self {
         let mut options = Self::default();
         for text in option_values(words, "backend-config") {
             match text.split_once('=') {
@@ -66,11 +65,11 @@ impl BackendOptions {
     }
 
     /// The files with a known path. It can contain [`COMPUTED_STEPS`].
-    pub(crate) fn known_files(&self) -> impl Iterator<Item = &String> {
+    pub fn known_files(&self) -> impl Iterator<Item = &String> {
         self.files.iter().filter(|file| !file.contains(UNKNOWN))
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.files.is_empty() && self.arguments.is_empty()
     }
 }

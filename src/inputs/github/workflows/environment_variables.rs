@@ -4,10 +4,9 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::{Source, Span, without_hash_comments};
+use gantrycd_language::syntax::Expression;
 use regex::Regex;
-
-use crate::base::text::{Source, Span, without_hash_comments};
-use crate::language::syntax::Expression;
 
 use super::InputValue;
 use super::matrix::MatrixRun;

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, without_hash_comments};
+use gantrycd_language::syntax::Expression;
 use regex::Regex;
-
-use crate::base::limits::Limit;
-use crate::base::text::{Source, without_hash_comments};
-use crate::language::syntax::Expression;
 
 use super::backend_options::{BackendOptions, read_init_options};
 use super::directory::{CommandDirectory, StepCheckout, join};

@@ -2,9 +2,9 @@
 //!
 //! See <https://docs.github.com/en/actions/how-tos/write-workflows/choose-what-workflows-do/run-job-variations>.
 
-use crate::base::limits::Limit;
-use crate::base::text::Source;
-use crate::language::syntax::Expression;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Source;
+use gantrycd_language::syntax::Expression;
 
 use super::text::{WorkflowText, evaluate};
 

@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::{Source, without_hash_comments};
+use gantrycd_language::syntax::Expression;
 use regex::Regex;
-
-use crate::base::text::{Source, without_hash_comments};
-use crate::language::syntax::Expression;
 
 use super::job::{list_jobs, list_steps};
 
@@ -28,17 +27,17 @@ static ASSIGNMENT: LazyLock<Regex> =
 #[derive(Default)]
 pub(crate) struct MentionedInputs {
     /// The `NAME` of each `TF_VAR_NAME`.
-    pub(crate) environment: BTreeSet<Box<str>>,
+    pub environment: BTreeSet<Box<str>>,
     /// The variables of `-var`.
-    pub(crate) variables: BTreeSet<Box<str>>,
+    pub variables: BTreeSet<Box<str>>,
     /// The arguments of `-backend-config`.
-    pub(crate) backend_arguments: BTreeSet<Box<str>>,
+    pub backend_arguments: BTreeSet<Box<str>>,
     /// Whether a workflow selects a Terraform workspace.
-    pub(crate) selects_workspace: bool,
+    pub selects_workspace: bool,
     /// Whether a `-var` has a computed name.
-    pub(crate) has_unknown_variable: bool,
+    pub has_unknown_variable: bool,
     /// Whether a `-var-file` may be another file than the `.tfvars` files, which are all read.
-    pub(crate) has_unknown_file: bool,
+    pub has_unknown_file: bool,
 }
 
 impl MentionedInputs {
@@ -123,87 +122,5 @@ impl MentionedInputs {
         self.selects_workspace |= other.selects_workspace;
         self.has_unknown_variable |= other.has_unknown_variable;
         self.has_unknown_file |= other.has_unknown_file;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    /// Whether the stack `a` certainly creates the bucket of another stack.
-    fn has_duplicate(steps: &str, files: &str) -> bool {
-        let steps = steps.replace('\n', "\n      ");
-        let fixture = Fixture::new(&format!(
-            r#"
-#- .github/workflows/apply.yml
-jobs:
-  apply:
-    steps:
-      - {steps}
-#- a/main.tf
-terraform {{
-  backend "gcs" {{ bucket = "states" }}
-}}
-variable "n" {{ default = "files" }}
-resource "aws_s3_bucket" "new" {{ bucket = var.n }}
-#- b/terraform.tfstate
-aws_s3_bucket.old arn=arn:aws:s3:::files
-{files}"#
-        ));
-        fixture.snapshot().duplicates().count() > 0
-    }
-
-    #[test]
-    fn a_call_that_is_not_followed_may_set_the_variables_that_it_names() {
-        for steps in [
-            "run: terraform -chdir=a ${{ inputs.action }} -var NAME=x",
-            "{ uses: actions/checkout@v5, with: { path: src } }\n- run: tofu -chdir=src/a apply -var NAME=x",
-            "run: timeout 30m terraform -chdir=a apply --var='NAME=x'",
-            "run: terraform -chdir=a plan -var NAME=x -out p\n- run: ./apply.sh",
-            "run: |\n    ./apply.sh -var a=b -var \\\n      \"NAME=$X\"",
-            "{ run: make, env: { TF_CLI_ARGS: -var=NAME=x } }",
-            "uses: dflook/terraform-apply@v2\n  with:\n    path: a\n    variables: |\n      a = 1\n      NAME = \"x\"",
-            "{ uses: acme/apply@v1, with: { arg-var: 'a=b,NAME=x' } }",
-            "{ uses: acme/apply@v1, with: { tf_vars: '{\"NAME\": 1}' } }",
-        ] {
-            for files in ["", "#- a/terraform.tfvars\nn = \"files\"\n"] {
-                assert!(
-                    !has_duplicate(&steps.replace("NAME", "n"), files),
-                    "{steps}"
-                );
-                assert!(
-                    has_duplicate(&steps.replace("NAME", "other"), files),
-                    "{steps}"
-                );
-            }
-        }
-    }
-
-    #[test]
-    fn a_comment_sets_no_variable() {
-        for steps in [
-            "run: ./apply.sh # -var n=x TF_VAR_n",
-            "run: |\n    # TF_VAR_n=x -var-file=x.json\n    tofu -chdir=a apply",
-            "run: echo # >> $GITHUB_ENV > a/x.auto.tfvars\n- run: tofu -chdir=a apply",
-            "uses: acme/apply@v1\n  with:\n    variables: |\n      a = 1 # n = 2",
-        ] {
-            assert!(has_duplicate(steps, "#- apply.sh\n# -var n=x\n"), "{steps}");
-        }
-        assert!(!has_duplicate("run: ./apply.sh -var 'a=b #' -var n=x", ""));
-    }
-
-    #[test]
-    fn computed_names_and_unknown_files_may_set_any_variable() {
-        for steps in [
-            "run: ./apply.sh -var \"$key=$value\"",
-            "run: ./apply.sh -var-file=values.json",
-            "{ uses: acme/apply@v1, with: { variables: '${{ inputs.all }}' } }",
-            "{ uses: acme/apply@v1, with: { var_file: '${{ inputs.file }}' } }",
-        ] {
-            assert!(!has_duplicate(steps, ""), "{steps}");
-            let followed = format!("{steps}\n- run: tofu -chdir=a apply");
-            assert!(has_duplicate(&followed, "#- apply.sh\n"), "{steps}");
-        }
-        assert!(has_duplicate("run: deploy --env-var n=x", ""));
     }
 }

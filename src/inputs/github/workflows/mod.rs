@@ -20,18 +20,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::limits::Limit;
-use crate::base::text::without_hash_comments;
-use crate::inputs::config::ConfigFile;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::without_hash_comments;
+
+use crate::config::ConfigFile;
 
 use super::scope::SettingScope;
 
-pub(crate) use backend_options::{BackendOption, BackendOptions, COMPUTED_STEPS};
+pub use backend_options::{BackendOption, BackendOptions, COMPUTED_STEPS};
 pub(crate) use mentions::MentionedInputs;
 pub(crate) use references::JobReferences;
 pub use shell::split_commands;
-pub(crate) use terraform_call::option_values;
-pub(crate) use text::{TextPart, WorkflowText};
+pub use terraform_call::option_values;
+pub use text::TextPart;
+pub(crate) use text::WorkflowText;
 
 use scripts::{ScriptFiles, ScriptReader};
 
@@ -39,12 +41,12 @@ use scripts::{ScriptFiles, ScriptReader};
 pub struct Workflow {
     pub file: Arc<ConfigFile>,
     /// Whether other workflows can call it, also those of other repositories.
-    pub(crate) is_reusable: bool,
+    pub is_reusable: bool,
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionedInputs,
     pub jobs: Vec<JobReferences>,
     /// The limits that make some of its values unknown.
-    pub(crate) exceeded_limits: BTreeSet<Limit>,
+    pub exceeded_limits: BTreeSet<Limit>,
     scripts: ScriptFiles,
 }
 
@@ -54,23 +56,23 @@ pub struct StackApply {
     /// The directory of the stack, relative to the root of the repository.
     pub directory: PathBuf,
     /// Whether only the start of the path is known, so the stack may be anywhere below `directory`.
-    pub(crate) may_be_below: bool,
+    pub may_be_below: bool,
     /// False after `cd`, and for a computed directory.
-    pub(crate) is_directory_known: bool,
+    pub is_directory_known: bool,
     /// Whether an `if` may prevent that the step runs with these values.
     pub(crate) may_be_skipped: bool,
     /// The Terraform workspace.
     pub workspace: SelectedWorkspace,
     /// The environment of the job on GitHub.
-    pub(crate) environment: JobEnvironment,
+    pub environment: JobEnvironment,
     /// The values of `TF_VAR_NAME`, by the name of the input variable.
     pub inputs: BTreeMap<Box<str>, InputValue>,
     /// The input variables that `-var` or the script sets.
     pub(crate) overridden: BTreeSet<String>,
     /// Files of `-var-file`, relative to the root of the repository. They override the inputs.
-    pub(crate) variable_files: Vec<PathBuf>,
+    pub variable_files: Vec<PathBuf>,
     /// The options of the last `init` in the directory that has any.
-    pub(crate) backend_options: BackendOptions,
+    pub backend_options: BackendOptions,
     /// Whether the values of `inputs` may differ when the workflow runs.
     pub(crate) may_have_other_inputs: bool,
     pub(crate) unknown_sources: BTreeSet<UnknownSource>,
@@ -100,7 +102,7 @@ pub enum SelectedWorkspace {
 
 /// The environment on GitHub that a job uses.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum JobEnvironment {
+pub enum JobEnvironment {
     /// The job has none.
     None,
     /// As written.
@@ -164,9 +166,10 @@ impl Workflow {
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_base::text::Source;
+    use gantrycd_language::syntax::parse_yaml;
+
     use super::*;
-    use crate::base::text::Source;
-    use crate::language::syntax::parse_yaml;
 
     /// `directory[@workspace] [in environment] NAME=value …` for each step that applies a stack.
     /// `?` is unknown.

@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{Expression, Name};
 use regex::Regex;
-
-use crate::base::text::{Source, Span};
-use crate::language::syntax::{Expression, Name};
 
 use super::JobEnvironment;
 use super::job::{environment_name, job_environments, list_jobs};
@@ -22,7 +21,7 @@ static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
 pub struct JobReferences {
     pub span: Span,
     /// The environments of all runs of the job.
-    pub(crate) environments: BTreeSet<JobEnvironment>,
+    pub environments: BTreeSet<JobEnvironment>,
     /// The text that names the environment.
     pub environment_span: Option<Span>,
     /// The `NAME` of each `vars.NAME`.

@@ -5,12 +5,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_base::files;
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, without_hash_comments};
+use gantrycd_language::syntax::{Expression, parse_yaml};
 use regex::{Captures, NoExpand, Regex};
-
-use crate::base::files;
-use crate::base::limits::Limit;
-use crate::base::text::{Source, without_hash_comments};
-use crate::language::syntax::{Expression, parse_yaml};
 
 use super::UnknownSource;
 use super::directory::{CommandDirectory, StepCheckout};
@@ -246,6 +245,3 @@ pub(super) fn find_generated_files(text: &str) -> BTreeSet<UnknownSource> {
         })
         .collect()
 }
-
-#[cfg(test)]
-mod tests;

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use gantrycd_base::text::without_hash_comments;
 use regex::Regex;
-
-use crate::base::text::without_hash_comments;
 
 use super::shell::{UNKNOWN, split_commands};
 
@@ -155,10 +154,7 @@ fn read_call(
 }
 
 /// The values that the words of a command pass with an option, such as `var-file`.
-pub(crate) fn option_values<'a>(
-    words: &'a [String],
-    option: &'a str,
-) -> impl Iterator<Item = &'a str> {
+pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<Item = &'a str> {
     words.iter().enumerate().filter_map(move |(at, word)| {
         match word
             .strip_prefix('-')?

@@ -3,9 +3,9 @@
 //! See <https://docs.github.com/en/actions/reference/workflows-and-actions/expressions>. Only
 //! references are evaluated, not functions and operators.
 
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
-use crate::language::syntax::{Expression, ExpressionKind, Name};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{Expression, ExpressionKind, Name};
 
 /// A text as far as the workflow file defines it.
 #[derive(Clone, PartialEq, Debug)]

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::inputs::config::Module;
-use crate::inputs::packages::{PackageStore, StoredCopy};
-use crate::inputs::project::loading::manifest::Manifest;
+use crate::config::Module;
+use crate::packages::{PackageStore, StoredCopy};
+use crate::project::loading::manifest::Manifest;
 
 use super::computed_calls::ModuleRequest;
 use super::module_sources::source_directory;
@@ -15,9 +15,9 @@ use super::module_sources::source_directory;
 /// The modules that one stack can call.
 pub(crate) struct AvailableModules<'a> {
     /// The modules of the workspace and the installed ones, by directory.
-    pub(crate) modules: &'a HashMap<Arc<Path>, Arc<Module>>,
-    pub(crate) manifest: Option<&'a Manifest>,
-    pub(crate) packages: &'a PackageStore,
+    pub modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    pub manifest: Option<&'a Manifest>,
+    pub packages: &'a PackageStore,
 }
 
 /// The module of one call.

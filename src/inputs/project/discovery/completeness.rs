@@ -2,21 +2,21 @@
 
 use std::path::Path;
 
-use crate::inputs::config::{BackendConfig, MissingFiles, Module};
-use crate::inputs::project::{
+use crate::config::{BackendConfig, MissingFiles, Module};
+use crate::project::{
     DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress, locating_arguments,
 };
-use crate::inputs::settings::{Settings, StackScopes};
+use crate::settings::{Settings, StackScopes};
 
 /// How much of a stack is known. No finding may depend on a part that is missing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Completeness {
     /// Whether all blocks of the root module are known.
-    pub(crate) files: Extent<MissingFiles>,
+    pub files: Extent<MissingFiles>,
     /// Whether the stack is applied with the known values, and otherwise with the defaults.
-    pub(crate) inputs: Extent<InputsGap>,
+    pub inputs: Extent<InputsGap>,
     /// Whether the recorded rows are all rows of the real state.
-    pub(crate) state: Extent<RowsGap>,
+    pub state: Extent<RowsGap>,
     /// Whether the user says where the stack is applied, so that it is no example.
     has_own_scope: bool,
     /// Whether only a backend file that other directories can use too shows that the stack exists.
@@ -25,14 +25,14 @@ pub struct Completeness {
 
 /// How much of one part of a stack is known.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Extent<Reason> {
+pub enum Extent<Reason> {
     Complete,
     Partial(Reason),
 }
 
 /// Why variables may get values that are not known here. The first reason that applies counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum InputsGap {
+pub enum InputsGap {
     /// It has no state, backend or provider, so other repositories may call it as a module. Or it
     /// is a unit without a state that Terragrunt skips.
     MayBeModule,
@@ -50,7 +50,7 @@ pub(crate) enum InputsGap {
 
 /// Why the real state may have more rows than were read. The first reason that applies counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum RowsGap {
+pub enum RowsGap {
     /// The state is remote, and there is no copy of it.
     NotFetched,
     /// It has neither a readable state nor a remote backend, like an example or a test.
@@ -94,25 +94,25 @@ impl Completeness {
     }
 
     /// Whether the configuration is applied as it is, without a caller that gives it values.
-    pub(crate) fn is_root_module(self) -> bool {
+    pub fn is_root_module(self) -> bool {
         self.inputs != Extent::Partial(InputsGap::MayBeModule)
     }
 
     /// Whether it is one environment of a directory, and its own values are not known. No default
     /// counts then, not even in a tag.
-    pub(crate) fn lacks_var_files(self) -> bool {
+    pub fn lacks_var_files(self) -> bool {
         self.inputs == Extent::Partial(InputsGap::MissingVarFiles)
     }
 
     /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
     /// examples and tests have one too.
-    pub(crate) fn is_deployed(self) -> bool {
+    pub fn is_deployed(self) -> bool {
         self.state != Extent::Partial(RowsGap::NoLocalState) || self.has_own_scope
     }
 }
 
 impl<Reason> Extent<Reason> {
-    pub(crate) fn is_partial(&self) -> bool {
+    pub fn is_partial(&self) -> bool {
         matches!(self, Self::Partial(_))
     }
 }
@@ -241,40 +241,5 @@ fn find_rows_gap(
         Some(_) if !stack.unreadable.is_empty() => Some(RowsGap::Unreadable),
         Some(_) if is_remote => Some(RowsGap::RemoteCopy),
         Some(_) => files.is_partial().then_some(RowsGap::UnknownBackend),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn each_gap_has_its_reason() {
-        let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
-        let partial = "terraform {\n  backend \"gcs\" {}\n}\n";
-        let remote = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n";
-        let workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
-        #[rustfmt::skip]
-        let cases = [
-            (state, "", "Complete Complete Complete"),
-            ("", "", "Complete Partial(MayBeModule) Partial(NoLocalState)"),
-            ("", "#- gantrycd.hcl\nstack \"a\" {}\n", "Complete Complete Partial(NoLocalState)"),
-            (workspace, "", "Complete Partial(Environment) Complete"),
-            (remote, "", "Complete Complete Partial(NotFetched)"),
-            (remote, state, "Complete Complete Partial(RemoteCopy)"),
-            (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
-            (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
-            (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
-            (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),
-            (state, "#- a/terragrunt.hcl\nterraform { source = \"x\" }\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
-            (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
-        ];
-        for (first, second, expected) in cases {
-            let main = "#- a/main.tf\nvariable \"v\" {}\nresource \"aws_vpc\" \"v\" {}\n";
-            let snapshot = Fixture::new(&format!("{main}{first}{second}")).snapshot();
-            let found = snapshot.stacks[0].completeness;
-            let found = format!("{:?} {:?} {:?}", found.files, found.inputs, found.state);
-            assert_eq!(found, expected, "{first}{second}");
-        }
     }
 }

@@ -6,21 +6,21 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 
-use crate::inputs::config::{Module, StaticScope};
-use crate::inputs::settings::Tool;
+use crate::config::{Module, StaticScope};
+use crate::settings::Tool;
 
 use super::module_sources::SourcePattern;
 use super::stack_trees::build_tree;
-use crate::inputs::project::{InputVariables, ModuleNode, StackInput, Workspace};
+use crate::project::{InputVariables, ModuleNode, StackInput, Workspace};
 
 /// The module that a call asks for.
 #[derive(Default)]
 pub(crate) struct ModuleRequest {
     /// `None` if it is missing or unknown.
-    pub(crate) source: Option<ArcStr>,
-    pub(crate) version: Option<ArcStr>,
+    pub source: Option<ArcStr>,
+    pub version: Option<ArcStr>,
     /// Whether `source` or `version` depends on a value that is not known.
-    pub(crate) is_unknown: bool,
+    pub is_unknown: bool,
     /// Whether the source or the version depends on a default that this stack may not use.
     pub(super) is_guess: bool,
     /// The directories that the source may name with other values.
@@ -93,7 +93,7 @@ fn enter<'a>(root: StaticScope<'a>, path: &[&'a ModuleNode]) -> StaticScope<'a> 
 
 impl StackInput {
     /// Gives the stack its own tree if the variables can decide which modules it calls.
-    pub(crate) fn with_computed_calls(
+    pub fn with_computed_calls(
         mut self,
         workspace: &Workspace,
         modules: &HashMap<Arc<Path>, Arc<Module>>,

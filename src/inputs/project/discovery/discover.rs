@@ -4,35 +4,35 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::{normalize, relative};
 use rayon::prelude::*;
 
-use crate::base::files::{normalize, relative};
-use crate::inputs::config::Module;
-use crate::inputs::github::inputs::SiblingStacks;
-use crate::inputs::state::State;
+use crate::config::Module;
+use crate::github::inputs::SiblingStacks;
+use crate::state::State;
 
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
 use super::state_copies::remove_copies;
-use crate::inputs::project::loading::layout::BackendFiles;
-use crate::inputs::project::loading::paths::is_editable;
-use crate::inputs::project::states::external;
-use crate::inputs::project::states::given_plans::{add_planned_workspaces, attach_plans};
-use crate::inputs::project::states::published_states::attach_published_states;
-use crate::inputs::project::states::state_files::{
+use crate::project::loading::layout::BackendFiles;
+use crate::project::loading::paths::is_editable;
+use crate::project::states::external;
+use crate::project::states::given_plans::{add_planned_workspaces, attach_plans};
+use crate::project::states::published_states::attach_published_states;
+use crate::project::states::state_files::{
     DirectoryStates, default_state, states_by_directory, to_stack_state,
 };
-use crate::inputs::project::{
+use crate::project::{
     StackDefinition, StackId, StackOrigin, StackState, UnreadableState, UnusedDirectory, Workspace,
 };
 
 /// A possible stack. It may still get another state, or turn out to be a copy.
 pub(crate) struct FoundStack<'a> {
-    pub(crate) origin: StackOrigin,
-    pub(crate) name: Box<str>,
-    pub(crate) directory: Arc<Path>,
-    pub(crate) module: Option<&'a Module>,
-    pub(crate) state: Option<StackState>,
+    pub origin: StackOrigin,
+    pub name: Box<str>,
+    pub directory: Arc<Path>,
+    pub module: Option<&'a Module>,
+    pub state: Option<StackState>,
     unreadable: Vec<UnreadableState>,
 }
 
@@ -120,17 +120,14 @@ impl DirectoryStacks {
 }
 
 /// Each directory with resources is in one of these lists, unless a module or a unit uses it.
-pub(crate) struct Discovery {
+pub struct Discovery {
     /// Sorted by name.
-    pub(crate) stacks: Vec<StackDefinition>,
+    pub stacks: Vec<StackDefinition>,
     /// Sorted by path.
-    pub(crate) unused_directories: Vec<UnusedDirectory>,
+    pub unused_directories: Vec<UnusedDirectory>,
 }
 
-pub(crate) fn discover(
-    workspace: &Workspace,
-    modules: &HashMap<Arc<Path>, Arc<Module>>,
-) -> Discovery {
+pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Discovery {
     let mut states = states_by_directory(workspace, modules);
     let root_modules = RootModules::new(workspace, modules);
     let mut directories: BTreeSet<Arc<Path>> = states.keys().cloned().collect();
@@ -255,7 +252,7 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
 }
 
 /// The directories that modules of this workspace call, or may call through a computed source.
-pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
+pub fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
     let calls = modules.par_iter();
     let calls = calls.flat_map_iter(|(_, module)| local_directories(module).into_values());
     let mut called: HashSet<_> = calls.collect();
@@ -347,9 +344,7 @@ fn attach_inventories<'a>(
         }
         let name = state.as_ref().and_then(|it| it.file.name.clone());
         let name = name.unwrap_or_else(|| {
-            let cache = workspace
-                .root
-                .join(crate::inputs::project::INVENTORY_DIRECTORY);
+            let cache = workspace.root.join(crate::project::INVENTORY_DIRECTORY);
             relative(&cache, &path.with_extension(""))
         });
         if let Some(stack) = positions.get(&name).map(|position| &mut stacks[*position]) {
@@ -401,6 +396,3 @@ fn replaces(cached: &State, own: &State, is_local: bool) -> bool {
         !is_local || own.lineage.is_none()
     }
 }
-
-#[cfg(test)]
-mod tests;

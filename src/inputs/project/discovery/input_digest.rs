@@ -4,13 +4,14 @@
 
 use std::hash::Hash;
 
-use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::identity::UserFile;
-use crate::inputs::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
+use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
+use gantrycd_identity::UserFile;
+
+use crate::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
 
 impl Workspace {
     /// The digest of the inputs that all stacks share.
-    pub(crate) fn settings_digest(&self) -> Digest {
+    pub fn settings_digest(&self) -> Digest {
         let settings = self.workspace_file.file.as_ref().map(|file| file.digest());
         let providers = (&self.registry, UserFile::digest_all());
         Digest::new((settings, providers, Vec::from_iter(self.schemas.all())))
@@ -20,7 +21,7 @@ impl Workspace {
 impl StackInput {
     /// Leaves out the toolchain, the settings, and the files and states that expressions read. `None` if
     /// the stack has a real plan or rows that stand in for a state, or if a file is too new.
-    pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
+    pub fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {
             definition,
             tree,

@@ -3,7 +3,7 @@
 mod called_modules;
 pub(super) mod completeness;
 pub(super) mod computed_calls;
-pub(crate) mod discover;
+pub mod discover;
 mod input_digest;
 pub(super) mod module_sources;
 mod old_copies;

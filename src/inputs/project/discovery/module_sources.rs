@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{normalize, relative};
-use crate::inputs::config::{Module, SourceEnds};
+use gantrycd_base::files::{normalize, relative};
+
+use crate::config::{Module, SourceEnds};
 
 /// The directories that a module calls, by their source. Many calls usually share one. A computed
 /// source counts with the defaults of its variables.
-pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
+pub fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
     let literals = caller.call_sources().map(|source| source.as_str());
     let computed = caller.computed_sources().values();
     let mut directories = BTreeMap::new();
@@ -22,17 +23,17 @@ pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
 }
 
 /// The directory that a source names. `None` for a module that `init` downloads.
-pub(crate) fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
+pub fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
     is_path(source).then(|| normalize(&caller.directory.join(source)))
 }
 
 /// Whether a source names a directory, so that it needs no download.
-pub(crate) fn is_path(source: &str) -> bool {
+pub fn is_path(source: &str) -> bool {
     is_local(source) || Path::new(source).is_absolute()
 }
 
 /// Whether a source is a path relative to the caller's directory.
-pub(crate) fn is_local(source: &str) -> bool {
+pub fn is_local(source: &str) -> bool {
     ["./", "../", ".\\", "..\\"]
         .iter()
         .any(|it| source.starts_with(it))
@@ -41,7 +42,7 @@ pub(crate) fn is_local(source: &str) -> bool {
 
 /// The directories that a source with an unknown part may name.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct SourcePattern {
+pub struct SourcePattern {
     /// They are all below this directory. Empty if the source starts with the unknown part.
     parent: PathBuf,
     /// The start and the end of their paths below `parent`.
@@ -74,7 +75,7 @@ impl SourcePattern {
         !self.parent.as_os_str().is_empty() || !self.end.is_empty()
     }
 
-    pub(crate) fn matches(&self, directory: &Path) -> bool {
+    pub fn matches(&self, directory: &Path) -> bool {
         let name = relative(&self.parent, directory);
         directory.starts_with(&self.parent)
             && directory != self.parent
@@ -84,14 +85,14 @@ impl SourcePattern {
 }
 
 /// The patterns of the sources in a module that depend on its variables.
-pub(crate) fn source_patterns(caller: &Module) -> impl Iterator<Item = SourcePattern> {
+pub fn source_patterns(caller: &Module) -> impl Iterator<Item = SourcePattern> {
     let sources = caller.computed_sources().values();
     sources.filter_map(|source| SourcePattern::new(caller, source.ends.as_ref()?))
 }
 
 /// The modules that a stack may call with other values of its variables.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct PossibleModules {
+pub struct PossibleModules {
     patterns: Vec<SourcePattern>,
     /// The directories that the modules of these patterns call, at any depth.
     called: Vec<PathBuf>,
@@ -121,11 +122,8 @@ impl PossibleModules {
     }
 
     /// Whether a directory may have one of these modules, or had one before it was deleted.
-    pub(crate) fn contains(&self, directory: &Path) -> bool {
+    pub fn contains(&self, directory: &Path) -> bool {
         self.patterns.iter().any(|it| it.matches(directory))
             || self.called.iter().any(|it| it == directory)
     }
 }
-
-#[cfg(test)]
-mod tests;

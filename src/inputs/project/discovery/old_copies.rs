@@ -6,8 +6,8 @@ use std::time::SystemTime;
 
 use rustc_hash::FxHashSet;
 
-use crate::inputs::project::{ModuleNode, ModuleTree, NodeId, StackDefinition, StackInput};
-use crate::inputs::terragrunt::Unit;
+use crate::project::{ModuleNode, ModuleTree, NodeId, StackDefinition, StackInput};
+use crate::terragrunt::Unit;
 
 impl StackDefinition {
     /// The latest time at which the last apply may have run. A fetch of the same state leaves it alone.
@@ -17,7 +17,7 @@ impl StackDefinition {
     }
 
     /// A unit as it counts for this stack: with a gap if its root module is an old copy.
-    pub(crate) fn view_unit<'a>(&self, unit: &'a Arc<Unit>) -> &'a Arc<Unit> {
+    pub fn view_unit<'a>(&self, unit: &'a Arc<Unit>) -> &'a Arc<Unit> {
         if is_older(unit.current_at, self.recorded_at()) {
             unit.with_outdated_download()
         } else {
@@ -28,7 +28,7 @@ impl StackDefinition {
 
 impl StackInput {
     /// Gives the stack its own tree if an old copy may have recorded rows. That copy is outdated.
-    pub(crate) fn with_old_copies_outdated(mut self) -> Self {
+    pub fn with_old_copies_outdated(mut self) -> Self {
         let recorded_at = self.recorded_at();
         let is_old = |node: &ModuleNode| is_older(node.current_at, recorded_at);
         let tree = self.tree.as_ref();

@@ -1,12 +1,13 @@
 //! Finds the version of a provider that the next apply of a stack uses.
 
-use crate::identity::ProviderRules;
-use crate::identity::replacement::ProviderVersion;
-use crate::inputs::project::{StackInput, Toolchain};
+use gantrycd_identity::ProviderRules;
+use gantrycd_identity::replacement::ProviderVersion;
+
+use crate::project::{StackInput, Toolchain};
 
 /// The locked version. Without a lock, `init` installs the newest one that the modules allow.
 /// `known` is the version that the tables come from.
-pub(crate) fn find_provider_version(
+pub fn find_provider_version(
     stack: &StackInput,
     toolchain: &Toolchain,
     rules: &ProviderRules,

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use crate::inputs::config::{BlockRef, MoveEndpoint, MovedBlock};
+use crate::config::{BlockRef, MoveEndpoint, MovedBlock};
 
 use super::tree::{ModuleTree, NodeId};
 
 /// A reason why the plan fails. The address is relative to the module of the block.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
-pub(crate) enum Refusal {
+pub enum Refusal {
     #[error("the `moved` blocks of {0} are ambiguous")]
     AmbiguousMoves(String),
     #[error("{0} is moved, but still declared")]
@@ -28,7 +28,7 @@ pub(crate) enum Refusal {
 
 impl ModuleTree {
     /// Finds only certain refusals: a module that was not read may declare anything.
-    pub(crate) fn find_refusals(&self) -> BTreeSet<Refusal> {
+    pub fn find_refusals(&self) -> BTreeSet<Refusal> {
         let mut refusals = BTreeSet::from_iter(self.find_refused_moves());
         let mut imported = HashSet::new();
         for (node, block) in self.refactoring_blocks("import") {
@@ -55,10 +55,7 @@ impl ModuleTree {
     }
 
     /// The `moved`, the `removed` or the `import` blocks of all modules.
-    pub(crate) fn refactoring_blocks(
-        &self,
-        keyword: &str,
-    ) -> impl Iterator<Item = (NodeId, &BlockRef)> {
+    pub fn refactoring_blocks(&self, keyword: &str) -> impl Iterator<Item = (NodeId, &BlockRef)> {
         let nodes = self.current_nodes();
         let blocks =
             nodes.flat_map(|(id, node)| node.module.refactorings.iter().map(move |it| (id, it)));
@@ -66,7 +63,7 @@ impl ModuleTree {
     }
 
     /// An address as the module of `node` writes it, then as each called module on its path does.
-    pub(crate) fn relative_addresses(
+    pub fn relative_addresses(
         &self,
         node: NodeId,
         address: &MoveEndpoint,
@@ -149,7 +146,7 @@ impl ModuleTree {
     }
 
     /// Whether the block of a resource or a call exists. `None` if its module was not read.
-    pub(crate) fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
+    pub fn declares(&self, node: NodeId, address: &MoveEndpoint) -> Option<bool> {
         let (node, address) = self.relative_addresses(node, address).last()?;
         let node = &self.nodes()[node];
         if node.is_outdated {

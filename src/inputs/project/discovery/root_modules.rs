@@ -5,26 +5,27 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{file_name, relative};
-use crate::inputs::config::{MissingFiles, Module};
+use gantrycd_base::files::{file_name, relative};
+
+use crate::config::{MissingFiles, Module};
 
 use super::discover::called_directories;
 use super::module_sources::local_directories;
-use crate::inputs::project::Workspace;
-use crate::inputs::project::loading::paths::is_editable;
+use crate::project::Workspace;
+use crate::project::loading::paths::is_editable;
 
 /// The directories with these names, and those below them, show or test modules.
 pub(super) const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testdata"];
 
 /// The facts about one module that decide whether it is a root module.
 #[derive(PartialEq)]
-pub(crate) struct RootEvidence {
+pub struct RootEvidence {
     has_backend: bool,
     has_provider: bool,
     configures_provider: bool,
     /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
     /// shared files has none.
-    pub(crate) has_resources: bool,
+    pub has_resources: bool,
     /// An encrypted file may have the backend.
     has_missing_files: bool,
     /// Whether it has `variables.tf` and `outputs.tf`, as the registries recommend for a module.
@@ -32,7 +33,7 @@ pub(crate) struct RootEvidence {
 }
 
 impl RootEvidence {
-    pub(crate) fn new(module: &Module) -> Self {
+    pub fn new(module: &Module) -> Self {
         let has_file = |name| module.files.iter().any(|it| file_name(&it.path) == name);
         Self {
             has_standard_files: has_file("variables.tf") && has_file("outputs.tf"),
@@ -194,37 +195,4 @@ fn find_libraries(
         .into_iter()
         .filter(|(parent, members)| is_library(parent, members));
     libraries.map(|(parent, _)| parent.to_owned()).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn examples_and_modules_of_a_library_are_no_stacks() {
-        let provider = "provider \"aws\" {}\n";
-        let standard = "#- vpc/variables.tf\n#- vpc/outputs.tf\n";
-        #[rustfmt::skip]
-        let cases = [
-            ("vpc", String::new(), true),
-            ("vpc", standard.to_owned(), false),
-            ("vpc", format!("{provider}{standard}"), true),
-            ("vpc", format!("{standard}#- vpc/terraform.tfvars\n"), true),
-            ("vpc", format!("{standard}#- vpc/.terraform.lock.hcl\n"), true),
-            ("modules/aws/vpc", String::new(), false),
-            ("modules/vpc", provider.to_owned(), true),
-            ("examples/vpc", provider.to_owned(), false),
-            ("cmd/testdata/vpc", provider.to_owned(), false),
-            ("example", provider.to_owned(), false),
-            ("example", "terraform {\nbackend \"s3\" {}\n}\n".to_owned(), true),
-            ("example", "#- gantrycd.hcl\nstack \"example\" {}\n".to_owned(), true),
-            ("example", "#- example/terraform.tfstate\naws_vpc.v id=x\n".to_owned(), true),
-            ("test/vpc", provider.to_owned(), true),
-        ];
-        for (directory, rest, is_stack) in cases {
-            let text = format!("#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{rest}");
-            let count = Fixture::new(&text).snapshot().stacks.iter_lazy().count();
-            assert_eq!(count, usize::from(is_stack), "{text}");
-        }
-    }
 }

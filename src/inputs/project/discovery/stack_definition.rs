@@ -4,20 +4,20 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::inputs::github::inputs::{AppliedStack, SiblingStacks};
-use crate::inputs::project::states::given_plans::AttachedPlan;
-use crate::inputs::project::states::plan_fit::RejectedPlan;
-use crate::inputs::project::states::published_states::PublishedState;
-use crate::inputs::project::{AssumedState, StackId, StackOrigin};
-use crate::inputs::settings::{PassedArguments, Settings, StackName, Tool};
-use crate::inputs::state::State;
-use crate::inputs::terragrunt::Unit;
+use crate::github::inputs::{AppliedStack, SiblingStacks};
+use crate::project::states::given_plans::AttachedPlan;
+use crate::project::states::plan_fit::RejectedPlan;
+use crate::project::states::published_states::PublishedState;
+use crate::project::{AssumedState, StackId, StackOrigin};
+use crate::settings::{PassedArguments, Settings, StackName, Tool};
+use crate::state::State;
+use crate::terragrunt::Unit;
 
 /// A stack as it was discovered. Most edits of its configuration leave this valid.
 #[derive(Clone, PartialEq, Debug)]
 pub struct StackDefinition {
     pub id: StackId,
-    pub(crate) origin: StackOrigin,
+    pub origin: StackOrigin,
     /// The printed origin. Never parse it.
     pub name: Box<str>,
     /// The Terraform workspace.
@@ -25,38 +25,38 @@ pub struct StackDefinition {
     /// The absolute directory in which the user applies the stack.
     pub directory: Arc<Path>,
     /// The absolute directory of the root module. `None` for a stack without configuration.
-    pub(crate) root_module: Option<Arc<Path>>,
+    pub root_module: Option<Arc<Path>>,
     /// Terragrunt's configuration of the directory. It has the root module and the backend.
-    pub(crate) unit: Option<Arc<Unit>>,
+    pub unit: Option<Arc<Unit>>,
     /// The files that complete the backend block. Later files win.
-    pub(crate) backend_files: Box<[Arc<Path>]>,
+    pub backend_files: Box<[Arc<Path>]>,
     /// The arguments of `backend_config`. They win over the files.
-    pub(crate) backend_arguments: PassedArguments,
+    pub backend_arguments: PassedArguments,
     /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
-    pub(crate) var_files: Option<Box<[Arc<Path>]>>,
+    pub var_files: Option<Box<[Arc<Path>]>>,
     /// The other stacks of its directory.
-    pub(crate) siblings: SiblingStacks,
+    pub siblings: SiblingStacks,
     /// The current state.
     pub state: Option<StackState>,
     /// The inventory which records that the backend had no state.
-    pub(crate) absent_state: Option<StackState>,
+    pub absent_state: Option<StackState>,
     /// An inventory that was made when the backend had another address. It is not used.
-    pub(crate) foreign_state: Option<StackState>,
+    pub foreign_state: Option<StackState>,
     /// States that exist but could not be read.
     pub unreadable: Vec<UnreadableState>,
     /// The real plan that replaces the prediction. `state` is then its prior state.
-    pub(crate) plan: Option<AttachedPlan>,
+    pub plan: Option<AttachedPlan>,
     /// A real plan that does not fit the stack, and so replaces nothing.
-    pub(crate) rejected_plan: Option<RejectedPlan>,
+    pub rejected_plan: Option<RejectedPlan>,
     /// The rows from the organization index that stand in for a missing state.
-    pub(crate) published: Option<Arc<PublishedState>>,
+    pub published: Option<Arc<PublishedState>>,
     /// The rows from an older revision that stand in for a missing state.
-    pub(crate) assumed: Option<Arc<AssumedState>>,
+    pub assumed: Option<Arc<AssumedState>>,
 }
 
 impl StackDefinition {
     /// The same stack with the current version of its unit.
-    pub(crate) fn with_unit(&self, unit: &Arc<Unit>) -> Self {
+    pub fn with_unit(&self, unit: &Arc<Unit>) -> Self {
         Self {
             root_module: Some(unit.module.directory.clone()),
             unit: Some(unit.clone()),
@@ -66,47 +66,47 @@ impl StackDefinition {
 
     /// Whether the backend had no state for the stack when `refresh` asked it. Unlike a destroyed
     /// stack, it has no `state`.
-    pub(crate) fn is_never_applied(&self) -> bool {
+    pub fn is_never_applied(&self) -> bool {
         self.state.is_none() && self.absent_state.is_some()
     }
 
     /// Whether it was never applied, while its directory has other Terraform workspaces.
-    pub(crate) fn is_unused_default_workspace(&self) -> bool {
+    pub fn is_unused_default_workspace(&self) -> bool {
         self.is_never_applied()
             && self.origin.suffix().is_none()
             && self.siblings == SiblingStacks::OtherWorkspaces
     }
 
     /// Whether `refresh` has found that the backend contradicts the inventory of the stack.
-    pub(crate) fn has_outdated_copy(&self) -> bool {
+    pub fn has_outdated_copy(&self) -> bool {
         let copy = self.state.as_ref().or(self.absent_state.as_ref());
         copy.is_some_and(|copy| copy.file.is_outdated)
     }
 
     /// The cached state, if the directory of the stack is gone or has no configuration. `refresh`
     /// can never update it.
-    pub(crate) fn orphaned_copy(&self) -> Option<&StackState> {
+    pub fn orphaned_copy(&self) -> Option<&StackState> {
         let state = self.local_state().filter(|_| self.has_only_state())?;
         state.file.cached_at.is_some().then_some(state)
     }
 
     /// Whether the directory of the stack is gone, or has no configuration.
-    pub(crate) fn has_only_state(&self) -> bool {
+    pub fn has_only_state(&self) -> bool {
         self.root_module.is_none() && self.origin.directory().is_some()
     }
 
     /// Whether its directory has further stacks.
-    pub(crate) fn has_siblings(&self) -> bool {
+    pub fn has_siblings(&self) -> bool {
         self.siblings != SiblingStacks::None
     }
 
     /// The name without `@NAME`.
-    pub(crate) fn base_name(&self) -> &str {
+    pub fn base_name(&self) -> &str {
         self.origin.directory().unwrap_or(&self.name)
     }
 
     /// The stack as `gantrycd.hcl` can name it.
-    pub(crate) fn settings_name(&self) -> StackName<'_> {
+    pub fn settings_name(&self) -> StackName<'_> {
         StackName {
             full: &self.name,
             directory: self.base_name(),
@@ -120,7 +120,7 @@ impl StackDefinition {
     }
 
     /// The stack as a workflow can name it.
-    pub(crate) fn as_applied(&self) -> AppliedStack<'_> {
+    pub fn as_applied(&self) -> AppliedStack<'_> {
         AppliedStack {
             directory: &self.directory,
             workspace: &self.workspace,
@@ -129,24 +129,24 @@ impl StackDefinition {
     }
 
     /// Whether the settings or a backend file complete its backend block.
-    pub(crate) fn has_backend_options(&self) -> bool {
+    pub fn has_backend_options(&self) -> bool {
         !self.backend_files.is_empty() || !self.backend_arguments.is_empty()
     }
 
     /// The arguments of `backend_config` that have a value.
-    pub(crate) fn known_backend_arguments(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub fn known_backend_arguments(&self) -> impl Iterator<Item = (&str, &str)> {
         let arguments = self.backend_arguments.iter();
         arguments.filter_map(|(name, value)| Some((name.as_str(), value.as_deref()?)))
     }
 
     /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
-    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+    pub fn is_passed(&self, path: &Path) -> bool {
         let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
         files.any(|file| file.as_os_str() == path.as_os_str())
     }
 
     /// Whether both have the same version of the same state file.
-    pub(crate) fn has_same_state(&self, other: &Self) -> bool {
+    pub fn has_same_state(&self, other: &Self) -> bool {
         match (&self.state, &other.state) {
             (Some(own), Some(other)) => own.is_same_version(other),
             (own, other) => own.is_none() && other.is_none(),
@@ -161,12 +161,12 @@ pub struct StackState {
     pub path: Arc<Path>,
     pub file: Arc<State>,
     /// When this was the current state: the time in the inventory, or the file's modification time.
-    pub(crate) modified: Option<SystemTime>,
+    pub modified: Option<SystemTime>,
 }
 
 impl StackState {
     /// The id that all versions and copies of a state share.
-    pub(crate) fn lineage(&self) -> Option<&str> {
+    pub fn lineage(&self) -> Option<&str> {
         self.file.lineage.as_deref().filter(|it| !it.is_empty())
     }
 
@@ -207,7 +207,7 @@ pub struct UnreadableState {
     /// The file's modification time.
     pub(crate) modified: Option<SystemTime>,
     /// Whether only some of its entries could not be read.
-    pub(crate) is_partly_read: bool,
+    pub is_partly_read: bool,
 }
 
 impl UnreadableState {

@@ -31,12 +31,12 @@ impl StackId {
     }
 
     /// The id of a stack of another repository. `number` keeps equal names apart.
-    pub(crate) fn elsewhere(name: &str, number: u32) -> Self {
+    pub fn elsewhere(name: &str, number: u32) -> Self {
         Self::numbered(name, number | ELSEWHERE)
     }
 
     /// Whether the stack is in another repository. Only its facts are known, and no snapshot lists it.
-    pub(crate) fn is_elsewhere(self) -> bool {
+    pub fn is_elsewhere(self) -> bool {
         self.0.number & ELSEWHERE != 0
     }
 

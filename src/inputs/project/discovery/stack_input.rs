@@ -5,21 +5,22 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{FileBoundary, Overlay, ReadLog};
-use crate::base::text::Span;
-use crate::identity::{Address, ProviderRules};
-use crate::inputs::config::{BackendConfig, MergedBlock, Module};
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::loading::manifest::allows_only_older;
-use crate::inputs::project::loading::schemas::{ProviderSchema, locked_providers};
-use crate::inputs::project::states::state_selection::StateSelection;
-use crate::inputs::project::{
+use gantrycd_base::files::{FileBoundary, Overlay, ReadLog};
+use gantrycd_base::text::Span;
+use gantrycd_identity::{Address, ProviderRules};
+use gantrycd_language::eval::{Location, Value};
+
+use crate::config::{BackendConfig, MergedBlock, Module};
+use crate::github::paths::find_repository_root;
+use crate::project::loading::manifest::allows_only_older;
+use crate::project::loading::schemas::{ProviderSchema, locked_providers};
+use crate::project::states::state_selection::StateSelection;
+use crate::project::{
     AddressOutputs, Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates,
     StackDefinition,
 };
-use crate::inputs::settings::{StackScopes, Tool};
-use crate::inputs::state::RecordedRows;
-use crate::language::eval::{Location, Value};
+use crate::settings::{StackScopes, Tool};
+use crate::state::RecordedRows;
 
 use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
@@ -30,34 +31,34 @@ index_vec::define_index_type! {
 }
 
 /// A definition with the contents of the files that it names. Equal inputs give an equal
-/// [`Stack`](crate::engine::plan::Stack).
+/// [`Stack`](gantrycd_plan::Stack).
 #[derive(Clone, PartialEq, Debug)]
 pub struct StackInput {
-    pub(crate) definition: Arc<StackDefinition>,
+    pub definition: Arc<StackDefinition>,
     /// `None` for a stack without configuration.
     pub tree: Option<Arc<ModuleTree>>,
     /// Where the state is stored. `None` without a `backend` or `cloud` block.
     pub backend: Option<Arc<BackendConfig>>,
-    pub(crate) state_selection: StateSelection,
+    pub state_selection: StateSelection,
     pub completeness: Completeness,
     /// The cached schemas of its providers.
-    pub(crate) schemas: Box<[Arc<ProviderSchema>]>,
+    pub schemas: Box<[Arc<ProviderSchema>]>,
     /// The values of its root variables.
-    pub(crate) input_variables: Arc<InputVariables>,
-    pub(crate) readable_states: ReadableStates,
+    pub input_variables: Arc<InputVariables>,
+    pub readable_states: ReadableStates,
     /// It follows from the other fields, and is known before any stack is planned.
-    pub(crate) address_outputs: Option<Arc<AddressOutputs>>,
+    pub address_outputs: Option<Arc<AddressOutputs>>,
     /// Only for a trial: the values that data sources return after the applies of other stacks.
-    pub(crate) read_values: Option<Arc<BTreeMap<Address, Value>>>,
+    pub read_values: Option<Arc<BTreeMap<Address, Value>>>,
     /// The root of the workspace.
-    pub(crate) root: Arc<Path>,
+    pub root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.
-    pub(crate) tool_setting: Option<Tool>,
+    pub tool_setting: Option<Tool>,
     /// The versions of the files that its expressions read.
-    pub(crate) overlay: Overlay,
+    pub overlay: Overlay,
     /// The evaluator records each read here: for the plan, and for every later query.
-    pub(crate) read_log: ReadLog,
-    pub(crate) scopes: StackScopes,
+    pub read_log: ReadLog,
+    pub scopes: StackScopes,
 }
 
 /// The fields of the definition can be used like those of the input.
@@ -70,22 +71,22 @@ impl Deref for StackInput {
 }
 
 impl StackInput {
-    pub(crate) fn file_boundary(&self) -> FileBoundary {
+    pub fn file_boundary(&self) -> FileBoundary {
         FileBoundary::new(&self.root, find_repository_root(&self.root))
     }
 
     /// Reads from files which tool applies the stack. `None` if only `PATH` decides.
-    pub(crate) fn read_tool(&self) -> Option<StackTool> {
+    pub fn read_tool(&self) -> Option<StackTool> {
         StackTool::find(self.tool_setting, &self.root, &self.directory)
     }
 
     /// Whether `required_version` or a version file asks for Terraform 0.11 or older.
-    pub(crate) fn uses_old_syntax(&self) -> bool {
+    pub fn uses_old_syntax(&self) -> bool {
         self.needs_tool_older_than((0, 12))
     }
 
     /// Whether `required_version` or a version file rules out this version and all later ones.
-    pub(crate) fn needs_tool_older_than(&self, version @ (major, minor): (u32, u32)) -> bool {
+    pub fn needs_tool_older_than(&self, version @ (major, minor): (u32, u32)) -> bool {
         let mut required = self
             .module()
             .into_iter()
@@ -95,7 +96,7 @@ impl StackInput {
     }
 
     /// Whether the lock file or `required_providers` rules out this version and all later ones.
-    pub(crate) fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
+    pub fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
         let toolchain = self.read_toolchain();
         let locked = (toolchain.providers.iter()).filter(|it| rules.has_source(&it.provider));
         let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
@@ -105,11 +106,11 @@ impl StackInput {
     }
 
     /// Whether a resource without a row certainly is not applied yet.
-    pub(crate) fn knows_all_rows(&self) -> bool {
+    pub fn knows_all_rows(&self) -> bool {
         self.plan.is_some() || self.local_state().is_some() || self.is_never_applied()
     }
 
-    pub(crate) fn read_toolchain(&self) -> Toolchain {
+    pub fn read_toolchain(&self) -> Toolchain {
         Toolchain {
             tool: self.read_tool(),
             providers: locked_providers(&self.directory).into(),
@@ -117,12 +118,12 @@ impl StackInput {
     }
 
     /// The files that decide which tool applies the stack, if they exist.
-    pub(crate) fn tool_files(&self) -> Vec<PathBuf> {
+    pub fn tool_files(&self) -> Vec<PathBuf> {
         tool_files(&self.root, &self.directory)
     }
 
     /// Drops the parsed bodies of the root module's blocks.
-    pub(crate) fn drop_root_bodies(&self) {
+    pub fn drop_root_bodies(&self) {
         for file in self.module().into_iter().flat_map(|it| &it.files) {
             // Otherwise the check for syntax errors would parse the bodies again.
             file.syntax_errors();
@@ -131,7 +132,7 @@ impl StackInput {
     }
 
     /// Drops the parsed bodies of all modules' blocks.
-    pub(crate) fn drop_parsed_bodies(&self) {
+    pub fn drop_parsed_bodies(&self) {
         let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
         let files = modules.flat_map(|module| &module.files);
         files.for_each(|it| it.drop_bodies());
@@ -143,13 +144,13 @@ impl StackInput {
     }
 
     /// The module of a node in the stack's tree.
-    pub(crate) fn node_module(&self, node: NodeId) -> &Module {
+    pub fn node_module(&self, node: NodeId) -> &Module {
         let tree = self.tree.as_ref().expect("a node belongs to a tree");
         &tree.nodes()[node].module
     }
 
     /// Whether an ignore comment opts out the resource with this address.
-    pub(crate) fn has_ignore_comment(&self, address: &Address) -> bool {
+    pub fn has_ignore_comment(&self, address: &Address) -> bool {
         let node = self.tree.as_ref().and_then(|it| it.find(&address.module));
         let module = node.map(|node| self.node_module(node));
         let resource =
@@ -159,7 +160,7 @@ impl StackInput {
 
     /// The Terraform workspace, if it is certain. A state of a remote backend may belong to any
     /// workspace, and HCP Terraform has no workspace called `default`.
-    pub(crate) fn known_workspace(&self) -> Option<&str> {
+    pub fn known_workspace(&self) -> Option<&str> {
         let has_state = self.state.is_some() && self.assumed.is_none();
         let is_known = match &self.backend {
             Some(backend) if backend.is_local() => true,
@@ -173,7 +174,7 @@ impl StackInput {
     }
 
     /// The rows of its state. Those that the caller unpacks are freed with the result.
-    pub(crate) fn temporary_records(&self) -> RecordedRows {
+    pub fn temporary_records(&self) -> RecordedRows {
         match &self.state {
             Some(state) => state.file.rows.temporary(),
             None => Vec::new().into(),
@@ -181,12 +182,12 @@ impl StackInput {
     }
 
     /// The number of recorded rows. It unpacks none of them.
-    pub(crate) fn record_count(&self) -> usize {
+    pub fn record_count(&self) -> usize {
         self.state.as_ref().map_or(0, |state| state.file.rows.len())
     }
 
     /// Whether the stack has a root module, and all files of it were read.
-    pub(crate) fn has_all_files(&self) -> bool {
+    pub fn has_all_files(&self) -> bool {
         self.tree.is_some() && !self.completeness.files.is_partial()
     }
 
@@ -197,7 +198,7 @@ impl StackInput {
 
     /// The location for problems with the stack's state: its backend block, or the first line of
     /// its first file. A unit shares these with others, so it has its own location.
-    pub(crate) fn backend_location(&self) -> Option<Location> {
+    pub fn backend_location(&self) -> Option<Location> {
         let module = self.module()?;
         if let Some(unit) = &self.unit
             && module

@@ -4,14 +4,14 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::inputs::settings::{StackBlocks, StackSettings, label_directory};
+use crate::settings::{StackBlocks, StackSettings, label_directory};
 
 /// The Terraform workspace that always exists.
-pub(crate) const DEFAULT_WORKSPACE: &str = "default";
+pub const DEFAULT_WORKSPACE: &str = "default";
 
 /// Where a stack comes from. Paths are relative to the workspace root, and can contain `@` and `:`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum StackOrigin {
+pub enum StackOrigin {
     /// The default Terraform workspace of a directory: `DIRECTORY`.
     Directory(Box<str>),
     /// Another Terraform workspace: `DIRECTORY@NAME`.
@@ -27,7 +27,7 @@ pub(crate) enum StackOrigin {
 
 impl StackOrigin {
     /// A Terraform workspace of a directory.
-    pub(crate) fn in_workspace(directory: &str, workspace: &str) -> Self {
+    pub fn in_workspace(directory: &str, workspace: &str) -> Self {
         match workspace {
             DEFAULT_WORKSPACE => Self::Directory(directory.into()),
             name => Self::Workspace {
@@ -39,7 +39,7 @@ impl StackOrigin {
 
     /// Parses the name of an unknown stack, from the user or an inventory. The longest known
     /// directory decides which `@` starts the Terraform workspace.
-    pub(crate) fn parse(name: &str, is_directory: impl Fn(&str) -> bool) -> Self {
+    pub fn parse(name: &str, is_directory: impl Fn(&str) -> bool) -> Self {
         let prefixes = name.rmatch_indices('@').map(|(at, _)| &name[..at]);
         let directory = std::iter::once(name)
             .chain(prefixes)
@@ -55,7 +55,7 @@ impl StackOrigin {
     }
 
     /// The directory in which Terraform runs.
-    pub(crate) fn directory(&self) -> Option<&str> {
+    pub fn directory(&self) -> Option<&str> {
         match self {
             Self::Directory(directory)
             | Self::Workspace { directory, .. }
@@ -65,7 +65,7 @@ impl StackOrigin {
     }
 
     /// The `NAME` of `DIRECTORY@NAME`.
-    pub(crate) fn suffix(&self) -> Option<&str> {
+    pub fn suffix(&self) -> Option<&str> {
         match self {
             Self::Workspace { name, .. } | Self::BackendFile { name, .. } => Some(name),
             Self::Directory(_) | Self::StateOnly(_) | Self::External { .. } => None,
@@ -82,7 +82,7 @@ impl StackOrigin {
 
     /// The `stack` block of the stack. The block of a directory also applies to the stacks of its
     /// backend files, but not to its other Terraform workspaces.
-    pub(crate) fn find_block<'a>(&self, blocks: &'a StackBlocks) -> Option<&'a StackSettings> {
+    pub fn find_block<'a>(&self, blocks: &'a StackBlocks) -> Option<&'a StackSettings> {
         let name = self.to_string();
         match self {
             Self::BackendFile { directory, .. } => blocks.find(&[&name, directory]),
@@ -90,11 +90,11 @@ impl StackOrigin {
         }
     }
 
-    pub(crate) fn is_backend_file(&self) -> bool {
+    pub fn is_backend_file(&self) -> bool {
         matches!(self, Self::BackendFile { .. })
     }
 
-    pub(crate) fn is_external(&self) -> bool {
+    pub fn is_external(&self) -> bool {
         matches!(self, Self::External { .. })
     }
 }
@@ -114,8 +114,6 @@ impl fmt::Display for StackOrigin {
 #[cfg(test)]
 mod tests {
     use super::StackOrigin;
-    use crate::fixture::Fixture;
-    use crate::inputs::settings::{Settings, Tool};
 
     #[test]
     fn known_directories_decide_where_a_name_is_split() {
@@ -133,56 +131,5 @@ mod tests {
             assert_eq!(origin, StackOrigin::in_workspace(directory, workspace));
             assert_eq!(origin.to_string(), name);
         }
-    }
-
-    #[test]
-    fn the_name_of_a_folder_does_not_change_findings() {
-        for folder in ["app", "app@eu", "app:eu", "@scope/app"] {
-            let fixture = Fixture::new(&format!(
-                r#"
-#- {folder}/main.tf
-terraform {{
-  backend "s3" {{
-    bucket = "states"
-    key    = "app"
-  }}
-}}
-variable "name" {{ default = "files" }}
-resource "aws_s3_bucket" "new" {{ bucket = var.name }}
-#- owner/terraform.tfstate
-aws_s3_bucket.old arn=arn:aws:s3:::files
-"#
-            ));
-            assert_eq!(fixture.snapshot().duplicates().count(), 1, "{folder}");
-        }
-    }
-
-    #[test]
-    fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
-        let fixture = Fixture::new(
-            r#"
-#- gantrycd.hcl
-stack "app" { tool = "terraform" }
-stack "app@eu@new" { tool = "tofu" }
-#- app/main.tf
-resource "aws_vpc" "v" {}
-#- app@eu/main.tf
-resource "aws_vpc" "v" {}
-#- .gantrycd/state/a.json
-{"version": 1, "name": "app@eu@dev", "resources": []}
-"#,
-        );
-        let snapshot = fixture.snapshot();
-        let stacks = snapshot.stacks.plan_all();
-        let stacks = stacks.map(|it| (it.base_name(), &*it.workspace, it.tool_setting));
-        assert_eq!(
-            Vec::from_iter(stacks),
-            [
-                ("app", "default", Some(Tool::Terraform)),
-                ("app@eu", "default", None),
-                ("app@eu", "dev", None),
-            ]
-        );
-        assert!(crate::engine::checks::run(&snapshot, &Settings::default()).is_empty());
     }
 }

@@ -1,7 +1,7 @@
 //! The scopes that the user sets for one stack.
 
-use crate::inputs::project::StackDefinition;
-use crate::inputs::settings::{ScopeSource, Settings, StackScopes};
+use crate::project::StackDefinition;
+use crate::settings::{ScopeSource, Settings, StackScopes};
 
 impl StackDefinition {
     /// The scopes from the settings, and those that the user passes with a plan.

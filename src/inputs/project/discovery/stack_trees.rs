@@ -6,19 +6,19 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::inputs::config::Module;
-use crate::inputs::packages::package_root;
-use crate::inputs::settings::Tool;
+use crate::config::Module;
+use crate::packages::package_root;
+use crate::settings::Tool;
 
 use super::called_modules::AvailableModules;
 use super::computed_calls::CallEvaluator;
-use crate::inputs::project::loading::downloaded_modules::read_called_modules;
-use crate::inputs::project::{
+use crate::project::loading::downloaded_modules::read_called_modules;
+use crate::project::{
     ModuleNode, ModuleTree, StackDefinition, StackInput, StackTool, Workspace, is_editable,
 };
 
 /// The module trees for one update. The stacks of one directory share their tree.
-pub(crate) struct StackTrees<'a> {
+pub struct StackTrees<'a> {
     workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
     trees: HashMap<TreeKey, Arc<ModuleTree>>,
@@ -28,10 +28,7 @@ pub(crate) struct StackTrees<'a> {
 type TreeKey = (Arc<Path>, Arc<Path>, bool);
 
 impl<'a> StackTrees<'a> {
-    pub(crate) fn new(
-        workspace: &'a Workspace,
-        modules: &'a HashMap<Arc<Path>, Arc<Module>>,
-    ) -> Self {
+    pub fn new(workspace: &'a Workspace, modules: &'a HashMap<Arc<Path>, Arc<Module>>) -> Self {
         Self {
             workspace,
             modules,
@@ -40,13 +37,13 @@ impl<'a> StackTrees<'a> {
     }
 
     /// Reuses the tree of an earlier stack whose modules have not changed.
-    pub(crate) fn reuse(&mut self, stack: &StackInput) {
+    pub fn reuse(&mut self, stack: &StackInput) {
         let tree = stack.tree.clone().filter(|it| !it.has_old_copies);
         self.trees.extend(tree_key(stack).zip(tree));
     }
 
     /// Whether a module that is new in the workspace may belong to the tree of an earlier stack.
-    pub(crate) fn may_gain_module(&self, stack: &StackInput) -> bool {
+    pub fn may_gain_module(&self, stack: &StackInput) -> bool {
         let Some(tree) = &stack.tree else {
             return false;
         };
@@ -60,7 +57,7 @@ impl<'a> StackTrees<'a> {
     }
 
     /// Reuses the tree of an earlier stack if it was built from the current modules.
-    pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
+    pub fn reuse_if_current(&mut self, stack: &StackInput) {
         let unit = self.workspace.unit(&stack.directory);
         let is_current = |node: &ModuleNode| {
             let directory = &node.module.directory;
@@ -77,7 +74,7 @@ impl<'a> StackTrees<'a> {
     }
 
     /// Builds trees in parallel, so that [`Self::get`] finds them.
-    pub(crate) fn build_missing(&mut self, stacks: &[StackDefinition]) {
+    pub fn build_missing(&mut self, stacks: &[StackDefinition]) {
         let keyed = stacks.iter().filter_map(|it| Some((tree_key(it)?, it)));
         let missing: HashMap<_, _> = keyed.filter(|it| !self.trees.contains_key(&it.0)).collect();
         let built: Vec<_> = missing
@@ -89,7 +86,7 @@ impl<'a> StackTrees<'a> {
 
     /// The tree of a stack, without `.tofu` files if Terraform applies it. `None` for a stack
     /// without configuration.
-    pub(crate) fn get(&mut self, stack: &StackDefinition) -> Option<Arc<ModuleTree>> {
+    pub fn get(&mut self, stack: &StackDefinition) -> Option<Arc<ModuleTree>> {
         let key = tree_key(stack)?;
         let known = self.trees.get(&key).cloned();
         let mut tree = known.or_else(|| self.build(stack, Tool::Tofu))?;
@@ -142,40 +139,4 @@ pub(super) fn build_tree(
 fn tree_key(stack: &StackDefinition) -> Option<TreeKey> {
     let has_gap = stack.unit.as_ref().is_some_and(|it| it.gap.is_some());
     Some((stack.directory.clone(), stack.root_module.clone()?, has_gap))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::engine::analysis::analyze;
-    use crate::engine::plan::{Action, plan_stack};
-    use crate::fixture::Fixture;
-    use crate::inputs::project::InputSources;
-
-    #[test]
-    fn the_root_module_can_be_in_another_directory() {
-        let fixture = Fixture::new(
-            r#"
-#- module/main.tf
-variable "n" {}
-resource "aws_s3_bucket" "b" { count = var.n }
-#- unit/terraform.tfvars
-n = 1
-#- unit/terraform.tfstate
-aws_s3_bucket.b[0] arn=arn:aws:s3:::first
-aws_s3_bucket.b[1] arn=arn:aws:s3:::second
-"#,
-        );
-        let mut workspace = fixture.workspace();
-        let snapshot = analyze(&mut workspace);
-        let module = snapshot.stacks[0].module().unwrap();
-        let mut unit = snapshot.stacks[1].definition.clone();
-        Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
-        let modules = HashMap::from([(module.directory.clone(), module.clone())]);
-        let tree = StackTrees::new(&workspace, &modules).get(&unit);
-        let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);
-        let stack = plan_stack(input, &workspace.registry, None);
-        let actions = stack.rows.unpack_all().iter().map(|row| row.change.action);
-        assert_eq!(Vec::from_iter(actions), [Action::Keep, Action::Destroy]);
-    }
 }

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
-use crate::inputs::project::{StackOrigin, StateAddress};
-use crate::inputs::state::ObjectSet;
+use crate::project::{StackOrigin, StateAddress};
+use crate::state::ObjectSet;
 
 use super::discover::FoundStack;
 

@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files;
-use crate::inputs::project::loading::manifest::allows_only_older;
-use crate::inputs::project::loading::schemas::LockedProvider;
-use crate::inputs::settings::Tool;
+use gantrycd_base::files;
+
+use crate::project::loading::manifest::allows_only_older;
+use crate::project::loading::schemas::LockedProvider;
+use crate::settings::Tool;
 
 const LOCK_FILE: &str = ".terraform.lock.hcl";
 
@@ -26,9 +27,9 @@ const VERSION_FILES: [(&str, Tool, &str); 2] = [
 
 /// The programs that apply a stack, as far as its [files](tool_files) name them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Toolchain {
+pub struct Toolchain {
     /// `None` if only `PATH` decides.
-    pub(crate) tool: Option<StackTool>,
+    pub tool: Option<StackTool>,
     pub(crate) providers: Arc<[LockedProvider]>,
 }
 
@@ -52,19 +53,19 @@ impl StackTool {
     }
 
     /// Whether it accepts `removed` blocks with `destroy = false`.
-    pub(crate) fn can_forget(self) -> bool {
+    pub fn can_forget(self) -> bool {
         !self.is_older_than(first_forgetting_version(self.tool))
     }
 
     /// Whether `required_version` allows a version that accepts such blocks.
-    pub(crate) fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
+    pub fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
         let (major, minor) = first_forgetting_version(tool.map_or(Tool::Terraform, |it| it.tool));
         !allows_only_older(required_version, &format!("{major}.{minor}.0"))
     }
 
     /// Whether it moves the resources of a module call that gains or loses `count`. `None` if this is
     /// unknown for its version.
-    pub(crate) fn moves_counted_modules(self) -> Option<bool> {
+    pub fn moves_counted_modules(self) -> Option<bool> {
         match self.tool {
             Tool::Terraform => Some(false),
             Tool::Tofu => (!self.is_older_than((1, 11))).then_some(true),
@@ -108,7 +109,7 @@ fn directories_in<'a>(root: &'a Path, directory: &'a Path) -> impl Iterator<Item
 
 /// The tool of the nearest version file, in the stack's directory or above it in the workspace,
 /// and the reason for it.
-pub(crate) fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'static str)> {
+pub fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'static str)> {
     directories_in(root, directory).find_map(|directory| {
         let mut names = VERSION_FILES.iter();
         let (_, tool, reason) = names.find(|(name, ..)| directory.join(name).is_file())?;
@@ -117,7 +118,7 @@ pub(crate) fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, 
 }
 
 /// The tool that wrote the lock file, according to the registry of the providers.
-pub(crate) fn lock_file_tool(directory: &Path) -> Option<Tool> {
+pub fn lock_file_tool(directory: &Path) -> Option<Tool> {
     let lock = files::read_text(&directory.join(LOCK_FILE)).ok()?;
     let has_registry = |registry: &str| {
         let provider = format!("provider \"{registry}/");

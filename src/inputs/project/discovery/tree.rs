@@ -9,20 +9,20 @@ use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
+use gantrycd_base::limits::Limit;
+use gantrycd_identity::{Address, ModulePath};
+use gantrycd_language::eval::Location;
 use index_vec::{IndexSlice, IndexVec};
 
-use crate::base::limits::Limit;
-use crate::identity::{Address, ModulePath};
-use crate::inputs::config::{
+use crate::config::{
     BlockRef, MergedBlock, Module, PassedProviders, ProviderInstance, ProviderRef, passed_providers,
 };
-use crate::inputs::settings::Tool;
-use crate::language::eval::Location;
+use crate::settings::Tool;
 
 use super::called_modules::AvailableModules;
 use super::computed_calls::{CallEvaluator, ModuleRequest};
 use super::module_sources::{PossibleModules, is_local, is_path};
-use crate::inputs::project::is_editable;
+use crate::project::is_editable;
 
 index_vec::define_index_type! {
     /// A module node, by its position in [`ModuleTree::nodes`].
@@ -37,20 +37,20 @@ impl NodeId {
 /// A resource block, by its module in the stack's tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ResourceId {
-    pub(crate) module_node: NodeId,
+    pub module_node: NodeId,
     /// Position in the module's resources.
     position: u32,
 }
 
 impl ResourceId {
-    pub(crate) fn new(module_node: NodeId, position: usize) -> Self {
+    pub fn new(module_node: NodeId, position: usize) -> Self {
         Self {
             module_node,
             position: position as u32,
         }
     }
 
-    pub(crate) fn position(self) -> usize {
+    pub fn position(self) -> usize {
         self.position as usize
     }
 }
@@ -59,17 +59,17 @@ impl ResourceId {
 pub struct ModuleTree {
     nodes: IndexVec<NodeId, ModuleNode>,
     /// Whether the directory of a module has `.tofu` files, so that the tree depends on the tool.
-    pub(crate) has_tofu_files: bool,
+    pub has_tofu_files: bool,
     /// The tool that the tree was built for. Terraform skips `.tofu` files.
     pub(crate) tool: Tool,
     /// The first node whose calls were left out, and the reason.
-    pub(crate) cut_node: Option<(NodeId, Limit)>,
+    pub cut_node: Option<(NodeId, Limit)>,
     /// Whether a source or a version is no literal, so that each stack needs its own tree.
     pub(super) has_computed_calls: bool,
     /// The modules that computed sources may name.
-    pub(crate) possible_modules: PossibleModules,
+    pub possible_modules: PossibleModules,
     /// The sources and versions of remote calls, without the literal ones in downloaded modules.
-    pub(crate) remote_calls: Vec<(ArcStr, Option<ArcStr>)>,
+    pub remote_calls: Vec<(ArcStr, Option<ArcStr>)>,
     /// Whether the state of one stack has made nodes outdated, so that no other can use the tree.
     pub(super) has_old_copies: bool,
 }
@@ -102,7 +102,7 @@ pub struct ModuleNode {
 
 impl ModuleNode {
     /// The nodes that it calls, sorted by name.
-    pub(crate) fn children(&self) -> impl Iterator<Item = NodeId> + use<> {
+    pub fn children(&self) -> impl Iterator<Item = NodeId> + use<> {
         (self.children.start.index()..self.children.end.index()).map(NodeId::new)
     }
 }
@@ -250,7 +250,7 @@ impl ModuleTree {
     }
 
     /// The same tree with a new version of one module, which has the same calls.
-    pub(crate) fn with_module(&self, module: &Arc<Module>) -> Self {
+    pub fn with_module(&self, module: &Arc<Module>) -> Self {
         let mut tree = self.clone();
         let uses_module = |node: &ModuleNode| node.module.directory == module.directory;
         for node in &mut tree.nodes {
@@ -271,7 +271,7 @@ impl ModuleTree {
 
     /// The same tree with the new version of each module, and without the calls that these lack. `root`
     /// is the new root module of a unit. `None` if a call is new or has another source.
-    pub(crate) fn with_edited_modules(
+    pub fn with_edited_modules(
         &self,
         root: Option<&Arc<Module>>,
         mut edit: impl FnMut(&Arc<Module>) -> Arc<Module>,
@@ -316,14 +316,14 @@ impl ModuleTree {
     }
 
     /// Whether a file of the node or of one of its callers could not be read.
-    pub(crate) fn has_unread_files_above(&self, node: NodeId) -> bool {
+    pub fn has_unread_files_above(&self, node: NodeId) -> bool {
         self.with_callers(node)
             .any(|it| it.module.missing_files.is_some())
     }
 
     /// Whether a module call that leads to `node` has `depends_on`, or is in the `depends_on` of a
     /// `data` or `module` block.
-    pub(crate) fn has_depends_on_above(&self, node: NodeId) -> bool {
+    pub fn has_depends_on_above(&self, node: NodeId) -> bool {
         self.with_callers(node).any(|called| {
             called.caller.as_ref().is_some_and(|(caller, call)| {
                 call.attribute("depends_on").is_some()
@@ -336,7 +336,7 @@ impl ModuleTree {
 
     /// A location in the module of `node`. If the user cannot edit it, the nearest `module` call
     /// that the user can edit.
-    pub(crate) fn editable_location(&self, node: NodeId, location: Location) -> Option<Location> {
+    pub fn editable_location(&self, node: NodeId, location: Location) -> Option<Location> {
         let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
         let calls = calls.map(|(_, call)| call.base().header_location());
         let mut locations = std::iter::once(location).chain(calls);
@@ -344,7 +344,7 @@ impl ModuleTree {
     }
 
     /// A node, its caller, and so on up to the root module.
-    pub(crate) fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
+    pub fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {
             Some(&self.nodes[called.caller.as_ref()?.0])
         })
@@ -356,7 +356,7 @@ impl ModuleTree {
     }
 
     /// Each module once, the root module first.
-    pub(crate) fn distinct_modules(&self) -> impl Iterator<Item = &Arc<Module>> {
+    pub fn distinct_modules(&self) -> impl Iterator<Item = &Arc<Module>> {
         let mut seen = FxHashSet::default();
         let modules = self.nodes.iter().map(|node| &node.module);
         modules.filter(move |module| seen.insert(Arc::as_ptr(module)))
@@ -367,7 +367,7 @@ impl ModuleTree {
     }
 
     /// The nodes whose module is up to date.
-    pub(crate) fn current_nodes(&self) -> impl Iterator<Item = (NodeId, &ModuleNode)> {
+    pub fn current_nodes(&self) -> impl Iterator<Item = (NodeId, &ModuleNode)> {
         let nodes = self.nodes.iter_enumerated();
         nodes.filter(|(_, it)| !it.is_outdated)
     }
@@ -397,7 +397,7 @@ impl ModuleTree {
 
     /// The `import` or the `removed` blocks that may name an address, in its module and in those
     /// above it. Those of the root module come first.
-    pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
+    pub fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
         let steps = address.module.steps();
         let (mut found, mut node) = (Vec::new(), NodeId::ROOT);
         for depth in 0..=steps.len() {
@@ -421,7 +421,7 @@ impl ModuleTree {
     }
 
     /// Whether a module path leads through the call of a remote module that is not installed.
-    pub(crate) fn needs_install(&self, path: &ModulePath) -> bool {
+    pub fn needs_install(&self, path: &ModulePath) -> bool {
         let mut node = NodeId::ROOT;
         for (name, _) in path.steps() {
             let Some(child) = self.child(node, name) else {
@@ -433,14 +433,14 @@ impl ModuleTree {
     }
 
     /// Whether the source of a call is a literal that needs a download.
-    pub(crate) fn is_remote_call(&self, caller: NodeId, name: &str) -> bool {
+    pub fn is_remote_call(&self, caller: NodeId, name: &str) -> bool {
         let source = self.nodes[caller].module.call_source(name);
         source.is_some_and(|it| !is_path(it))
     }
 
     /// Whether the source of a call is a path to the download of another call, as in
     /// `./.terraform/modules/lib/queue`, and the tool has not installed that one.
-    pub(crate) fn calls_into_download(&self, caller: NodeId, name: &str) -> bool {
+    pub fn calls_into_download(&self, caller: NodeId, name: &str) -> bool {
         let source = self.nodes[caller].module.call_source(name);
         let path = source.and_then(|source| source.split_once(".terraform/modules/"));
         let download = path.and_then(|(_, path)| path.split(['/', '.']).next());

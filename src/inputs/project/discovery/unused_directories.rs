@@ -7,10 +7,11 @@ use std::ops::Bound;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::{file_name, relative};
-use crate::identity::Mode;
-use crate::inputs::config::{MissingFiles, Module, is_variables_file};
-use crate::inputs::project::Workspace;
+use gantrycd_base::files::{file_name, relative};
+use gantrycd_identity::Mode;
+
+use crate::config::{MissingFiles, Module, is_variables_file};
+use crate::project::Workspace;
 
 use super::root_modules::{EXAMPLE_DIRECTORIES, RootEvidence, RootModules};
 
@@ -18,8 +19,8 @@ use super::root_modules::{EXAMPLE_DIRECTORIES, RootEvidence, RootModules};
 const SAMPLE_DIRECTORIES: [&str; 4] = ["fixtures", "template", "templates", "tests"];
 
 #[derive(Clone)]
-pub(crate) struct UnusedDirectory {
-    pub(crate) module: Arc<Module>,
+pub struct UnusedDirectory {
+    pub module: Arc<Module>,
     /// Whether its path, its neighbours or a link show that it serves other code.
     is_shared: bool,
     has_variable_file: bool,
@@ -27,7 +28,7 @@ pub(crate) struct UnusedDirectory {
 
 /// What an unused directory probably is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum LikelyRole {
+pub enum LikelyRole {
     Stack,
     /// It needs values that no file beside it has. A caller or a script may pass them.
     Unclear,
@@ -69,7 +70,7 @@ impl UnusedDirectory {
         })
     }
 
-    pub(crate) fn role(&self) -> LikelyRole {
+    pub fn role(&self) -> LikelyRole {
         let mut variables = self.module.variables.iter();
         if self.is_shared {
             LikelyRole::Module
@@ -83,62 +84,9 @@ impl UnusedDirectory {
     }
 
     /// Each `resource` block and each module call counts as one.
-    pub(crate) fn count_resources(&self) -> usize {
+    pub fn count_resources(&self) -> usize {
         let blocks = self.module.resources().iter();
         let modes = blocks.filter_map(|block| Some(block.base().resource()?.0));
         modes.filter(|mode| *mode == Mode::Managed).count() + self.module.calls.iter().count()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::LikelyRole::{Module, Stack, Unclear};
-    use crate::fixture::Fixture;
-
-    const BOOTSTRAP: &str = "#- bootstrap/main.tf\nterraform {\nbackend \"s3\" {}\n}\n";
-    const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
-
-    #[test]
-    fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
-        let (needs_value, call) = (
-            "variable \"v\" {}\n",
-            "module \"m\" { source = \"../stacks/a\" }\n",
-        );
-        #[rustfmt::skip]
-        let cases = [
-            ("stacks/a", String::new(), Some(Stack)),
-            ("stacks/a", "variable \"v\" { default = 1 }\n#- stacks/a/variables.tf\n#- stacks/a/outputs.tf\n".to_owned(), Some(Stack)),
-            ("stacks/a", needs_value.to_owned(), Some(Unclear)),
-            ("stacks/a", format!("{needs_value}#- stacks/a/env/dev.tfvars\nv = 1\n"), Some(Stack)),
-            ("stacks/a", format!("{needs_value}#- stacks/ab/dev.tfvars\nv = 1\n"), Some(Unclear)),
-            ("modules/a", String::new(), Some(Module)),
-            ("terraform-modules/aws/a", String::new(), Some(Module)),
-            ("stacks/.a", String::new(), Some(Module)),
-            ("modules/a", "#- modules/a/.terraform.lock.hcl\n".to_owned(), Some(Module)),
-            ("examples/a", String::new(), Some(Module)),
-            ("stacks/a", format!("#- bootstrap/call.tf\n{call}"), None),
-            ("stacks/a", "#- unit/terragrunt.hcl\nterraform { source = \"../stacks/a\" }\n".to_owned(), None),
-            ("stacks/a", "#- gantrycd.hcl\nstack \"stacks/*\" {}\n".to_owned(), None),
-            ("stacks/a", "#- gantrycd.hcl\nexclude = [\"stacks\"]\n".to_owned(), None),
-        ];
-        for (directory, rest, expected) in cases {
-            let text = format!("{BOOTSTRAP}#- {directory}/main.tf\n{VPC}{rest}");
-            let snapshot = Fixture::new(&text).snapshot();
-            let roles = Vec::from_iter(snapshot.unused_directories.iter().map(|it| it.role()));
-            assert_eq!(roles, Vec::from_iter(expected), "{text}");
-        }
-    }
-
-    #[test]
-    fn a_glob_with_backend_arguments_names_stacks_unless_it_completes_a_backend() {
-        for (label, stacks) in [("stacks/*", 2), ("**", 1)] {
-            let block = format!("stack \"{label}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
-            let text = format!("{BOOTSTRAP}#- stacks/a/main.tf\n{VPC}#- gantrycd.hcl\n{block}");
-            assert_eq!(
-                Fixture::new(&text).snapshot().stacks.len(),
-                stacks,
-                "{label}"
-            );
-        }
     }
 }

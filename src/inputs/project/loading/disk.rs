@@ -5,16 +5,16 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, is_separator};
 
+use gantrycd_base::files::{self, Overlay};
 use ignore::{DirEntry, WalkBuilder, WalkState};
 use parking_lot::Mutex;
 use rayon::prelude::*;
 
-use crate::base::files::{self, Overlay};
-use crate::inputs::config::is_configuration;
-use crate::inputs::packages::PACKAGE_DIRECTORY;
-use crate::inputs::settings::Settings;
-use crate::inputs::state::may_be_show_output;
-use crate::inputs::terragrunt::{
+use crate::config::is_configuration;
+use crate::packages::PACKAGE_DIRECTORY;
+use crate::settings::Settings;
+use crate::state::may_be_show_output;
+use crate::terragrunt::{
     CACHE_DIRECTORY, STACK_DIRECTORY, VERSION_FILE, is_entry_file, is_in_download,
     may_be_terragrunt_file,
 };
@@ -35,13 +35,13 @@ const SKIPPED_DIRECTORIES: &[&str] = &[
 
 /// The files of a workspace, by kind.
 #[derive(Default, Debug)]
-pub(crate) struct Listing {
+pub struct Listing {
     /// Also those of installed modules under `.terraform`.
     pub(crate) config_files: BTreeSet<PathBuf>,
     /// Backend files and `var_files`. They are in `config_files` too.
-    pub(crate) passed_files: PassedFiles,
+    pub passed_files: PassedFiles,
     /// Targets of the configuration files that are symbolic links.
-    pub(crate) symlinks: BTreeMap<PathBuf, PathBuf>,
+    pub symlinks: BTreeMap<PathBuf, PathBuf>,
     /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
     pub(crate) states: BTreeSet<PathBuf>,
     /// The symbolic links with such a name. They are not in `states`.
@@ -96,7 +96,7 @@ impl Listing {
                 continue;
             };
             (listing.unread_formats).extend(find_unread_format(name, entry.path()));
-            if crate::inputs::project::is_config_path(root, entry.path()) {
+            if crate::project::is_config_path(root, entry.path()) {
                 config_files.push(listing.add_config_file(root, entry));
             } else if name == ".terraform.lock.hcl" {
                 listing
@@ -141,8 +141,7 @@ impl Listing {
         listing
             .config_files
             .extend(listing.passed_files.paths.iter().cloned());
-        listing.inventories =
-            listing.list_cache(&root.join(crate::inputs::project::INVENTORY_DIRECTORY));
+        listing.inventories = listing.list_cache(&root.join(crate::project::INVENTORY_DIRECTORY));
         listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
         listing
     }
@@ -380,7 +379,7 @@ fn error_path(error: &ignore::Error) -> Option<&Path> {
 }
 
 /// The target of a symbolic link. If it is below `root`, its path starts with `root`.
-pub(crate) fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
+pub fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
     let real = fs::canonicalize(link).ok()?;
     let below = real.strip_prefix(fs::canonicalize(root).ok()?);
     Some(below.map_or(real.clone(), |it| root.join(it)))
@@ -443,7 +442,7 @@ mod tests {
 }
 
 /// The files in the directories that the analysis reads, sorted.
-pub(crate) fn list_all_files(root: &Path, settings: &Settings) -> Vec<PathBuf> {
+pub fn list_all_files(root: &Path, settings: &Settings) -> Vec<PathBuf> {
     let entries = walk(root, &WorkspaceLayout::new(settings))
         .into_iter()
         .flatten();

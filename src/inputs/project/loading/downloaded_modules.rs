@@ -5,14 +5,15 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::limits::Limit;
-use crate::inputs::config::{MissingFiles, Module};
+use gantrycd_base::limits::Limit;
+
+use crate::config::{MissingFiles, Module};
 
 use super::disk::config_files_in;
 use super::load::load_config_file;
 use super::manifest::Manifest;
-use crate::inputs::project::TrackedConfigFile;
-use crate::inputs::project::discovery::module_sources::local_directories;
+use crate::project::TrackedConfigFile;
+use crate::project::discovery::module_sources::local_directories;
 
 /// The called modules by directory, and the list of those that `init` has installed.
 pub(crate) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Module>>, Manifest) {

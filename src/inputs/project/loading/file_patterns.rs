@@ -4,12 +4,11 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use gantrycd_base::files::{Overlay, is_companion, normalize};
 use rustc_hash::FxHashMap;
 
-use crate::base::files::{Overlay, is_companion, normalize};
-
 /// Lists each directory once, because the patterns of all stacks can lead to the same one.
-pub(crate) struct PatternMatcher<'a> {
+pub struct PatternMatcher<'a> {
     root: &'a Path,
     overlay: Overlay,
     /// The sorted names in each directory.
@@ -17,7 +16,7 @@ pub(crate) struct PatternMatcher<'a> {
 }
 
 impl<'a> PatternMatcher<'a> {
-    pub(crate) fn new(root: &'a Path, overlay: Overlay) -> Self {
+    pub fn new(root: &'a Path, overlay: Overlay) -> Self {
         Self {
             root,
             overlay,
@@ -27,11 +26,7 @@ impl<'a> PatternMatcher<'a> {
 
     /// The files of the workspace that match a pattern, each with the text that `*` matches. Without
     /// `*`, that text is empty.
-    pub(crate) fn find(
-        &self,
-        directory: &Path,
-        pattern: &str,
-    ) -> impl Iterator<Item = (String, PathBuf)> {
+    pub fn find(&self, directory: &Path, pattern: &str) -> impl Iterator<Item = (String, PathBuf)> {
         let parts = pattern.split_once('*');
         let names = parts
             .into_iter()

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::inputs::config::Module;
-use crate::inputs::project::{Workspace, is_module_file, local_directories};
+use crate::config::Module;
+use crate::project::{Workspace, is_module_file, local_directories};
 
 /// With fewer files, reading all of them is fast enough.
-const MIN_FILES: usize = 1000;
+pub const MIN_FILES: usize = 1000;
 
 impl Workspace {
     /// Reads the configuration and lists the states. In a large workspace, it may read only the
     /// modules in `directories` and those that they call. [`Self::load_some`] reads the rest.
-    pub(crate) fn read_configuration_for(&mut self, directories: BTreeSet<PathBuf>) {
+    pub fn read_configuration_for(&mut self, directories: BTreeSet<PathBuf>) {
         // A unit may read any file.
         let may_defer =
             self.listing.config_files.len() >= MIN_FILES && !self.listing.uses_terragrunt;
@@ -75,7 +75,7 @@ impl Workspace {
 
     /// Loads the states of the stacks in these directories first. Until the others are loaded, a
     /// snapshot has only these stacks, and only files that no other stack is known to use.
-    pub(crate) fn load_first(&mut self, mut directories: BTreeSet<PathBuf>) {
+    pub fn load_first(&mut self, mut directories: BTreeSet<PathBuf>) {
         if let Some(first) = &self.first_modules {
             directories.retain(|directory| first.contains(directory));
         }
@@ -95,99 +95,5 @@ impl Workspace {
         let (first, rest) = unread.into_iter().partition(|(path, _)| is_first(path));
         self.unread_states = rest;
         self.load_states(first);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::*;
-    use crate::engine::analysis::{Analyzer, analyze};
-    use crate::engine::checks;
-    use crate::fixture::Fixture;
-    use crate::identity::IdentityRegistry;
-    use crate::inputs::settings::Settings;
-
-    const STACKS: &str = r#"
-#- app/main.tf
-terraform {
-  backend "local" {}
-}
-module "outer" {
-  source = "../outer"
-}
-resource "aws_sqs_queue" "q" {
-  tags = module.outer.tags
-}
-#- app/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- outer/main.tf
-module "inner" {
-  source = "../inner"
-}
-output "tags" {
-  value = module.inner.tags
-}
-#- inner/main.tf
-output "tags" {
-  value = { "gantrycd:resource-identity" = "declared" }
-}
-#- computed/main.tf
-terraform {
-  backend "local" {}
-}
-variable "kind" {}
-module "any" {
-  source = "../${var.kind}"
-}
-#- other/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity" = "declared" }
-}
-#- other/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-"#;
-
-    fn large_fixture() -> Fixture {
-        let files = (0..MIN_FILES).map(|number| format!("#- other/part_{number}.tf\n"));
-        Fixture::new(&(STACKS.to_owned() + &String::from_iter(files)))
-    }
-
-    fn open(fixture: &Fixture, directories: &[&str]) -> Workspace {
-        let directories = BTreeSet::from_iter(directories.iter().map(|it| fixture.path(it)));
-        let registry = Arc::new(IdentityRegistry::built_in());
-        let mut workspace = Workspace::list(&fixture.path(""), registry, Arc::default());
-        workspace.read_configuration_for(directories.clone());
-        workspace.load_first(directories);
-        workspace
-    }
-
-    #[test]
-    fn an_open_stack_needs_only_the_modules_that_it_calls() {
-        let fixture = large_fixture();
-        let (mut workspace, mut analyzer) = (open(&fixture, &["app"]), Analyzer::default());
-        assert_eq!(workspace.file_count(), 3);
-        let first = analyzer.update(&mut workspace).0;
-        let [app] = Vec::from_iter(first.stacks.plan_all())[..] else {
-            panic!("expected only the open stack");
-        };
-        assert_eq!(app.rows[0].planned_claim().unwrap().id, "declared");
-
-        workspace.load_all();
-        let last = analyzer.update(&mut workspace).0;
-        let fresh = analyze(&mut fixture.workspace());
-        let findings = [last, fresh].map(|it| checks::run(&it, &Settings::default()));
-        assert!(findings[0].iter().any(|it| it.code == "duplicate-identity"));
-        assert_eq!(findings[0], findings[1]);
-    }
-
-    #[test]
-    fn all_modules_are_read_if_they_can_change_a_finding() {
-        let fixture = large_fixture();
-        for directories in [&["outer"][..], &["app", "inner"], &["computed"], &[]] {
-            let count = open(&fixture, directories).file_count();
-            assert_eq!(count, MIN_FILES + 5, "{directories:?}");
-        }
     }
 }

@@ -3,18 +3,18 @@
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_base::files::{self, FileStamp};
 use rayon::prelude::*;
 
-use crate::base::files::{self, FileStamp};
-use crate::inputs::project::{INVENTORY_DIRECTORY, LoadedState, StateFile, Workspace};
-use crate::inputs::state::InventoryHeader;
+use crate::project::{INVENTORY_DIRECTORY, LoadedState, StateFile, Workspace};
+use crate::state::InventoryHeader;
 
 use super::load::{load_state, read_state};
 
 impl Workspace {
     /// Like `load_all`, but the rows of an inventory are parsed at their first use. The shapes of its
     /// outputs stay unknown.
-    pub(crate) fn load_inventory_headers(&mut self) {
+    pub fn load_inventory_headers(&mut self) {
         let directory = self.root.join(INVENTORY_DIRECTORY);
         let paths = self.unread_states.par_iter().map(|(path, _)| path);
         let inventories = paths.filter(|path| path.starts_with(&directory));

@@ -7,11 +7,12 @@ use std::sync::Arc;
 
 use super::file_patterns::{PatternMatcher, resolve_pattern};
 
-use crate::base::files::{Overlay, relative};
-use crate::inputs::config::Module;
-use crate::inputs::project::Workspace;
-use crate::inputs::project::discovery::stack_origin::StackOrigin;
-use crate::inputs::settings::{Globs, PassedArguments, Settings, StackBlocks};
+use gantrycd_base::files::{Overlay, relative};
+
+use crate::config::Module;
+use crate::project::Workspace;
+use crate::project::discovery::stack_origin::StackOrigin;
+use crate::settings::{Globs, PassedArguments, Settings, StackBlocks};
 
 /// The backend files of a directory without the setting `backend_files`.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
@@ -20,15 +21,15 @@ const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct WorkspaceLayout {
     exclude: Globs,
-    pub(crate) stack_blocks: StackBlocks,
+    pub stack_blocks: StackBlocks,
     provider_files: Vec<String>,
 }
 
 /// The files that the user passes with `-backend-config` or `-var-file`, and the provider files. They
 /// can have any name.
 #[derive(PartialEq, Default, Debug)]
-pub(crate) struct PassedFiles {
-    pub(crate) paths: BTreeSet<PathBuf>,
+pub struct PassedFiles {
+    pub paths: BTreeSet<PathBuf>,
     /// Those of the paths that are provider files.
     pub(crate) provider_files: BTreeSet<PathBuf>,
     /// The patterns of `provider_files` without a match.
@@ -173,7 +174,7 @@ pub(crate) struct BackendFiles {
     /// The files without `*`, for the directory's own stack and its Terraform workspaces.
     common: Box<[Arc<Path>]>,
     /// All files of each stack `DIRECTORY@NAME`, by name.
-    pub(crate) by_name: BTreeMap<String, Box<[Arc<Path>]>>,
+    pub by_name: BTreeMap<String, Box<[Arc<Path>]>>,
 }
 
 impl BackendFiles {
@@ -233,6 +234,3 @@ impl BackendFiles {
             .backend_arguments(directory, environment)
     }
 }
-
-#[cfg(test)]
-mod tests;

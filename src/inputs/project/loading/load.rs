@@ -5,12 +5,13 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::{self, FileStamp, is_encrypted};
-use crate::base::text::{DecodeError, Source};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::paths::owning_directory;
-use crate::inputs::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
-use crate::inputs::state::{self, ReadError, State};
+use gantrycd_base::files::{self, FileStamp, is_encrypted};
+use gantrycd_base::text::{DecodeError, Source};
+
+use crate::config::ConfigFile;
+use crate::github::paths::owning_directory;
+use crate::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
+use crate::state::{self, ReadError, State};
 
 /// Does not parse a text again that `old` already has.
 pub(super) fn load_config_file(

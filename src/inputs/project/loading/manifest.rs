@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use gantrycd_base::files::normalize;
 use serde::Deserialize;
 
-use crate::base::files::normalize;
-use crate::inputs::packages::RemoteSource;
+use crate::packages::RemoteSource;
 
 /// The installed modules of one stack, by call path (`a.b`).
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ pub(crate) struct InstalledModule {
 
 impl Manifest {
     /// Reads a manifest. A damaged one contains no modules.
-    pub fn read(path: &Path) -> Self {
+    pub(crate) fn read(path: &Path) -> Self {
         #[derive(Deserialize)]
         #[serde(rename_all = "PascalCase")]
         struct ManifestFile {
@@ -49,7 +49,7 @@ impl Manifest {
         let Some(stack) = path.ancestors().nth(3) else {
             return Self::default();
         };
-        let Some(ManifestFile { modules }) = crate::base::files::read_json(path) else {
+        let Some(ManifestFile { modules }) = gantrycd_base::files::read_json(path) else {
             return Self::default();
         };
         let entries = modules.into_iter().filter(|it| !it.key.is_empty());
@@ -69,12 +69,12 @@ impl Manifest {
     }
 
     /// The directories of all installed modules.
-    pub fn directories(&self) -> impl Iterator<Item = &PathBuf> {
+    pub(crate) fn directories(&self) -> impl Iterator<Item = &PathBuf> {
         self.installed.values().map(|it| &it.directory)
     }
 
     /// The installed module of a call path.
-    pub fn find(&self, path: &str) -> Option<&InstalledModule> {
+    pub(crate) fn find(&self, path: &str) -> Option<&InstalledModule> {
         self.installed.get(path)
     }
 }
@@ -178,50 +178,7 @@ fn version_numbers(version: &str) -> Option<Vec<u64>> {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::plan::IdentityAfter;
-    use crate::fixture::Fixture;
-
     use super::*;
-
-    #[test]
-    fn a_new_init_is_detected() {
-        let manifest = |version| {
-            format!(
-                r#"{{"Modules": [{{"Key": "m", "Source": "registry.terraform.io/acme/m/aws", "Version": "{version}", "Dir": ".terraform/modules/m"}}]}}"#
-            )
-        };
-        let path = "a/.terraform/modules/modules.json";
-        let fixture = Fixture::new(&format!(
-            r#"
-#- a/main.tf
-module "m" {{
-  source  = "acme/m/aws"
-  version = "2.0.0"
-}}
-#- {path}
-{}
-#- a/.terraform/modules/m/main.tf
-resource "aws_sqs_queue" "q" {{
-  tags = {{ "gantrycd:resource-identity-realm" = "r" }}
-}}
-#- a/terraform.tfstate
-module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-"#,
-            manifest("1.0.0")
-        ));
-        let mut workspace = fixture.workspace();
-        for (version, changes) in [("1.0.0", false), ("2.0.0", true), ("2.0.10", false)] {
-            std::fs::write(fixture.path(path), manifest(version)).unwrap();
-            workspace.reload();
-            let snapshot = crate::engine::analysis::analyze(&mut workspace);
-            let planned = &snapshot.stacks[0].rows[0].change.identity_after;
-            assert_eq!(
-                matches!(planned, IdentityAfter::Changed(_)),
-                changes,
-                "{version}"
-            );
-        }
-    }
 
     #[test]
     fn version_constraints() {

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::{GitDirectory, list_submodules, read_text};
 use ignore::gitignore::GitignoreBuilder;
 
-use crate::base::files::{GitDirectory, list_submodules, read_text};
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::Workspace;
+use crate::github::paths::find_repository_root;
+use crate::project::Workspace;
 
 /// Files of other tools that define stacks, or dependencies between them.
 struct UnreadFormat {
@@ -54,7 +54,7 @@ pub(super) fn find_unread_format(name: &str, path: &Path) -> Option<&'static str
 
 /// The content that a checkout lacks or hides. Each kind can hide whole stacks.
 #[derive(Default, Debug)]
-pub(crate) struct MissingContent {
+pub struct MissingContent {
     /// The configuration files that git-crypt has locked.
     pub encrypted_files: Vec<Arc<Path>>,
     pub empty_submodules: Vec<PathBuf>,
@@ -65,7 +65,7 @@ pub(crate) struct MissingContent {
 }
 
 impl Workspace {
-    pub(crate) fn missing_content(&self) -> MissingContent {
+    pub fn missing_content(&self) -> MissingContent {
         let encrypted = self.config_files.iter().filter(|(_, it)| it.is_encrypted);
         let mut missing = MissingContent {
             encrypted_files: encrypted.map(|(path, _)| path.clone()).collect(),
@@ -79,7 +79,7 @@ impl Workspace {
         missing
     }
 
-    pub(crate) fn is_encrypted_file(&self, path: &Path) -> bool {
+    pub fn is_encrypted_file(&self, path: &Path) -> bool {
         let tracked = self.config_files.get(path);
         tracked.is_some_and(|it| it.is_encrypted)
     }

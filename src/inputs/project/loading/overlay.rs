@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::{FileVersion, Overlay, file_name};
 use rayon::prelude::*;
 
-use crate::base::files::{FileVersion, Overlay, file_name};
-use crate::inputs::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspace};
-use crate::inputs::terragrunt::is_entry_file;
+use crate::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::terragrunt::is_entry_file;
 
 use super::disk::is_skipped;
 use super::layout::{PassedFiles, WorkspaceLayout};
@@ -18,7 +18,7 @@ use super::paths::{is_editable, is_module_file};
 impl Workspace {
     /// Builds the overlay with the older versions of the user's files. States, installed modules and
     /// `.gantrycd` stay as they are.
-    pub(crate) fn build_overlay(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Overlay {
+    pub fn build_overlay(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Overlay {
         files.retain(|path, _| {
             let below = path.strip_prefix(&self.root).unwrap_or(path);
             is_editable(path) && !is_skipped(below)
@@ -39,7 +39,7 @@ impl Workspace {
     }
 
     /// Reads the files of an overlay in place of those on disk. An empty one returns to the disk.
-    pub(crate) fn use_overlay(&mut self, overlay: Overlay) {
+    pub fn use_overlay(&mut self, overlay: Overlay) {
         let previous = std::mem::replace(&mut self.overlay, overlay);
         let paths = previous.paths().chain(self.overlay.paths());
         let mut paths = BTreeSet::from_iter(paths.map(Path::to_path_buf));
@@ -67,7 +67,7 @@ impl Workspace {
     }
 
     /// Returns to the files on disk, for an analyzer that has never seen the overlay.
-    pub(crate) fn drop_overlay(&mut self) {
+    pub fn drop_overlay(&mut self) {
         self.use_overlay(Overlay::default());
         self.update_units();
         self.pending_changes = PendingChanges::default();

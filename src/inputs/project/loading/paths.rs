@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::inputs::packages::package_root;
-use crate::inputs::terragrunt::{CACHE_DIRECTORY, is_in_download};
+use gantrycd_base::files::file_name;
+
+use crate::packages::package_root;
+use crate::terragrunt::{CACHE_DIRECTORY, is_in_download};
 
 /// Whether the user may edit a file. Terraform, Terragrunt and `refresh` download modules into
 /// directories of their own.
-pub(crate) fn is_editable(path: &Path) -> bool {
+pub fn is_editable(path: &Path) -> bool {
     // Most paths have only the dot of their extension, and components are slow.
     let bytes = path.as_os_str().as_encoded_bytes();
     let mut from_dots = memchr::memchr_iter(b'.', bytes).map(|dot| &bytes[dot..]);
@@ -19,6 +20,6 @@ pub(crate) fn is_editable(path: &Path) -> bool {
 }
 
 /// Whether a file belongs to a module, by its name.
-pub(crate) fn is_module_file(path: &Path) -> bool {
-    crate::inputs::config::is_configuration(file_name(path))
+pub fn is_module_file(path: &Path) -> bool {
+    crate::config::is_configuration(file_name(path))
 }

@@ -4,40 +4,40 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{StackId, is_same_arc};
+use crate::config::ConfigFile;
+use crate::project::{StackId, is_same_arc};
 
 /// The inputs that changed since the last snapshot.
 #[derive(PartialEq, Default, Debug)]
-pub(crate) struct PendingChanges {
+pub struct PendingChanges {
     /// Configuration files that were added, changed or removed.
-    pub(crate) files: BTreeSet<Arc<Path>>,
+    pub files: BTreeSet<Arc<Path>>,
     /// A state changed, or a file of another kind was added or removed.
-    pub(crate) states_or_listing: bool,
+    pub states_or_listing: bool,
     /// The cache of GitHub, a settings file for GitHub or a workflow changed.
-    pub(crate) github: bool,
+    pub github: bool,
     /// `exclude` or a `stack` block changed, or the set of backend files and `var_files`.
-    pub(crate) layout: bool,
+    pub layout: bool,
     /// The list of installed modules or of stored packages changed.
-    pub(crate) manifests: bool,
+    pub manifests: bool,
     /// Any Terragrunt unit may have a new version.
-    pub(crate) units: bool,
+    pub units: bool,
     /// The directories of single units with a new version.
-    pub(crate) edited_units: Vec<Arc<Path>>,
+    pub edited_units: Vec<Arc<Path>>,
     /// Files that expressions read, for example with `file()`, may have changed.
-    pub(crate) file_dependencies: bool,
+    pub file_dependencies: bool,
     /// The editor's settings give variables other values.
-    pub(crate) editor_variables: bool,
+    pub editor_variables: bool,
     /// The organization index has other stacks.
-    pub(crate) other_stacks: bool,
+    pub other_stacks: bool,
     /// Units may have read a file that an overlay hides or reveals.
     pub(crate) overlay: bool,
     /// Stacks that must be planned again, even if their inputs seem equal.
-    pub(crate) stacks: BTreeSet<StackId>,
+    pub stacks: BTreeSet<StackId>,
 }
 
 impl PendingChanges {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 

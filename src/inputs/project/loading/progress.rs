@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// Counts files while they are read. The number of states is only known after the configuration was
 /// read.
 #[derive(Default, Debug)]
-pub(crate) struct Progress {
+pub struct Progress {
     files_found: AtomicUsize,
     files_read: AtomicUsize,
     /// In nanoseconds, by [`Phase`].
@@ -15,7 +15,7 @@ pub(crate) struct Progress {
 
 /// A phase of reading a workspace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Phase {
+pub enum Phase {
     /// Finding the files.
     Listing,
     /// Reading configuration files.
@@ -33,7 +33,7 @@ impl Progress {
         )
     }
 
-    pub(crate) fn duration(&self, phase: Phase) -> Duration {
+    pub fn duration(&self, phase: Phase) -> Duration {
         Duration::from_nanos(self.nanoseconds[phase as usize].load(Relaxed))
     }
 

@@ -5,17 +5,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::identity::UserFile;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{Overlay, TrackedConfigFile, WORKSPACE_FILE, Workspace};
-use crate::inputs::settings::Settings;
+use gantrycd_identity::UserFile;
+
+use crate::config::ConfigFile;
+use crate::project::{Overlay, TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::settings::Settings;
 
 use super::layout::{PassedFiles, WorkspaceLayout};
 use super::load::load_config_file;
 
 impl Workspace {
     /// Loads the provider files before a workspace exists. The reader of plans needs their rules.
-    pub(crate) fn preload_provider_files(root: &Path) {
+    pub fn preload_provider_files(root: &Path) {
         if let Some(file) = read(&root.join(WORKSPACE_FILE)) {
             let (layout, no_stacks) = (
                 WorkspaceLayout::new(&Settings::read_file(&file)),

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
+use gantrycd_base::cache::Cache;
+use gantrycd_base::files::{self, FileStamp, normalize};
 use rayon::prelude::*;
 
-use crate::base::cache::Cache;
-use crate::base::files::{self, FileStamp, normalize};
-use crate::inputs::config::{Backend, BlockRef, ConfigFile, Module};
-use crate::inputs::github::cache::GithubCache;
-use crate::inputs::terragrunt::is_entry_file;
+use crate::config::{Backend, BlockRef, ConfigFile, Module};
+use crate::github::cache::GithubCache;
+use crate::terragrunt::is_entry_file;
 
 use super::disk;
 use super::disk::Listing;
@@ -25,14 +25,14 @@ use super::progress::Phase;
 use super::schemas::reload_changed;
 use super::state_cache::{read_cached_state, read_packed_state};
 use super::state_links::is_workspace_directory;
-use crate::inputs::project::{
+use crate::project::{
     LoadedState, StateFile, TrackedConfigFile, Workspace, is_config_path, is_same_arc,
     local_state_path,
 };
 
 impl Workspace {
     /// Reads all files whose stamp changed. A state that became unreadable keeps its last rows.
-    pub(crate) fn reload(&mut self) {
+    pub fn reload(&mut self) {
         self.pending_changes.file_dependencies = true;
         self.reload_listing();
         self.reload_config_files();
@@ -264,19 +264,19 @@ impl Workspace {
     }
 
     /// Whether all modules and all states are loaded.
-    pub(crate) fn is_loaded(&self) -> bool {
+    pub fn is_loaded(&self) -> bool {
         self.first_modules.is_none() && self.unread_states.is_empty()
     }
 
     /// Loads all remaining modules and states.
-    pub(crate) fn load_all(&mut self) {
+    pub fn load_all(&mut self) {
         while !self.is_loaded() {
             self.load_some(usize::MAX);
         }
     }
 
     /// Loads the remaining modules, and at most `limit` of the remaining states.
-    pub(crate) fn load_some(&mut self, limit: usize) {
+    pub fn load_some(&mut self, limit: usize) {
         if self.first_modules.take().is_some() {
             self.reload_config_files();
             self.list_states();
@@ -402,18 +402,32 @@ impl StateFile {
 mod tests {
     use std::fs;
 
+    use serde_json::json;
+
     use super::*;
-    use crate::fixture::state_json;
-    use crate::inputs::project::loading::load::read_state;
+    use crate::project::loading::load::read_state;
+
+    fn state_json(names: &[&str]) -> String {
+        let resources = Vec::from_iter(names.iter().map(|name| {
+            json!({
+                "mode": "managed",
+                "type": "aws_vpc",
+                "name": name,
+                "provider": "provider.aws",
+                "instances": [{"attributes": {}}],
+            })
+        }));
+        json!({"version": 4, "serial": 1, "lineage": "x", "resources": resources}).to_string()
+    }
 
     #[test]
     fn a_state_that_is_replaced_during_the_read_is_read_again() {
         let directory = tempfile::tempdir().unwrap();
         let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
-        fs::write(&path, state_json("x", "aws_vpc.a")).unwrap();
+        fs::write(&path, state_json(&["a"])).unwrap();
         let (old, _) = reload_state_with(&path, None, |_, previous| {
             let loaded = load_state(read_state(&path), previous.clone());
-            fs::write(&path, state_json("x", "aws_vpc.a\naws_vpc.b")).unwrap();
+            fs::write(&path, state_json(&["a", "b"])).unwrap();
             loaded
         });
         assert_eq!(old.loaded.state.as_ref().unwrap().rows.len(), 1);

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::{self, FileStamp};
+use gantrycd_base::text::Source;
+use gantrycd_identity::TagScheme;
 use serde::{Deserialize, Serialize};
 
-use crate::base::files::{self, FileStamp};
-use crate::base::text::Source;
-use crate::inputs::config::ConfigFile;
+use crate::config::ConfigFile;
 
 use super::disk::Listing;
 
@@ -29,6 +30,20 @@ pub enum TagSupport {
     Other,
 }
 
+impl TagSupport {
+    /// Completes a sentence that begins with the resource type.
+    pub fn describe(self, resource_type: &str) -> String {
+        let noun = TagScheme::for_type(resource_type).noun;
+        match self {
+            TagSupport::Map => format!("takes {noun}s"),
+            TagSupport::None => format!("takes no {noun}s"),
+            TagSupport::Blocks => format!("takes {noun}s as blocks, which gantrycd does not read"),
+            TagSupport::Selector => format!("uses its {noun}s to select other objects"),
+            TagSupport::Other => format!("has no {noun}s that gantrycd reads"),
+        }
+    }
+}
+
 /// The relevant part of the schema of one provider version.
 #[derive(PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ProviderSchema {
@@ -36,7 +51,7 @@ pub struct ProviderSchema {
     pub version: u32,
     /// The full source of the provider.
     pub provider: Box<str>,
-    pub(crate) provider_version: Box<str>,
+    pub provider_version: Box<str>,
     /// By resource type.
     pub resources: BTreeMap<Box<str>, ResourceTypeSchema>,
 }
@@ -50,11 +65,11 @@ pub struct ResourceTypeSchema {
 }
 
 /// The layout of a cached [`ProviderSchema`].
-pub(crate) const SCHEMA_VERSION: u32 = 1;
+pub const SCHEMA_VERSION: u32 = 1;
 
 /// A provider version from a dependency lock file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct LockedProvider {
+pub struct LockedProvider {
     /// The full source of the provider.
     pub provider: Box<str>,
     pub version: Box<str>,
@@ -62,7 +77,7 @@ pub(crate) struct LockedProvider {
 
 impl LockedProvider {
     /// The path of its cached schema. `None` if the source is not a valid provider source.
-    pub(crate) fn schema_path(&self, root: &Path) -> Option<PathBuf> {
+    pub fn schema_path(&self, root: &Path) -> Option<PathBuf> {
         let is_plain = |part: &str| {
             let is_allowed =
                 |character: char| character.is_ascii_alphanumeric() || "-_.+".contains(character);
@@ -77,7 +92,7 @@ impl LockedProvider {
 }
 
 /// The provider versions in a directory's lock file.
-pub(crate) fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
+pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
     let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
     let Some(source) = files::read(&path)
         .ok()
@@ -126,7 +141,7 @@ impl SchemaCache {
         schemas_changed || locks_changed
     }
 
-    pub(in crate::inputs::project) fn all(&self) -> impl Iterator<Item = &ProviderSchema> {
+    pub(in crate::project) fn all(&self) -> impl Iterator<Item = &ProviderSchema> {
         self.schemas
             .values()
             .filter_map(|(_, schema)| schema.as_deref())

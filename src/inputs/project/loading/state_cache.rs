@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
-use crate::base::cache::{Cache, Digest, StoredBytes};
-use crate::base::files;
-use crate::base::files::FileStamp;
-use crate::identity::UserFile;
-use crate::inputs::state;
-use crate::inputs::state::{
+use gantrycd_base::cache::{Cache, Digest, StoredBytes};
+use gantrycd_base::files;
+use gantrycd_base::files::FileStamp;
+use gantrycd_identity::UserFile;
+
+use crate::state;
+use crate::state::{
     Freshness, InventoryHeader, ReadError, State, StateReader, WrittenInventory, binary,
 };
 
@@ -49,7 +50,7 @@ pub(crate) fn read_cached_state(
 }
 
 /// Adds the state of an inventory that is about to be stored, so that the next start need not parse it.
-pub(crate) fn cache_inventory(cache: &Cache, path: &Path, inventory: &WrittenInventory) {
+pub fn cache_inventory(cache: &Cache, path: &Path, inventory: &WrittenInventory) {
     if let Some(((_, key), bytes)) =
         identify_inventory(path, &inventory.json).zip(inventory.to_binary())
     {

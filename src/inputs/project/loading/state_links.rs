@@ -32,7 +32,7 @@ impl StateLinks {
         }
         for workspace in workspaces {
             let state = workspace.join("terraform.tfstate");
-            if state.is_file() || crate::base::files::is_unreachable(&state) {
+            if state.is_file() || gantrycd_base::files::is_unreachable(&state) {
                 self.add(root, state);
             }
         }

@@ -4,14 +4,14 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::inputs::config::Module;
-use crate::inputs::project::discovery::discover::called_directories;
-use crate::inputs::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
-use crate::inputs::terragrunt::{TrackedFile, Unit, UnitChanges};
+use crate::config::Module;
+use crate::project::discovery::discover::called_directories;
+use crate::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
+use crate::terragrunt::{TrackedFile, Unit, UnitChanges};
 
 impl Workspace {
     /// Evaluates the units whose files have changed. Lists the states again if a unit names another.
-    pub(crate) fn update_units(&mut self) {
+    pub fn update_units(&mut self) {
         if self.evaluate_units() && self.local_backend_paths() != self.local_backend_files {
             let was_loaded = self.is_loaded();
             self.list_states();
@@ -56,7 +56,7 @@ impl Workspace {
         self.units.iter().flat_map(|units| units.iter())
     }
 
-    pub(crate) fn unit(&self, directory: &Path) -> Option<&Arc<Unit>> {
+    pub fn unit(&self, directory: &Path) -> Option<&Arc<Unit>> {
         self.units.as_ref()?.get(directory)
     }
 
@@ -68,7 +68,7 @@ impl Workspace {
 
     /// The modules to which units may add files and values. If such a module is a stack itself, its
     /// own configuration proves nothing.
-    pub(crate) fn find_terragrunt_modules(
+    pub fn find_terragrunt_modules(
         &self,
         modules: &HashMap<Arc<Path>, Arc<Module>>,
     ) -> HashSet<Arc<Path>> {

@@ -4,22 +4,23 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::relative;
-use crate::inputs::github::cache::GithubCache;
+use gantrycd_base::files::relative;
+
+use crate::github::cache::GithubCache;
 
 use super::paths::{is_editable, is_module_file};
-use crate::inputs::project::{WORKSPACE_FILE, Workspace, is_loaded_automatically};
+use crate::project::{WORKSPACE_FILE, Workspace, is_loaded_automatically};
 
 /// A file or a directory that a stack may need.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct UnreadPath {
-    pub(crate) reason: String,
-    pub(crate) content: UnreadContent,
+pub struct UnreadPath {
+    pub reason: String,
+    pub content: UnreadContent,
 }
 
 /// What an unread path may hide.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum UnreadContent {
+pub enum UnreadContent {
     /// It is a directory.
     Stacks,
     Resources,
@@ -44,7 +45,7 @@ impl Workspace {
     }
 
     /// The user's directories and needed files that could not be read at all.
-    pub(crate) fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
+    pub fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
         let files = self
             .problems()
             .filter_map(|file| Some((file, self.find_unread_content(file.0)?)));
@@ -59,7 +60,7 @@ impl Workspace {
     }
 
     /// `None` if the file was read, or if no stack is known to need it.
-    pub(crate) fn find_unread_content(&self, path: &Path) -> Option<UnreadContent> {
+    pub fn find_unread_content(&self, path: &Path) -> Option<UnreadContent> {
         let tracked = self.config_files.get(path)?;
         let is_unread = tracked.file().is_none() && tracked.problem.is_some();
         if !is_unread || !is_editable(path) || !still_exists(path) {
@@ -77,7 +78,7 @@ impl Workspace {
 
     /// One line for each thing that was not read, except states, and for each path in the settings
     /// that matches nothing.
-    pub(crate) fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<String> {
         let line = |path: &Path, reason: &str| format!("{}: {reason}", relative(&self.root, path));
         let files = self.problems().filter(|(path, _)| still_exists(path));
         let mut warnings: Vec<_> = files.map(|(path, reason)| line(path, reason)).collect();

@@ -3,27 +3,27 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::Settings;
+use crate::config::ConfigFile;
+use crate::settings::Settings;
 
 use super::layout::WorkspaceLayout;
 use super::load::load_config_file;
-use crate::inputs::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 
 /// One version of `gantrycd.hcl`. The default stands for a workspace without this file.
 #[derive(Clone, Default)]
-pub(crate) struct WorkspaceFile {
-    pub(crate) file: Option<Arc<ConfigFile>>,
-    pub(crate) settings: Arc<Settings>,
+pub struct WorkspaceFile {
+    pub file: Option<Arc<ConfigFile>>,
+    pub settings: Arc<Settings>,
     /// The path of an unreadable file, and the reason.
-    pub(crate) problem: Option<(Arc<Path>, String)>,
+    pub problem: Option<(Arc<Path>, String)>,
     /// Whether git-crypt has locked the file.
     is_encrypted: bool,
 }
 
 impl WorkspaceFile {
     /// Whether the file exists, but its settings are unknown.
-    pub(crate) fn is_unread(&self) -> bool {
+    pub fn is_unread(&self) -> bool {
         self.problem.is_some() || self.is_encrypted
     }
 
@@ -48,7 +48,7 @@ impl WorkspaceFile {
 }
 
 impl Workspace {
-    pub(crate) fn settings(&self) -> &Settings {
+    pub fn settings(&self) -> &Settings {
         &self.workspace_file.settings
     }
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::language::eval::{Value, ValueData, ValueEntry};
+use gantrycd_language::eval::{Value, ValueData, ValueEntry};
 
 /// The [opaque](Value::opaque) texts in a value. It has no other value and no location, so that few
 /// edits of the owner concern its readers.
 #[derive(PartialEq, Hash, Debug)]
-pub(crate) enum AddressOutputs {
+pub enum AddressOutputs {
     Text(Box<str>),
     Sequence(Vec<Option<Self>>),
     Keyed(BTreeMap<Box<str>, Self>),
@@ -15,7 +15,7 @@ pub(crate) enum AddressOutputs {
 
 impl AddressOutputs {
     /// `None` if the value has no such text.
-    pub(crate) fn find(value: &Value) -> Option<Self> {
+    pub fn find(value: &Value) -> Option<Self> {
         match &value.data {
             ValueData::Text(text) => value.is_opaque().then(|| Self::Text((**text).into())),
             ValueData::Tuple(elements) | ValueData::List(_, elements) => {

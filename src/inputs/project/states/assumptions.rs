@@ -4,32 +4,32 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::Address;
+use gantrycd_identity::overlap::OverlapKey;
 
-use crate::identity::Address;
-use crate::identity::overlap::OverlapKey;
-use crate::inputs::project::{StackId, StackInput, StackState, Workspace};
-use crate::inputs::state::{RecordedRow, State, StateFormat};
+use crate::project::{StackId, StackInput, StackState, Workspace};
+use crate::state::{RecordedRow, State, StateFormat};
 
 /// The assumptions about one stack.
 #[derive(Default)]
-pub(crate) struct Assumptions {
+pub struct Assumptions {
     /// Only for a stack without a state.
-    pub(crate) state: Option<Arc<AssumedState>>,
+    pub state: Option<Arc<AssumedState>>,
     /// The root variables that get no other value than their default.
-    pub(crate) used_defaults: BTreeSet<Box<str>>,
+    pub used_defaults: BTreeSet<Box<str>>,
 }
 
 /// Stands in for a missing state. It has only the rows that the change concerns, and never counts as
 /// a stored state.
 #[derive(Debug)]
-pub(crate) struct AssumedState {
+pub struct AssumedState {
     file: Arc<State>,
     /// The slots, lists and parents of its rows.
-    pub(crate) keys: BTreeSet<OverlapKey>,
+    pub keys: BTreeSet<OverlapKey>,
     /// Whether a data source has found its object only by its name, because a scope is unknown.
-    pub(crate) has_assumed_scope: bool,
+    pub has_assumed_scope: bool,
     /// The resources that it lacks if another stack has created their object first.
-    pub(crate) collided: BTreeSet<Address>,
+    pub collided: BTreeSet<Address>,
 }
 
 impl PartialEq for AssumedState {
@@ -40,7 +40,7 @@ impl PartialEq for AssumedState {
 
 impl AssumedState {
     /// `outputs` are sorted, and `None` if they are unknown.
-    pub(crate) fn new(
+    pub fn new(
         rows: Vec<RecordedRow>,
         keys: BTreeSet<OverlapKey>,
         outputs: Option<Box<[ArcStr]>>,
@@ -59,7 +59,7 @@ impl AssumedState {
 }
 
 impl Workspace {
-    pub(crate) fn set_assumptions(&mut self, assumptions: HashMap<StackId, Assumptions>) {
+    pub fn set_assumptions(&mut self, assumptions: HashMap<StackId, Assumptions>) {
         self.pending_changes.stacks.extend(assumptions.keys());
         self.assumptions = assumptions;
     }
@@ -67,7 +67,7 @@ impl Workspace {
 
 impl StackInput {
     /// The completeness stays that of a stack without these assumptions.
-    pub(crate) fn with_assumptions(mut self, workspace: &Workspace) -> Self {
+    pub fn with_assumptions(mut self, workspace: &Workspace) -> Self {
         let Some(assumptions) = workspace.assumptions.get(&self.id) else {
             return self;
         };

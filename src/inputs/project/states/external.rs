@@ -5,19 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::{is_companion, normalize, relative};
 use globset::GlobMatcher;
 use ignore::WalkBuilder;
 
-use crate::base::files::{is_companion, normalize, relative};
-use crate::inputs::settings::compile_glob;
+use crate::settings::compile_glob;
 
 use super::state_files::to_stack_state;
-use crate::inputs::project::discovery::discover::FoundStack;
-use crate::inputs::project::loading::disk::{check_entry, may_be_file};
-use crate::inputs::project::{StackOrigin, Workspace};
+use crate::project::discovery::discover::FoundStack;
+use crate::project::loading::disk::{check_entry, may_be_file};
+use crate::project::{StackOrigin, Workspace};
 
 /// The search for the files of one block stops after this number of files and directories.
-const MAX_VISITED: usize = crate::base::limits::Limit::ExternalFiles.maximum();
+const MAX_VISITED: usize = gantrycd_base::limits::Limit::ExternalFiles.maximum();
 
 /// Directories that never contain states.
 const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];
@@ -38,13 +38,13 @@ struct ExternalBlock {
 #[derive(Default, PartialEq, Eq, Debug)]
 pub(crate) struct ExternalFiles {
     /// By path: the block's name, and the part of the path before its pattern.
-    pub(crate) files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,
+    pub files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,
     /// Directories where new files may appear.
-    pub(crate) directories: BTreeSet<PathBuf>,
+    pub directories: BTreeSet<PathBuf>,
     /// Directories that could not be listed, and why.
-    pub(crate) unreadable_directories: BTreeMap<PathBuf, String>,
+    pub unreadable_directories: BTreeMap<PathBuf, String>,
     /// A message for each block whose path matches no file, or needs too long a search.
-    pub(crate) problems: BTreeSet<String>,
+    pub problems: BTreeSet<String>,
 }
 
 impl ExternalBlock {
@@ -104,7 +104,7 @@ impl Workspace {
     }
 
     /// The reasons why states of `external` blocks may be missing.
-    pub(crate) fn external_problems(&self) -> impl Iterator<Item = String> {
+    pub fn external_problems(&self) -> impl Iterator<Item = String> {
         let directories = self.external_files.unreadable_directories.iter();
         let directories =
             directories.map(|(path, reason)| format!("{}: {reason}", relative(&self.root, path)));
@@ -211,65 +211,6 @@ mod tests {
     use std::path::Path;
 
     use super::ExternalBlock;
-    use crate::fixture::{Fixture, check};
-
-    /// The stacks of the workspace `here`, which has another repository beside it.
-    fn stacks(text: &str) -> Vec<String> {
-        let fixture = Fixture::new(text);
-        let registry = std::sync::Arc::new(crate::identity::IdentityRegistry::built_in());
-        let mut workspace =
-            crate::inputs::project::Workspace::open(&fixture.path("here"), registry);
-        let snapshot = crate::engine::analysis::analyze(&mut workspace);
-        snapshot
-            .stacks
-            .plan_all()
-            .map(|it| it.name.to_string())
-            .collect()
-    }
-
-    fn inventory(name: &str, lineage: &str, serial: u32) -> String {
-        format!(
-            r#"{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": {serial}}}, "resources": []}}"#
-        )
-    }
-
-    #[test]
-    fn external_states_are_prefixed_with_their_block_name() {
-        let text = format!(
-            r#"
-#- here/gantrycd.hcl
-states {{
-  external "billing" {{
-    path = "../billing/.gantrycd/state/**/*.json"
-  }}
-  external "files" {{
-    path = "../shared/*.tfstate"
-  }}
-  external "nothing" {{
-    path = "../nowhere/*.json"
-  }}
-}}
-#- here/a/main.tf
-#- here/a/terraform.tfstate
-aws_vpc.v id=x
-#- billing/.gantrycd/state/live/invoices.json
-{}
-#- billing/.gantrycd/state/unnamed.json
-{{"version": 1, "resources": []}}
-#- billing/other.json
-{{}}
-#- shared/net.tfstate
-aws_vpc.v id=y
-#- shared/deep/net.tfstate
-aws_vpc.v id=z
-"#,
-            inventory("live/invoices", "l", 1)
-        );
-        assert_eq!(
-            stacks(&text),
-            ["a", "billing:live/invoices", "billing:unnamed", "files:net"]
-        );
-    }
 
     #[test]
     fn only_matching_directories_are_visited() {
@@ -300,58 +241,5 @@ aws_vpc.v id=z
         let grouped = external("../{a/b,c}/*.json");
         assert!(grouped.may_contain("a", 1) && grouped.may_contain("b", 2));
         assert!(grouped.matches(Path::new("/w/a/b/x.json")));
-    }
-
-    #[test]
-    fn the_same_state_is_never_two_stacks() {
-        let text = format!(
-            r#"
-#- here/gantrycd.hcl
-states {{
-  external "x" {{
-    path = "../*/.gantrycd/state/**/*.json"
-  }}
-}}
-#- here/.gantrycd/state/a.json
-{}
-#- b/.gantrycd/state/a.json
-{}
-#- c/.gantrycd/state/same.json
-{}
-#- d/.gantrycd/state/same.json
-{}
-#- e/.gantrycd/state/same.json
-{}
-"#,
-            inventory("a", "ours", 1),
-            inventory("a", "ours", 2),
-            inventory("old", "theirs", 1),
-            inventory("new", "theirs", 3),
-            inventory("new", "another", 3),
-        );
-        assert_eq!(stacks(&text), ["a", "x:e/.gantrycd/state/same", "x:new"]);
-    }
-
-    #[test]
-    fn a_duplicate_in_another_workspace_is_reported() {
-        check(
-            r#"
-#- gantrycd.hcl
-states {
-  external "billing" {
-    path = "elsewhere/.gantrycd/state/*.json"
-  }
-}
-#- a/main.tf
-resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.theirs of billing:live
-resource "aws_s3_bucket" "ignored" {}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::x
-aws_s3_bucket.ignored arn=arn:aws:s3:::y
-#- elsewhere/.gantrycd/state/live.json
-{"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
-"#,
-        );
     }
 }

@@ -3,20 +3,21 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::identity::Address;
-use crate::inputs::project::discovery::discover::FoundStack;
-use crate::inputs::project::{
+use gantrycd_identity::Address;
+use gantrycd_language::eval::Location;
+
+use crate::project::discovery::discover::FoundStack;
+use crate::project::{
     DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState,
     UnreadableState, Workspace, is_editable,
 };
-use crate::inputs::settings::ScopeValues;
-use crate::inputs::state::State;
-use crate::inputs::state::saved_plan::SavedPlan;
-use crate::language::eval::Location;
+use crate::settings::ScopeValues;
+use crate::state::State;
+use crate::state::saved_plan::SavedPlan;
 
 /// A plan, and the stack that the user passes it for.
 #[derive(Debug)]
-pub(crate) struct GivenPlan {
+pub struct GivenPlan {
     /// The names that the user's text can stand for. The first one that exists counts.
     pub stack_names: Vec<Box<str>>,
     /// The absolute path of the file.
@@ -29,12 +30,12 @@ pub(crate) struct GivenPlan {
 
 /// The plan of a stack.
 #[derive(Clone, Debug)]
-pub(crate) struct AttachedPlan {
-    pub given: Arc<GivenPlan>,
+pub struct AttachedPlan {
+    pub(crate) given: Arc<GivenPlan>,
     /// The state that the stack has without the plan.
-    pub stored: Option<StackState>,
+    pub(crate) stored: Option<StackState>,
     /// The states that the stack cannot read without the plan.
-    pub unreadable: Vec<UnreadableState>,
+    pub(crate) unreadable: Vec<UnreadableState>,
 }
 
 impl PartialEq for AttachedPlan {
@@ -46,7 +47,7 @@ impl PartialEq for AttachedPlan {
 impl Workspace {
     /// Uses plans instead of predictions. Call it before the states are loaded: a plan whose file
     /// has the name of a state is then neither read as one nor cached.
-    pub(crate) fn use_plans(&mut self, plans: &[Arc<GivenPlan>]) {
+    pub fn use_plans(&mut self, plans: &[Arc<GivenPlan>]) {
         self.plans = plans.to_vec();
         let files: Vec<_> = plans
             .iter()
@@ -60,18 +61,18 @@ impl Workspace {
 }
 
 impl StackDefinition {
-    pub(crate) fn saved_plan(&self) -> Option<&SavedPlan> {
+    pub fn saved_plan(&self) -> Option<&SavedPlan> {
         Some(&self.plan.as_ref()?.given.saved)
     }
 
     /// The plan that the user passed for the stack, also if it does not fit.
-    pub(crate) fn given_plan(&self) -> Option<&Arc<GivenPlan>> {
+    pub fn given_plan(&self) -> Option<&Arc<GivenPlan>> {
         let attached = self.plan.as_ref().map(|plan| &plan.given);
         attached.or(self.rejected_plan.as_ref().map(|plan| &plan.given))
     }
 
     /// The state on disk, also if a plan replaces it. A plan has no lineage and no location.
-    pub(crate) fn stored_state(&self) -> Option<&StackState> {
+    pub fn stored_state(&self) -> Option<&StackState> {
         self.plan
             .as_ref()
             .map_or(&self.state, |plan| &plan.stored)
@@ -82,12 +83,12 @@ impl StackDefinition {
 
 impl StackInput {
     /// The innermost editable `module` block on the way to an address.
-    pub(crate) fn module_call_location(&self, address: &Address) -> Option<Location> {
+    pub fn module_call_location(&self, address: &Address) -> Option<Location> {
         self.module_call_locations(address).pop()
     }
 
     /// All editable `module` blocks on the way to an address, the outermost first.
-    pub(crate) fn module_call_locations(&self, address: &Address) -> Vec<Location> {
+    pub fn module_call_locations(&self, address: &Address) -> Vec<Location> {
         let Some(tree) = &self.tree else {
             return Vec::new();
         };

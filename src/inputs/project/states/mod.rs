@@ -10,6 +10,7 @@ pub(super) mod published_states;
 pub(super) mod readable_states;
 pub(super) mod same_state;
 pub(super) mod state_address;
+mod state_age;
 pub(super) mod state_files;
 pub(super) mod state_selection;
 mod stored_address;

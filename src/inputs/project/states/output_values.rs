@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::identity::StateRow;
-use crate::inputs::state::{
+use gantrycd_identity::StateRow;
+use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
+
+use crate::state::{
     OutputShape, OutputShapes, PlannedShape, RecordedRows, RowReference, SequenceKind,
 };
-use crate::language::eval::{Type, Value, ValueData, ValueEntry};
 
 impl OutputShapes {
     /// The object that a reader gets. It may have further outputs. See [`OutputShape::to_value`].
-    pub(crate) fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
+    pub fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         let entries = self.iter();
         let entries =
             entries.map(|(name, it)| ValueEntry::new(name, it.to_value(rows, keeps_sets)));
@@ -37,7 +38,7 @@ impl OutputShapes {
 
 impl OutputShape {
     /// The value that a reader gets. Without `keeps_sets`, a set arrives as a list, as in JSON.
-    pub(crate) fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
+    pub fn to_value(&self, rows: &RecordedRows, keeps_sets: bool) -> Value {
         self.convert(&|row| row.text(rows).map(Value::text), keeps_sets)
     }
 
@@ -60,7 +61,7 @@ impl OutputShape {
 }
 
 impl PlannedShape {
-    pub(crate) fn to_planned_value(&self) -> Value {
+    pub fn to_planned_value(&self) -> Value {
         match self {
             Self::Sequence(kind, shapes) => {
                 to_sequence(*kind, shapes.iter().map(Self::to_planned_value).collect())

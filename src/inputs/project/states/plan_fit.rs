@@ -6,17 +6,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::identity::{Address, Mode};
-use crate::inputs::config::{BackendConfig, Module};
-use crate::inputs::project::{
-    GivenPlan, ModuleTree, NodeId, StackDefinition, StackState, is_editable,
-};
-use crate::inputs::state::saved_plan::{ProviderKeys, SavedPlan};
-use crate::inputs::state::{ObjectSet, State};
+use gantrycd_identity::{Address, Mode};
+
+use crate::config::{BackendConfig, Module};
+use crate::project::{GivenPlan, ModuleTree, NodeId, StackDefinition, StackState, is_editable};
+use crate::state::saved_plan::{ProviderKeys, SavedPlan};
+use crate::state::{ObjectSet, State};
 
 /// Why a plan does not fit a stack.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum PlanMisfit {
+pub enum PlanMisfit {
     #[error("it was made without a state, but the stack has one")]
     NoState,
     #[error("it seems to belong to another stack: it lacks most objects of the known state")]
@@ -33,8 +32,8 @@ pub(crate) enum PlanMisfit {
 
 /// A plan that does not fit its stack.
 #[derive(Clone, Debug)]
-pub(crate) struct RejectedPlan {
-    pub given: Arc<GivenPlan>,
+pub struct RejectedPlan {
+    pub(crate) given: Arc<GivenPlan>,
     pub misfit: PlanMisfit,
 }
 

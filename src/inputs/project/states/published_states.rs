@@ -6,25 +6,25 @@ use std::path::Path;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-
-use crate::identity::{
+use gantrycd_identity::{
     Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
     StateRow,
 };
-use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
-use crate::inputs::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
-use crate::inputs::state::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
+
+use crate::project::{RowId, StackDefinition, StackState, Workspace};
+use crate::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
+use crate::state::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
-pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
+pub type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
 
 /// The published version of a stack's state. Like an inventory without attributes, it knows
 /// identities but no tags.
 #[derive(Debug)]
-pub(crate) struct PublishedState {
+pub struct PublishedState {
     rows: Arc<[IndexRow]>,
     /// The stack that published the rows. It can have another name.
-    pub(crate) source: Arc<IndexStack>,
+    pub source: Arc<IndexStack>,
     state: StackState,
     /// The slots, lists and parents of each row of `state`.
     overlaps: Vec<Vec<PublishedOverlap>>,
@@ -38,7 +38,7 @@ impl PartialEq for PublishedState {
 
 impl Workspace {
     /// Sets the rows that stand in for missing states.
-    pub(crate) fn set_published_rows(&mut self, published: &PublishedRows) {
+    pub fn set_published_rows(&mut self, published: &PublishedRows) {
         let states = published.iter().filter_map(|(name, rows)| {
             let known = self.published_states.get(name);
             let state = match known.filter(|known| known.rows == *rows) {
@@ -55,17 +55,17 @@ impl Workspace {
 
 impl StackDefinition {
     /// The state from a file of the workspace.
-    pub(crate) fn local_state(&self) -> Option<&StackState> {
+    pub fn local_state(&self) -> Option<&StackState> {
         self.stored_state().filter(|_| self.published.is_none())
     }
 
     /// Whether published rows would stand in for its state.
-    pub(crate) fn accepts_published_state(&self) -> bool {
+    pub fn accepts_published_state(&self) -> bool {
         self.root_module.is_some() && self.local_state().is_none() && self.unreadable.is_empty()
     }
 
     /// The slots, lists and parents of a recorded row. `None` unless the row is from the index.
-    pub(crate) fn published_overlaps(&self, row: RowId) -> Option<&[PublishedOverlap]> {
+    pub fn published_overlaps(&self, row: RowId) -> Option<&[PublishedOverlap]> {
         let published = self.published.as_ref().filter(|_| self.plan.is_none())?;
         published.overlaps.get(row.index()).map(Vec::as_slice)
     }

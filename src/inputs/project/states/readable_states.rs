@@ -4,23 +4,23 @@ use std::collections::hash_map::Entry;
 use std::fmt;
 use std::sync::Arc;
 
+use gantrycd_base::cache::{Digest, DigestBuilder};
+use gantrycd_identity::StateRow;
+use gantrycd_language::eval::{Type, Value, ValueData};
 use rustc_hash::FxHashMap;
 
-use crate::base::cache::{Digest, DigestBuilder};
-use crate::identity::StateRow;
-use crate::inputs::project::{AddressOutputs, StackId, StackInput, StateAddress, is_same_arc};
-use crate::inputs::state::{OutputShapes, State};
-use crate::language::eval::{Type, Value, ValueData};
+use crate::project::{AddressOutputs, StackId, StackInput, StateAddress, is_same_arc};
+use crate::state::{OutputShapes, State};
 
 /// The states that have known outputs and exactly one owner, by address. Cheap to clone.
 ///
 /// A stack is planned with all of them. Afterwards it keeps only those that it reads.
 #[derive(Clone, PartialEq, Default, Debug)]
-pub(crate) struct ReadableStates(Option<Arc<FxHashMap<StateAddress, ReadableState>>>);
+pub struct ReadableStates(Option<Arc<FxHashMap<StateAddress, ReadableState>>>);
 
 #[derive(Clone)]
-pub(crate) struct ReadableState {
-    pub(crate) owner: StackId,
+pub struct ReadableState {
+    pub owner: StackId,
     /// `None` if no state has known outputs.
     state: Option<Arc<State>>,
     addresses: Option<Arc<AddressOutputs>>,
@@ -30,14 +30,14 @@ pub(crate) struct ReadableState {
 /// The outputs that a reader gets. Only a question about the owner's next apply replaces the
 /// recorded ones.
 #[derive(Clone, PartialEq)]
-pub(crate) enum ReadableOutputs {
+pub enum ReadableOutputs {
     Recorded,
     Shapes(OutputShapes),
     Planned(Value),
 }
 
 impl ReadableStates {
-    pub(crate) fn new<'a>(stacks: impl Iterator<Item = &'a StackInput>) -> Self {
+    pub fn new<'a>(stacks: impl Iterator<Item = &'a StackInput>) -> Self {
         let mut states = FxHashMap::default();
         for (address, state) in stacks.flat_map(StackInput::offered_states) {
             match states.entry(address) {
@@ -54,21 +54,21 @@ impl ReadableStates {
         Self((!states.is_empty()).then(|| states.into()))
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
 
-    pub(crate) fn get(&self, address: &StateAddress) -> Option<&ReadableState> {
+    pub fn get(&self, address: &StateAddress) -> Option<&ReadableState> {
         self.0.as_ref()?.get(address)
     }
 
     /// In no fixed order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&StateAddress, &ReadableState)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&StateAddress, &ReadableState)> {
         self.0.iter().flat_map(|states| states.iter())
     }
 
     /// Only the states with these addresses.
-    pub(crate) fn select(&self, addresses: &[StateAddress]) -> Self {
+    pub fn select(&self, addresses: &[StateAddress]) -> Self {
         let states = addresses.iter();
         Self::from_entries(
             states.filter_map(|it| self.get(it).map(|state| (it.clone(), state.clone()))),
@@ -76,7 +76,7 @@ impl ReadableStates {
     }
 
     /// The digest of the states with these addresses. `None` if one of them cannot be cached.
-    pub(crate) fn digest(&self, addresses: &[StateAddress]) -> Option<Digest> {
+    pub fn digest(&self, addresses: &[StateAddress]) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
         for address in addresses {
             let state = match self.get(address) {
@@ -89,7 +89,7 @@ impl ReadableStates {
     }
 
     /// Gives the state at an address other outputs.
-    pub(crate) fn replace_outputs(
+    pub fn replace_outputs(
         &mut self,
         address: &StateAddress,
         owner: StackId,
@@ -120,7 +120,7 @@ impl ReadableState {
     }
 
     /// The outputs, with those of the owner's configuration that are addresses.
-    pub(crate) fn outputs_with_addresses(&self, keeps_sets: bool) -> Value {
+    pub fn outputs_with_addresses(&self, keeps_sets: bool) -> Value {
         let parts = [
             self.outputs(keeps_sets),
             self.addresses.as_ref().map(|it| it.to_value()),
@@ -130,7 +130,7 @@ impl ReadableState {
     }
 
     /// The outputs of the state. `to_address` gives the value for the address of a row.
-    pub(crate) fn outputs_with_recorded_addresses(
+    pub fn outputs_with_recorded_addresses(
         &self,
         to_address: &dyn Fn(&StateRow) -> Option<Value>,
     ) -> Option<Value> {
@@ -139,7 +139,7 @@ impl ReadableState {
     }
 
     /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
-    pub(crate) fn outputs(&self, keeps_sets: bool) -> Option<Value> {
+    pub fn outputs(&self, keeps_sets: bool) -> Option<Value> {
         let state = self.state.as_ref();
         let shapes = match &self.outputs {
             ReadableOutputs::Recorded => &state?.output_shapes,
@@ -177,7 +177,7 @@ impl fmt::Debug for ReadableState {
 
 impl StackInput {
     /// The state of this stack under each address by which others can read its outputs.
-    pub(crate) fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
+    pub fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
         let state = self.state.as_ref().map(|state| &state.file);
         let state = state.filter(|state| !state.output_shapes.is_empty());
         let readable = (state.is_some() || self.address_outputs.is_some()).then(|| ReadableState {

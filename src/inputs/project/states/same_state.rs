@@ -7,17 +7,17 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::files::GitDirectory;
 use serde::{Deserialize, Serialize};
 
-use crate::base::files::GitDirectory;
-use crate::inputs::config::BackendConfig;
-use crate::inputs::github::paths::find_repository_root;
-use crate::inputs::project::{StackId, StackInput, StackOrigin, StateAddress};
-use crate::inputs::published::IndexKey;
+use crate::config::BackendConfig;
+use crate::github::paths::find_repository_root;
+use crate::project::{StackId, StackInput, StackOrigin, StateAddress};
+use crate::published::IndexKey;
 
 /// The result of [`StateIdentity::compare`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum SameState {
+pub enum SameState {
     Same,
     MayBeSame(SameStateReason),
     Different,
@@ -25,7 +25,7 @@ pub(crate) enum SameState {
 
 /// Why a stack may have the state of another one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum SameStateReason {
+pub enum SameStateReason {
     /// Both write to one address, and their lineages do not differ.
     Address,
     /// Their backends name one state, but `init` may get other arguments.
@@ -48,15 +48,15 @@ pub(crate) enum SameStateReason {
 
 /// The properties of a stack that show which state it has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct StateIdentity {
+pub struct StateIdentity {
     stack: StackId,
     directory: Arc<Path>,
     workspace: Box<str>,
-    pub(crate) address: Option<StateAddress>,
+    pub address: Option<StateAddress>,
     /// Matches the addresses of its other Terraform workspaces.
-    pub(crate) workspace_pattern: Option<StateAddress>,
+    pub workspace_pattern: Option<StateAddress>,
     /// The address by which Terragrunt units read it.
-    pub(crate) unit_address: Option<StateAddress>,
+    pub unit_address: Option<StateAddress>,
     backend: Option<BackendDigest>,
     may_have_partial_backend: bool,
     is_unconfirmed_environment: bool,
@@ -72,7 +72,7 @@ pub(crate) struct StateIdentity {
 
 /// Stands for the configuration of a backend, whose arguments can be credentials.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(crate) struct BackendDigest {
+pub struct BackendDigest {
     hash: u64,
     has_remote_location: bool,
 }
@@ -88,7 +88,7 @@ impl BackendDigest {
 
 /// Stacks with equal keys certainly share a state.
 #[derive(PartialEq, Eq, Hash)]
-pub(crate) enum StateKey<'a> {
+pub enum StateKey<'a> {
     /// Two stacks share a state file, for example through `local` backends with the same path.
     File(&'a OsStr),
     /// Each stack has its own copy of one remote state, for example two checkouts of a repository.
@@ -108,15 +108,15 @@ pub(crate) enum StateKey<'a> {
 
 /// The resource of another stack that claims the same object as a new resource.
 #[derive(Clone, Copy)]
-pub(crate) struct OtherClaim {
-    pub(crate) has_same_address: bool,
-    pub(crate) is_recorded: bool,
+pub struct OtherClaim {
+    pub has_same_address: bool,
+    pub is_recorded: bool,
     /// Whether a tag declares the id of the new resource.
-    pub(crate) is_declared: bool,
+    pub is_declared: bool,
 }
 
 impl StateIdentity {
-    pub(crate) fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
+    pub fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
         let state = stack.stored_state().or(stack.state.as_ref());
         let state = state.filter(|_| stack.assumed.is_none());
         let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
@@ -141,7 +141,7 @@ impl StateIdentity {
 
     /// The state of a stack of another repository. `own` is its relation to the stacks of this
     /// workspace.
-    pub(crate) fn elsewhere(stack: StackId, state: IndexKey, own: SameState) -> Self {
+    pub fn elsewhere(stack: StackId, state: IndexKey, own: SameState) -> Self {
         let name: Box<str> = state.to_string().into();
         let path: Arc<Path> = Path::new(&*name).into();
         Self {
@@ -168,16 +168,16 @@ impl StateIdentity {
     }
 
     /// Whether a state or a real plan shows which objects the stack has.
-    pub(crate) fn is_known(&self) -> bool {
+    pub fn is_known(&self) -> bool {
         self.file.is_some() || self.is_applied
     }
 
     /// The addresses by which other stacks can read the state.
-    pub(crate) fn addresses(&self) -> impl Iterator<Item = &StateAddress> + Clone {
+    pub fn addresses(&self) -> impl Iterator<Item = &StateAddress> + Clone {
         self.address.iter().chain(&self.unit_address)
     }
 
-    pub(crate) fn key(&self) -> StateKey<'_> {
+    pub fn key(&self) -> StateKey<'_> {
         let Some(file) = &self.file else {
             return StateKey::NoState(self.stack);
         };
@@ -197,13 +197,13 @@ impl StateIdentity {
     }
 
     /// Whether both stacks certainly have the same state.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub fn is_same(&self, other: &Self) -> bool {
         self.stack == other.stack || self.key() == other.key()
     }
 
     /// Decides whether this stack has the state of another one. A reason can hold in only one
     /// direction.
-    pub(crate) fn compare(&self, other: &Self) -> SameState {
+    pub fn compare(&self, other: &Self) -> SameState {
         if self.is_same(other) {
             return SameState::Same;
         }
@@ -262,7 +262,7 @@ impl StateIdentity {
 
     /// Whether a new resource of this stack may be the resource of the other stack. It is then no
     /// second claim.
-    pub(crate) fn may_repeat(&self, other: &Self, claim: OtherClaim) -> bool {
+    pub fn may_repeat(&self, other: &Self, claim: OtherClaim) -> bool {
         let SameState::MayBeSame(reason) = self.compare(other) else {
             return false;
         };
@@ -287,7 +287,7 @@ impl StateIdentity {
 }
 
 /// The position of a directory in a checkout of a git repository.
-pub(crate) struct CheckoutPosition<'a> {
+pub struct CheckoutPosition<'a> {
     /// `None` outside of a repository.
     root: Option<&'a Path>,
     /// Relative to `root`, if there is one.
@@ -296,7 +296,7 @@ pub(crate) struct CheckoutPosition<'a> {
 }
 
 impl<'a> CheckoutPosition<'a> {
-    pub(crate) fn find(directory: &'a Path) -> Self {
+    pub fn find(directory: &'a Path) -> Self {
         let root = find_repository_root(directory);
         let path = root.and_then(|root| directory.strip_prefix(root).ok());
         Self {
@@ -307,11 +307,8 @@ impl<'a> CheckoutPosition<'a> {
     }
 
     /// Whether the directories are in two git worktrees, or at the same path in two clones.
-    pub(crate) fn is_version_of(&self, other: &Self) -> bool {
+    pub fn is_version_of(&self, other: &Self) -> bool {
         self.root != other.root
             && (self.path == other.path || self.is_linked_worktree || other.is_linked_worktree)
     }
 }
-
-#[cfg(test)]
-mod tests;

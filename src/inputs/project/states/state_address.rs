@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{DEFAULT_WORKSPACE, StackInput, relative};
+use crate::config::BackendConfig;
+use crate::project::{DEFAULT_WORKSPACE, StackInput, relative};
+use gantrycd_language::eval::TextPattern;
 
 /// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left
 /// out.
@@ -37,7 +38,7 @@ const ANY_WORKSPACE: &str = "\0";
 
 /// Why the address of a state is unknown.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum AddressGap {
+pub enum AddressGap {
     /// The type of the backend is not supported.
     Unsupported,
     /// These arguments would locate the state. At least one list has an entry.
@@ -56,7 +57,7 @@ impl StateAddress {
 
     /// The address with a placeholder for each part that may name a Terraform workspace. Compare
     /// these with [`StackInput::workspace_pattern`].
-    pub(crate) fn workspace_patterns(&self) -> Vec<Self> {
+    pub fn workspace_patterns(&self) -> Vec<Self> {
         let Self::Remote(values) = self else {
             return Vec::new();
         };
@@ -73,12 +74,12 @@ impl StateAddress {
     }
 
     /// Like [`Self::describe`], with `*` for the workspace.
-    pub(crate) fn describe_pattern(&self, root: &Path) -> String {
+    pub fn describe_pattern(&self, root: &Path) -> String {
         self.describe(root).replace(ANY_WORKSPACE, "*")
     }
 
     /// The address for users: a path, or the type of the backend and the names in it.
-    pub(crate) fn describe(&self, root: &Path) -> String {
+    pub fn describe(&self, root: &Path) -> String {
         match self {
             Self::File(path) | Self::Unit(path) => relative(root, path).into(),
             Self::Remote(values) => {
@@ -89,11 +90,26 @@ impl StateAddress {
             }
         }
     }
+
+    /// For an address with `*` for its unknown parts: whether it may be that of `state`.
+    pub fn may_match(&self, state: &Self) -> bool {
+        let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
+        match (self, state) {
+            (StateAddress::File(glob), StateAddress::File(path)) => {
+                matches(&glob.to_string_lossy(), &path.to_string_lossy())
+            }
+            (StateAddress::Remote(globs), StateAddress::Remote(values)) => {
+                let mut pairs = globs.iter().zip(values);
+                globs.len() == values.len() && pairs.all(|(glob, value)| matches(glob, value))
+            }
+            _ => false,
+        }
+    }
 }
 
 impl StackInput {
     /// Where the stack stores its state. `None` if that is unknown.
-    pub(crate) fn find_state_address(&self) -> Option<StateAddress> {
+    pub fn find_state_address(&self) -> Option<StateAddress> {
         self.address_in(&self.workspace).or_else(|| {
             let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
             let state = self.stored_state().filter(|_| is_local)?;
@@ -102,13 +118,13 @@ impl StackInput {
     }
 
     /// Why the backend of the stack does not tell where its state is.
-    pub(crate) fn address_gap(&self) -> Option<AddressGap> {
+    pub fn address_gap(&self) -> Option<AddressGap> {
         StateAddress::locate(self.backend.as_ref()?, &self.workspace, &self.directory).err()
     }
 
     /// Matches the states of the other Terraform workspaces of a `default` workspace. A service such
     /// as HCP Terraform has the workspaces of all stacks side by side, so it has no such pattern.
-    pub(crate) fn workspace_pattern(&self) -> Option<StateAddress> {
+    pub fn workspace_pattern(&self) -> Option<StateAddress> {
         let backend = self.backend.as_ref()?;
         if *self.workspace != *DEFAULT_WORKSPACE || backend.is_local() || backend.is_cloud() {
             return None;

@@ -4,22 +4,21 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::inputs::config::{BackendConfig, Module};
-use crate::inputs::project::{
-    StackInput, StackState, StateFile, UnreadableState, Workspace, normalize,
-};
-use crate::inputs::state::{Problem, StateFormat};
+use gantrycd_base::files::file_name;
+
+use crate::config::{BackendConfig, Module};
+use crate::project::{StackInput, StackState, StateFile, UnreadableState, Workspace, normalize};
+use crate::state::{Problem, StateFormat};
 
 /// The state file that a `local` backend names. `None` for another backend or the default file.
-pub(crate) fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
+pub fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "path")
 }
 
 /// The directory in which a `local` backend keeps the states of other workspaces. `None` for
 /// another backend or the default directory:
 /// <https://developer.hashicorp.com/terraform/language/backend/local>.
-pub(crate) fn workspace_dir(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
+pub fn workspace_dir(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "workspace_dir")
 }
 
@@ -35,12 +34,12 @@ type FoundState<'a> = (&'a Arc<Path>, &'a StateFile);
 #[derive(Default)]
 pub(crate) struct DirectoryStates<'a> {
     /// `terraform.tfstate`, or the file that the `local` backend names.
-    pub(crate) main: Option<FoundState<'a>>,
-    pub(crate) errored: Option<FoundState<'a>>,
-    pub(crate) show_json: Vec<FoundState<'a>>,
-    pub(crate) workspaces: BTreeMap<Box<str>, FoundState<'a>>,
+    pub main: Option<FoundState<'a>>,
+    pub errored: Option<FoundState<'a>>,
+    pub show_json: Vec<FoundState<'a>>,
+    pub workspaces: BTreeMap<Box<str>, FoundState<'a>>,
     /// The other files, each with its path in the directory.
-    pub(crate) named: Vec<(&'a Path, FoundState<'a>)>,
+    pub named: Vec<(&'a Path, FoundState<'a>)>,
 }
 
 /// Assigns every state file to a directory.
@@ -200,7 +199,7 @@ impl StackState {
 
 impl StackInput {
     /// Whether a left-over file stands in for its remote state.
-    pub(crate) fn has_left_over_state(&self) -> bool {
+    pub fn has_left_over_state(&self) -> bool {
         let state = self.state.as_ref().filter(|_| self.plan.is_none());
         state.is_some_and(|state| state.is_left_over(self.backend.as_deref()))
     }

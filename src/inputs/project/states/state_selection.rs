@@ -7,17 +7,15 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::inputs::config::{BackendConfig, Module};
-use crate::inputs::github::inputs::SiblingStacks;
-use crate::inputs::github::repository::GithubRepository;
-use crate::inputs::github::workflows::SelectedWorkspace;
-use crate::inputs::project::{
-    DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace,
-};
+use crate::config::{BackendConfig, Module};
+use crate::github::inputs::SiblingStacks;
+use crate::github::repository::GithubRepository;
+use crate::github::workflows::SelectedWorkspace;
+use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace};
 
 /// The choices of a state that are made outside of the configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
-pub(crate) struct StateSelection {
+pub struct StateSelection {
     /// The Terraform workspaces that `.terraform/environment` and workflows select.
     workspaces: BTreeSet<Box<str>>,
     /// Whether a workflow may select a Terraform workspace that is not known.
@@ -68,7 +66,7 @@ impl StateSelection {
 }
 
 /// The states that the applies of a stack write.
-pub(crate) enum WrittenStates {
+pub enum WrittenStates {
     /// The state at the stack's address.
     Own,
     /// The states of the Terraform workspaces that its directory selects.
@@ -85,7 +83,7 @@ impl StackInput {
             || self.completeness.has_only_shared_file && !self.state_selection.has_workflow
     }
 
-    pub(crate) fn written_states(&self) -> WrittenStates {
+    pub fn written_states(&self) -> WrittenStates {
         let selection = &self.state_selection;
         if *self.workspace != *DEFAULT_WORKSPACE || !self.supports_workspaces() {
             WrittenStates::Own
@@ -101,19 +99,19 @@ impl StackInput {
 
     /// The prefix of the states of its other Terraform workspaces, if it is in `default` and the
     /// backend sets one.
-    pub(crate) fn workspace_key_prefix(&self) -> Option<&str> {
+    pub fn workspace_key_prefix(&self) -> Option<&str> {
         let prefix = self.backend.as_ref()?.text("workspace_key_prefix")?;
         (*self.workspace == *DEFAULT_WORKSPACE).then(|| prefix.trim_end_matches('/'))
     }
 
     /// Some backends have only one state.
-    pub(crate) fn supports_workspaces(&self) -> bool {
+    pub fn supports_workspaces(&self) -> bool {
         self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)
     }
 
     /// Whether it stands for a directory that uses the name of its workspace and has no state yet,
     /// while the other stack is in a named workspace.
-    pub(crate) fn awaits_workspace_of(&self, other: &Self) -> bool {
+    pub fn awaits_workspace_of(&self, other: &Self) -> bool {
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         *self.workspace == *DEFAULT_WORKSPACE
             && other.workspace != self.workspace
@@ -122,7 +120,7 @@ impl StackInput {
             && nodes.any(|node| uses_workspace_name(&node.module))
     }
 
-    pub(crate) fn seems_to_use_workspaces(&self) -> bool {
+    pub fn seems_to_use_workspaces(&self) -> bool {
         let mut arguments = self.backend.iter().flat_map(|it| it.arguments.keys());
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         self.siblings == SiblingStacks::OtherWorkspaces
@@ -132,7 +130,7 @@ impl StackInput {
 
     /// Whether `init` may get a part of the address from its options or its environment, although
     /// the backend block would work without it.
-    pub(crate) fn may_have_partial_backend(&self) -> bool {
+    pub fn may_have_partial_backend(&self) -> bool {
         let Some(backend) = self.backend.as_ref().filter(|it| !it.is_local()) else {
             return false;
         };
@@ -142,7 +140,7 @@ impl StackInput {
     }
 
     /// Whether the backend has a placeholder, or a name that it cannot accept.
-    pub(crate) fn is_template(&self) -> bool {
+    pub fn is_template(&self) -> bool {
         self.backend.as_ref().is_some_and(|backend| {
             let mut names = locating_arguments(&backend.kind)
                 .iter()
@@ -162,7 +160,7 @@ fn uses_workspace_name(module: &Module) -> bool {
 }
 
 /// The arguments that usually tell the states of a backend apart. The last one is the most specific.
-pub(crate) fn locating_arguments(kind: &str) -> &'static [&'static str] {
+pub fn locating_arguments(kind: &str) -> &'static [&'static str] {
     match kind {
         "s3" | "oci" => &["bucket", "key"],
         "gcs" | "cos" | "oss" => &["bucket", "prefix"],

@@ -4,18 +4,19 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::secrets::is_secret_name;
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{StackDefinition, StackInput, StateAddress};
-use crate::inputs::published::IndexKey;
-use crate::inputs::state::{State, StoredAddress};
+use gantrycd_base::text::secrets::is_secret_name;
+
+use crate::config::BackendConfig;
+use crate::project::{StackDefinition, StackInput, StateAddress};
+use crate::published::IndexKey;
+use crate::state::{State, StoredAddress};
 
 impl StateAddress {
     /// The address as an inventory stores it. This form is the same in each checkout. `None` for a
     /// local state.
     ///
     /// A release that changes the digest of an address outdates all its inventories.
-    pub(crate) fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
+    pub fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
         let Self::Remote(values) = self else {
             return None;
         };
@@ -52,14 +53,14 @@ fn is_secret_parameter(text: &str) -> bool {
 
 impl StackInput {
     /// The address for the inventory of one of its Terraform workspaces.
-    pub(crate) fn stored_address(&self, workspace: &str) -> Option<StoredAddress> {
+    pub fn stored_address(&self, workspace: &str) -> Option<StoredAddress> {
         self.address_in(workspace)?.to_stored(&self.root)
     }
 }
 
 impl StackDefinition {
     /// The address of a stored state that no longer belongs to the stack.
-    pub(crate) fn former_address(&self) -> Option<&str> {
+    pub fn former_address(&self) -> Option<&str> {
         let state = &self.foreign_state.as_ref()?.file;
         if state.is_absent {
             return None;

@@ -4,17 +4,17 @@ use std::path::Path;
 
 use serde_json::Value as Json;
 
-use crate::inputs::project::{DEFAULT_WORKSPACE, StackInput};
+use crate::project::{DEFAULT_WORKSPACE, StackInput};
 
 /// Backends with [`WorkspaceScheme::CreatesDefault`].
 const CREATING_BACKENDS: &[&str] = &["azurerm", "gcs", "kubernetes"];
 
 /// The file in which `init` records the backend of a directory.
-pub(crate) const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
+pub const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
 
 /// The way in which a backend names its Terraform workspaces.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum WorkspaceScheme {
+pub enum WorkspaceScheme {
     /// The backend has `default`, and reading it never writes.
     Plain,
     /// The backend always lists `default`, and creates its state when the tool reads it.
@@ -30,11 +30,11 @@ pub(crate) enum WorkspaceScheme {
 
 impl WorkspaceScheme {
     /// Whether the backend can list the workspaces of a stack.
-    pub(crate) fn has_list(&self) -> bool {
+    pub fn has_list(&self) -> bool {
         matches!(self, Self::Plain | Self::CreatesDefault | Self::Matched)
     }
 
-    pub(crate) fn new(stack: &StackInput) -> Self {
+    pub fn new(stack: &StackInput) -> Self {
         let backend = match stack.backend.as_deref() {
             Some(backend) if backend.is_cloud() => backend,
             Some(backend) if CREATING_BACKENDS.contains(&&*backend.kind) => {
@@ -68,7 +68,7 @@ impl WorkspaceScheme {
 impl StackInput {
     /// Whether the stack stands for `default` in a service without that workspace. Such a stack
     /// never gets a state.
-    pub(crate) fn is_missing_default(&self) -> bool {
+    pub fn is_missing_default(&self) -> bool {
         use WorkspaceScheme::{FromVariable, Matched};
         *self.workspace == *DEFAULT_WORKSPACE
             && matches!(WorkspaceScheme::new(self), Matched | FromVariable)
@@ -76,11 +76,11 @@ impl StackInput {
 }
 
 /// The `type` and the `config` of the backend that `init` recorded in a directory.
-pub(crate) fn recorded_backend(directory: &Path) -> Option<Json> {
+pub fn recorded_backend(directory: &Path) -> Option<Json> {
     let path = match std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()) {
         Some(data) => directory.join(data).join("terraform.tfstate"),
         None => directory.join(BACKEND_RECORD),
     };
-    let mut record: Json = crate::base::files::read_json(&path)?;
+    let mut record: Json = gantrycd_base::files::read_json(&path)?;
     Some(record.get_mut("backend")?.take())
 }

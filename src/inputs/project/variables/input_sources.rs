@@ -3,43 +3,43 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::ReadLog;
+use gantrycd_language::eval::{Value, ValueEntry, ValueOrigin};
 use imbl::HashMap;
 
-use crate::base::files::ReadLog;
-use crate::inputs::config::{BackendConfig, ConfigFile, Module, StaticScope};
-use crate::inputs::github::inputs::WorkflowInputs;
-use crate::inputs::github::repository::GithubRepositories;
-use crate::inputs::settings::Settings;
-use crate::language::eval::{Value, ValueEntry, ValueOrigin};
+use crate::config::{BackendConfig, ConfigFile, Module, StaticScope};
+use crate::github::inputs::WorkflowInputs;
+use crate::github::repository::GithubRepositories;
+use crate::settings::Settings;
 
 use super::layers::{InputVariables, VariableLayer};
 use super::unit_variables::UnitLayers;
 use super::variable_files::VariableFiles;
 use super::workflow_inputs::entry_values;
-use crate::inputs::project::loading::workspace_file::WorkspaceFile;
-use crate::inputs::project::states::state_selection::StateSelection;
-use crate::inputs::project::{
+use crate::project::loading::workspace_file::WorkspaceFile;
+use crate::project::states::state_selection::StateSelection;
+use crate::project::{
     Completeness, ModuleTree, ReadableStates, StackDefinition, StackInput, Workspace, is_same_arc,
 };
 
 /// The files outside of modules from which stacks get their inputs.
 #[derive(Clone, Default)]
-pub(crate) struct InputSources {
+pub struct InputSources {
     /// The root of the workspace.
     root: Option<Arc<Path>>,
-    pub(crate) workspace_file: WorkspaceFile,
-    pub(crate) github: Arc<GithubRepositories>,
+    pub workspace_file: WorkspaceFile,
+    pub github: Arc<GithubRepositories>,
     variable_files: VariableFiles,
     /// The backend files and `var_files` that could be read.
     passed_files: HashMap<Arc<Path>, Arc<ConfigFile>>,
-    pub(crate) provider_files: Arc<[PathBuf]>,
+    pub provider_files: Arc<[PathBuf]>,
     /// The patterns of `provider_files` without a match.
-    pub(crate) missing_provider_files: Arc<[String]>,
+    pub missing_provider_files: Arc<[String]>,
     editor_values: Arc<[ValueEntry]>,
 }
 
 impl InputSources {
-    pub(crate) fn new(workspace: &Workspace, github: Arc<GithubRepositories>) -> Self {
+    pub fn new(workspace: &Workspace, github: Arc<GithubRepositories>) -> Self {
         let passed = workspace.listing.passed_files.paths.iter();
         let passed = passed.filter_map(|path| workspace.config_files.get(&**path)?.file());
         Self {
@@ -62,25 +62,25 @@ impl InputSources {
     }
 
     /// Whether a file is a backend file, or one of the `var_files`.
-    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+    pub fn is_passed(&self, path: &Path) -> bool {
         self.passed_files.contains_key(path)
     }
 
     /// The same with another text of one `.tfvars` file.
-    pub(crate) fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
+    pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let mut other = self.clone();
         other.replace_file(file);
         other
     }
 
     /// Whether it has the text of a `.tfvars` file or a backend file.
-    pub(crate) fn has_file(&self, path: &Path) -> bool {
+    pub fn has_file(&self, path: &Path) -> bool {
         self.is_passed(path) || self.variable_files.find(path).is_some()
     }
 
     /// Sets another text for a file that it [has](Self::has_file). Returns the variables whose values
     /// may change in any stack, because the user may pass the file there.
-    pub(crate) fn replace_file(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
+    pub fn replace_file(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
         if let Some(known) = self.passed_files.get_mut(&file.path) {
             *known = file.clone();
         }
@@ -88,7 +88,7 @@ impl InputSources {
     }
 
     /// The inputs of a stack. `tree` is the tree of its root module.
-    pub(crate) fn resolve(
+    pub fn resolve(
         &self,
         workspace: &Workspace,
         stack: Arc<StackDefinition>,
@@ -133,7 +133,7 @@ impl InputSources {
     }
 
     /// The inputs of a stack after an edit that leaves its state and its settings alone.
-    pub(crate) fn resolve_again(
+    pub fn resolve_again(
         &self,
         old: &StackInput,
         stack: StackDefinition,
@@ -186,7 +186,7 @@ impl InputSources {
     }
 
     /// The values of the root variables of a stack.
-    pub(crate) fn variables(
+    pub fn variables(
         &self,
         stack: &StackDefinition,
         root: &Module,
@@ -307,7 +307,7 @@ impl InputSources {
 
 impl StackInput {
     /// The same with the `scopes` of other settings.
-    pub(crate) fn with_scopes_of(&self, settings: &Settings) -> Self {
+    pub fn with_scopes_of(&self, settings: &Settings) -> Self {
         let scopes = self.definition.scopes(settings);
         Self {
             completeness: Completeness::new(
@@ -340,7 +340,7 @@ impl StackDefinition {
     }
 
     /// The values of `variables` in the stack's own blocks of `gantrycd.hcl`.
-    pub(crate) fn own_variables<'a>(&self, settings: &'a Settings) -> &'a [Value] {
+    pub fn own_variables<'a>(&self, settings: &'a Settings) -> &'a [Value] {
         let block = self.origin.find_block(&settings.stack);
         let label = block.map_or(&*self.name, |block| &block.label);
         settings.file_variables.for_label(label)
@@ -355,41 +355,4 @@ fn environment_layers(root: &Module, workflows: &WorkflowInputs) -> Vec<Variable
     }
     layers.push(VariableLayer::Values(entry_values(root, workflows)));
     layers
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::engine::plan::Action;
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn a_service_may_override_the_files_that_terraform_reads_by_itself() {
-        let passed = "#- gantrycd.hcl\nstack \"a\" { var_files = [\"x.tfvars\"] }\n";
-        let given = "#- gantrycd.hcl\nvariables = { on = false }\n";
-        for (backend, file, settings, is_destroyed) in [
-            ("backend \"s3\"", "x.auto.tfvars", "", true),
-            ("cloud", "x.auto.tfvars", "", false),
-            ("cloud", "terraform.tfvars", "", false),
-            ("backend \"remote\"", "x.auto.tfvars", "", false),
-            ("cloud", "x.tfvars", passed, true),
-            ("cloud", "x.auto.tfvars", given, true),
-        ] {
-            let fixture = Fixture::new(&format!(
-                r#"
-#- a/main.tf
-terraform {{
-  {backend} {{}}
-}}
-variable "on" {{}}
-resource "aws_s3_bucket" "b" {{ count = var.on ? 1 : 0 }}
-#- a/{file}
-on = false
-#- a/terraform.tfstate
-aws_s3_bucket.b[0] arn=arn:aws:s3:::files
-{settings}"#
-            ));
-            let action = fixture.snapshot().stacks[0].rows[0].change.action;
-            assert_eq!(action == Action::Destroy, is_destroyed, "{backend} {file}");
-        }
-    }
 }

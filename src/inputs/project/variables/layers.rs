@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use crate::base::cache::Digest;
-use crate::inputs::config::{ConfigFile, Module};
-use crate::language::eval::{Location, Value, ValueData, ValueOrigin, constant};
+use gantrycd_base::cache::Digest;
+use gantrycd_language::eval::{Location, Value, ValueData, ValueOrigin, constant};
+
+use crate::config::{ConfigFile, Module};
 
 /// The effect of one source on the root variables. It overrides the layers before it.
 pub(crate) enum VariableLayer {
@@ -52,10 +53,10 @@ impl VariableLayer {
 
 /// The values of a stack's root variables.
 #[derive(Clone, PartialEq, Default, Debug)]
-pub(crate) struct InputVariables {
-    pub(crate) values: HashMap<Box<str>, Value>,
+pub struct InputVariables {
+    pub values: HashMap<Box<str>, Value>,
     /// Whether a variable without a value here certainly has none.
-    pub(crate) is_complete: bool,
+    pub is_complete: bool,
     /// Variables whose `values` are as uncertain as defaults.
     overridable: BTreeSet<Box<str>>,
     /// The certain part of the `values` that need the default of a Terragrunt feature.
@@ -116,19 +117,19 @@ impl InputVariables {
     }
 
     /// The input of a variable. `None` if its default counts.
-    pub(crate) fn input(&self, name: &str) -> Option<Value> {
+    pub fn input(&self, name: &str) -> Option<Value> {
         let value = self.values.get(name).cloned();
         value.or_else(|| (!self.is_complete).then(Value::unknown))
     }
 
     /// Whether the outputs of Terragrunt's dependencies can complete the input of a variable.
-    pub(crate) fn needs_outputs(&self, name: &str) -> bool {
+    pub fn needs_outputs(&self, name: &str) -> bool {
         self.from_outputs.contains(name)
             && (self.values.get(name)).is_some_and(|value| !value.is_wholly_known())
     }
 
     /// The variables that have neither a value nor a default.
-    pub(crate) fn unset_names<'a>(&self, root: &'a Module) -> impl Iterator<Item = &'a str> {
+    pub fn unset_names<'a>(&self, root: &'a Module) -> impl Iterator<Item = &'a str> {
         let unset = root.variables.iter().filter(|(name, variable)| {
             !self.values.contains_key(*name) && variable.attribute("default").is_none()
         });
@@ -148,7 +149,7 @@ impl InputVariables {
     }
 
     /// Whether the value of a variable is as uncertain as a default.
-    pub(crate) fn is_overridable(&self, name: &str) -> bool {
+    pub fn is_overridable(&self, name: &str) -> bool {
         let certain = self.certain_parts.get(name);
         self.overridable.contains(name) || certain.is_some_and(|it| !it.is_wholly_known())
     }
@@ -163,7 +164,7 @@ impl InputVariables {
     }
 
     /// The same with an unknown value for one variable.
-    pub(crate) fn with_unknown(&self, name: &str) -> Self {
+    pub fn with_unknown(&self, name: &str) -> Self {
         let mut inputs = self.clone();
         inputs.add_layer(VariableLayer::Unknown(vec![name.into()]));
         inputs
@@ -171,7 +172,7 @@ impl InputVariables {
 
     /// The same without defaults. A recorded tag may come from an environment variable that
     /// overrode the default.
-    pub(crate) fn without_defaults(&self, root: &Module) -> Self {
+    pub fn without_defaults(&self, root: &Module) -> Self {
         let names = root.variables.names();
         let unset = names.filter(|name| !self.values.contains_key(*name));
         let uncertain = unset

@@ -6,12 +6,13 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::{self, file_name};
-use crate::base::text::Source;
-use crate::inputs::config::{BackendConfig, ConfigFile, StaticScope, is_variables_file};
-use crate::inputs::github::workflows::{option_values, split_commands};
-use crate::inputs::project::StackInput;
-use crate::language::eval::{Value, ValueOrigin, constant};
+use gantrycd_base::files::{self, file_name};
+use gantrycd_base::text::Source;
+use gantrycd_language::eval::{Value, ValueOrigin, constant};
+
+use crate::config::{BackendConfig, ConfigFile, StaticScope, is_variables_file};
+use crate::github::workflows::{option_values, split_commands};
+use crate::project::StackInput;
 
 use super::workflow_inputs::parse_input;
 
@@ -20,7 +21,7 @@ const OPTION_VARIABLES: [&str; 2] = ["TF_CLI_ARGS", "TF_CLI_ARGS_init"];
 
 impl StackInput {
     /// Whether a variable file sets a root variable. Such a file wins over `TF_VAR_NAME`.
-    pub(crate) fn is_set_by_file(&self, name: &str) -> bool {
+    pub fn is_set_by_file(&self, name: &str) -> bool {
         let value = self.input_variables.values.get(name);
         let location = value.and_then(Value::first_location);
         location
@@ -29,7 +30,7 @@ impl StackInput {
 
     /// The backend that `init` would get, and the environment variables that may have changed it.
     /// `None` if there are none. `find_file` has the backend files.
-    pub(crate) fn backend_in_environment<'a>(
+    pub fn backend_in_environment<'a>(
         &self,
         find_file: impl Fn(&Path) -> Option<&'a ConfigFile>,
     ) -> Option<(Arc<BackendConfig>, BTreeSet<String>)> {

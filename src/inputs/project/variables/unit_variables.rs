@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
-use crate::inputs::config::Module;
-use crate::inputs::project::{ReadableState, StackInput, StateAddress};
-use crate::inputs::terragrunt::{DependentInput, Unit, VariableArgument};
-use crate::language::eval::{
+use gantrycd_language::eval::{
     Budget, EvalResult, KeyLookup, Type, Value, ValueData, ValueEntry, ValueOrigin,
 };
-use crate::language::syntax::ExpressionKind;
+use gantrycd_language::syntax::ExpressionKind;
+
+use crate::config::Module;
+use crate::project::{ReadableState, StackInput, StateAddress};
+use crate::terragrunt::{DependentInput, Unit, VariableArgument};
 
 use super::layers::VariableLayer;
 use super::variable_files::load_order;
@@ -18,15 +19,15 @@ const NULL_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
 /// The layers of one unit.
 pub(super) struct UnitLayers<'a> {
-    pub(crate) unit: &'a Unit,
-    pub(crate) module: &'a Module,
+    pub unit: &'a Unit,
+    pub module: &'a Module,
     /// The root of the workspace.
-    pub(crate) root: &'a Path,
+    pub root: &'a Path,
 }
 
 impl StackInput {
     /// An input of the stack's unit, as Terraform gets it. `None` if no outputs are known.
-    pub(crate) fn evaluate_dependent_input(
+    pub fn evaluate_dependent_input(
         &self,
         input: &DependentInput,
         budget: &Budget,
@@ -38,7 +39,7 @@ impl StackInput {
     }
 
     /// The value of an expression of the stack's unit, and whether it may fail nevertheless.
-    pub(crate) fn evaluate_in_unit(
+    pub fn evaluate_in_unit(
         &self,
         input: &DependentInput,
         budget: &Budget,
@@ -56,7 +57,7 @@ impl StackInput {
 
     /// The object with the variables that get their value only from an argument such as
     /// `inputs = dependency.a.outputs`. `None` if the stack has no such argument.
-    pub(crate) fn evaluate_open_inputs(&self, budget: &Budget) -> Option<Value> {
+    pub fn evaluate_open_inputs(&self, budget: &Budget) -> Option<Value> {
         let layers = self.unit_layers()?;
         layers.unit.open_inputs.iter().flatten().next()?;
         if layers

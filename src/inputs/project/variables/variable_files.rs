@@ -4,15 +4,14 @@ use std::ops::Bound;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use crate::config::is_variables_file;
+use crate::config::{ConfigFile, Module};
+use crate::terragrunt::Unit;
+use gantrycd_base::files::file_name;
 use imbl::{HashMap, HashSet, OrdMap};
 
-use crate::base::files::file_name;
-pub(crate) use crate::inputs::config::is_variables_file;
-use crate::inputs::config::{ConfigFile, Module};
-use crate::inputs::terragrunt::Unit;
-
 use super::layers::VariableLayer;
-use crate::inputs::project::{StackDefinition, Workspace};
+use crate::project::{StackDefinition, Workspace};
 
 /// All `.tfvars` files of a workspace. Cheap to clone.
 #[derive(Clone, Default)]
@@ -155,7 +154,7 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
 
 /// Whether a `.tfvars` file may set variables of a stack. Terraform loads some files automatically.
 /// Without `var_files`, the user may pass any file below the stack.
-pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
+pub fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
     let name = file_name(path);
     let is_automatic = is_loaded_automatically(path) && path.parent() == Some(&stack.directory);
     is_automatic
@@ -165,7 +164,7 @@ pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
 }
 
 /// Whether Terraform reads a file with this name by itself, if it is in the stack's directory.
-pub(crate) fn is_loaded_automatically(path: &Path) -> bool {
+pub fn is_loaded_automatically(path: &Path) -> bool {
     load_order(file_name(path)).is_some()
 }
 

@@ -1,10 +1,11 @@
 //! Converts the texts that workflows pass into values of variables.
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::{MergedBlock, Module};
-use crate::inputs::github::inputs::WorkflowInputs;
-use crate::language::eval::{Type, Value, ValueData, ValueEntry, ValueOrigin, constant};
-use crate::language::syntax::parse_expression;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry, ValueOrigin, constant};
+use gantrycd_language::syntax::parse_expression;
+
+use crate::config::{MergedBlock, Module};
+use crate::github::inputs::WorkflowInputs;
 
 /// The values that the `TF_VAR_NAME` of workflows give to the variables of a stack.
 pub(super) fn entry_values(root: &Module, inputs: &WorkflowInputs) -> Vec<(Box<str>, Value)> {

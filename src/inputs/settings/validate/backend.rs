@@ -1,13 +1,13 @@
 //! Checks the values of `backend_config` and `backend_environments`.
 
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 use hcl::Value;
 
-use crate::inputs::config::{backend_argument_names, is_backend_secret};
-use crate::inputs::settings::is_environment_name;
-use crate::inputs::settings::keys::SettingsKey;
-use crate::inputs::settings::placeholders::find_invalid_placeholder;
-use crate::inputs::settings::problem::Quotes;
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::config::{backend_argument_names, is_backend_secret};
+use crate::settings::is_environment_name;
+use crate::settings::keys::SettingsKey;
+use crate::settings::placeholders::find_invalid_placeholder;
+use crate::settings::problem::Quotes;
 
 use super::{SettingsItem, SettingsValidator};
 

@@ -6,11 +6,11 @@ mod values;
 
 use std::collections::{HashMap, HashSet};
 
+use gantrycd_base::text::Span;
+use gantrycd_language::syntax::{Body, EntryExpression, Expression, Name, NestedBlock};
 use hcl::Value;
 
-use crate::base::text::Span;
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::{Body, EntryExpression, Expression, Name, NestedBlock};
+use crate::config::ConfigFile;
 
 use super::keys::SettingsValue::{Block, Objects};
 use super::keys::{CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsSource};
@@ -25,7 +25,7 @@ pub(crate) struct SettingsValidator<'a> {
     source: SettingsSource,
     /// The keys and labels that lead to the current value.
     path: Vec<&'a str>,
-    pub(crate) problems: Vec<SettingsProblem>,
+    pub problems: Vec<SettingsProblem>,
     /// The span of each valid value, by its path, such as `checks.syntax.severity`.
     pub(super) spans: HashMap<String, Span>,
     /// The labels that must name a stack.

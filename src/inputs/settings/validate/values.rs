@@ -1,17 +1,17 @@
 //! Checks one value against the type of its key.
 
+use gantrycd_language::eval::{ValueData, constant};
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 use hcl::Value;
 
-use crate::inputs::settings::constants::{constant_text, find_unknown};
-use crate::inputs::settings::globs::{is_below_root, parse_glob};
-use crate::inputs::settings::keys::SettingsValue::{
+use crate::settings::constants::{constant_text, find_unknown};
+use crate::settings::globs::{is_below_root, parse_glob};
+use crate::settings::keys::SettingsValue::{
     BackendConfig, Block, Bool, Environment, EnvironmentNames, Globs, Number, Objects, Path,
     Section, StackFiles, Text, Texts, TextsOrNulls, Variables, Word,
 };
-use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, SettingsSource};
-use crate::inputs::settings::problem::{Quotes, SettingsFix};
-use crate::language::eval::{ValueData, constant};
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::settings::keys::{SettingsKey, SettingsKeys, SettingsSource};
+use crate::settings::problem::{Quotes, SettingsFix};
 
 use super::{ItemContent, KeyHolder, SettingsItem, SettingsValidator, key_names};
 

@@ -3,12 +3,12 @@
 //! An address can be secret. So a row has only hashes of its addresses, and only until the outputs of
 //! its state are read.
 
+use gantrycd_identity::{EndpointObject, Mode};
 use rustc_hash::FxHashMap;
 
-use crate::identity::{EndpointObject, Mode};
-use crate::inputs::state::RecordedRow;
+use crate::state::RecordedRow;
 
-pub(in crate::inputs::state) fn forget_addresses(rows: &mut [RecordedRow]) {
+pub(in crate::state) fn forget_addresses(rows: &mut [RecordedRow]) {
     for record in rows {
         record.row.attributes.address_hashes = Box::default();
     }

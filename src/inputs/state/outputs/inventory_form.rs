@@ -2,17 +2,17 @@
 
 use std::cell::LazyCell;
 
+use gantrycd_base::text::KeyHash;
+use gantrycd_identity::{Address, StateRow};
 use rustc_hash::FxHashMap;
 use serde_json::{Value as Json, json};
 
 use super::references::{NAMING_ATTRIBUTES, RowPart, RowReference};
 use super::{OutputShape, OutputShapes, SequenceKind};
-use crate::base::text::KeyHash;
-use crate::identity::{Address, StateRow};
-use crate::inputs::state::RecordedRow;
+use crate::state::RecordedRow;
 
 impl OutputShapes {
-    pub(in crate::inputs::state) fn to_json(&self, rows: &[RecordedRow]) -> Json {
+    pub fn to_json(&self, rows: &[RecordedRow]) -> Json {
         let shapes = self.iter();
         shapes
             .map(|(name, shape)| (name.as_str(), shape.to_json(rows)))
@@ -20,10 +20,7 @@ impl OutputShapes {
     }
 
     /// A part that this version cannot read is unknown.
-    pub(in crate::inputs::state) fn from_json<'a>(
-        json: &Json,
-        rows: impl Iterator<Item = &'a StateRow>,
-    ) -> Self {
+    pub fn from_json<'a>(json: &Json, rows: impl Iterator<Item = &'a StateRow>) -> Self {
         let positions = LazyCell::new(|| {
             let current = rows.enumerate().filter(|(_, row)| row.deposed.is_none());
             FxHashMap::from_iter(current.map(|(position, row)| (&row.address, position)))

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use compact_str::CompactString;
+use gantrycd_identity::mention::is_unrepresentable;
 use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor,
 };
 
 use super::{PlannedShape, SequenceKind};
-use crate::identity::mention::is_unrepresentable;
 
 /// Deeper values are unknown. An inventory has two levels for each, and `serde_json` reads 127.
 const MAX_DEPTH: usize = 32;
@@ -19,7 +19,7 @@ const MAX_TEXT_LENGTH: usize = 2048;
 
 /// Unlike `serde_json::Value`, it can be read from JSON of any depth.
 #[derive(Default, PartialEq)]
-pub(in crate::inputs::state) enum RawValue {
+pub(in crate::state) enum RawValue {
     /// The value is missing or too deep.
     #[default]
     Unknown,
@@ -43,7 +43,7 @@ impl RawValue {
     }
 
     /// Whether it is neither missing nor null.
-    pub(in crate::inputs::state) fn is_set(&self) -> bool {
+    pub(in crate::state) fn is_set(&self) -> bool {
         !matches!(self, Self::Unknown | Self::Null)
     }
 
@@ -54,7 +54,7 @@ impl RawValue {
         }
     }
 
-    pub(in crate::inputs::state) fn member(&self, key: &str) -> &Self {
+    pub(in crate::state) fn member(&self, key: &str) -> &Self {
         match self {
             Self::Object(members) => members.get(key).unwrap_or(&UNKNOWN),
             _ => &UNKNOWN,
@@ -109,11 +109,7 @@ impl RawValue {
     }
 
     /// `unknown` is `after_unknown` of the plan.
-    pub(in crate::inputs::state) fn to_planned_shape(
-        &self,
-        ty: &Self,
-        unknown: &Self,
-    ) -> PlannedShape {
+    pub(in crate::state) fn to_planned_shape(&self, ty: &Self, unknown: &Self) -> PlannedShape {
         match self {
             _ if *unknown == Self::Bool(true) => PlannedShape::Unknown,
             Self::Unknown => PlannedShape::Unknown,

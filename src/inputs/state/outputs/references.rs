@@ -4,22 +4,22 @@
 //! exception is a short id of a type without an ARN: the row has only its hash.
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::find_ids;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::{Mode, StateRow};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use super::addresses::RowAddresses;
-use crate::identity::mention::find_ids;
-use crate::identity::overlap::OverlapType;
-use crate::identity::{Mode, StateRow};
-use crate::inputs::state::{RecordedRow, RecordedRows};
+use crate::state::{RecordedRow, RecordedRows};
 
 /// The attributes by which an output can name a row.
-pub(crate) const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
+pub const NAMING_ATTRIBUTES: [&str; 5] = ["arn", "id", "self_link", "name", "url"];
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct RowReference {
+pub struct RowReference {
     /// The position in the state.
-    pub(crate) row: usize,
+    pub row: usize,
     pub(super) part: RowPart,
 }
 
@@ -37,7 +37,7 @@ pub(super) enum RowPart {
 
 impl RowReference {
     /// `None` for an address, and if a damaged inventory refers to a text that its row lacks.
-    pub(crate) fn text<'a>(&'a self, rows: &'a RecordedRows) -> Option<&'a str> {
+    pub fn text<'a>(&'a self, rows: &'a RecordedRows) -> Option<&'a str> {
         match &self.part {
             RowPart::Attribute { position, start } => {
                 let name = NAMING_ATTRIBUTES.get(usize::from(*position))?;

@@ -1,15 +1,15 @@
 //! The shape of one output: its types, keys and lengths, and the rows that it names.
 
 use compact_str::CompactString;
+use gantrycd_base::text::KeyHash;
 use serde::{Deserialize, Serialize};
 
 use super::RawValue;
 use super::references::{RowReference, RowReferences};
-use crate::base::text::KeyHash;
 
 /// An output, or a part of it, without its values.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) enum OutputShape<Key = KeyHash> {
+pub enum OutputShape<Key = KeyHash> {
     Unknown,
     Null,
     Bool,
@@ -23,10 +23,10 @@ pub(crate) enum OutputShape<Key = KeyHash> {
 }
 
 /// The shape of an output after the apply of a real plan. It has its keys, so it is never stored.
-pub(crate) type PlannedShape = OutputShape<CompactString>;
+pub type PlannedShape = OutputShape<CompactString>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum SequenceKind {
+pub enum SequenceKind {
     Tuple,
     List,
     Set,
@@ -72,7 +72,7 @@ impl OutputShape {
     }
 
     /// An object or a map with entries in any order.
-    pub(crate) fn keyed(entries: impl IntoIterator<Item = (KeyHash, Self)>) -> Self {
+    pub fn keyed(entries: impl IntoIterator<Item = (KeyHash, Self)>) -> Self {
         let mut entries: Box<[_]> = entries.into_iter().collect();
         entries.sort_unstable_by_key(|(hash, _)| *hash);
         Self::Keyed(entries)

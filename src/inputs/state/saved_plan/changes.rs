@@ -3,24 +3,24 @@
 use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
+use gantrycd_identity::mention::find_lost_ids;
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, IdHash, StateRow, TagScheme};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::batches::EntryBatch;
 use super::{ArgumentFilter, PlanFileError, secrets};
-use crate::identity::mention::find_lost_ids;
-use crate::identity::overlap::OverlapType;
-use crate::identity::template::split_path;
-use crate::identity::{Address, IdHash, StateRow, TagScheme};
-use crate::inputs::state::attributes::CandidateAttributes;
-use crate::inputs::state::interner::Interner;
-use crate::inputs::state::json::{Field, FromJson};
-use crate::inputs::state::json_stream::{JsonStream, StreamError};
-use crate::inputs::state::sensitive::SensitivityMarks;
+use crate::state::attributes::CandidateAttributes;
+use crate::state::interner::Interner;
+use crate::state::json::{Field, FromJson};
+use crate::state::json_stream::{JsonStream, StreamError};
+use crate::state::sensitive::SensitivityMarks;
 
 /// The action that a plan lists for a resource or an output.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ResourceAction {
+pub enum ResourceAction {
     Keep,
     Update,
     Create,
@@ -49,7 +49,7 @@ impl ResourceAction {
 
 /// The change of one managed resource.
 #[derive(Debug)]
-pub(crate) struct ResourceChange {
+pub struct ResourceChange {
     pub address: Address,
     pub deposed: Option<ArcStr>,
     /// The position in the prior state. `None` if the stack does not manage an object yet.
@@ -81,7 +81,7 @@ impl ResourceChange {
 
 /// An object before or after the apply. Sensitive tags are hidden, sensitive names are not.
 #[derive(Debug)]
-pub(crate) struct ChangedObject {
+pub struct ChangedObject {
     /// It lacks the unknown attributes.
     pub row: StateRow,
     /// Whether a gantrycd tag may be among the unknown values.

@@ -2,14 +2,14 @@
 //! block.
 
 use arcstr::ArcStr;
+use gantrycd_identity::{Address, Mode};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::identity::{Address, Mode};
-use crate::inputs::state::json_stream::{JsonStream, StreamError};
+use crate::state::json_stream::{JsonStream, StreamError};
 
 /// The keys of provider configurations, such as `aws.europe`, for a module and its calls.
 #[derive(Debug, Default)]
-pub(crate) struct ProviderKeys {
+pub struct ProviderKeys {
     /// By the address of the block in its module.
     resources: FxHashMap<String, ArcStr>,
     calls: FxHashMap<String, ProviderKeys>,
@@ -19,7 +19,7 @@ pub(crate) struct ProviderKeys {
 
 impl ProviderKeys {
     /// The key for a resource. `None` if the planned configuration has no block for it.
-    pub(crate) fn get(&self, address: &Address) -> Option<&ArcStr> {
+    pub fn get(&self, address: &Address) -> Option<&ArcStr> {
         let mut steps = address.module.steps().iter();
         let module = steps.try_fold(self, |module, (call, _)| module.calls.get(&**call))?;
         let prefix = if address.mode == Mode::Data {

@@ -1,11 +1,12 @@
 //! The reasons why a file is no usable plan. They never quote the file.
 
-use crate::base::files::DocumentError;
-use crate::inputs::state::json_stream::StreamError;
+use gantrycd_base::files::DocumentError;
+
+use crate::state::json_stream::StreamError;
 
 /// The reason why a file is no usable plan.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum PlanFileError {
+pub enum PlanFileError {
     #[error(transparent)]
     Json(#[from] StreamError),
     #[error("the file is empty. The command that wrote it may have failed")]

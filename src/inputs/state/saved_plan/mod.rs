@@ -26,24 +26,25 @@ use std::time::SystemTime;
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
-pub(crate) use crate::identity::mention::ID_ATTRIBUTES;
-pub(crate) use changes::{ChangedObject, ResourceAction, ResourceChange};
-pub(crate) use configuration::ProviderKeys;
-pub(crate) use error::PlanFileError;
+pub use changes::{ChangedObject, ResourceAction, ResourceChange};
+pub use configuration::ProviderKeys;
+pub use error::PlanFileError;
+pub use gantrycd_identity::mention::ID_ATTRIBUTES;
+
+use gantrycd_base::files;
+use gantrycd_identity::Address;
 
 use super::json_stream::{JsonStream, StreamError};
 use super::{PlannedShape, State};
-use crate::base::files;
-use crate::identity::Address;
 
 /// Decides by resource type and name whether a rule reads an argument.
-pub(crate) type ArgumentFilter = fn(&str, &str) -> bool;
+pub type ArgumentFilter = fn(&str, &str) -> bool;
 
 /// The parts of a plan that rules need. It has secrets, so it is never stored.
 #[derive(Debug)]
-pub(crate) struct SavedPlan {
+pub struct SavedPlan {
     /// When the plan was made. Terraform writes it since 1.5.
-    pub made_at: Option<SystemTime>,
+    pub(crate) made_at: Option<SystemTime>,
     /// The managed resources that the apply changes or imports.
     pub changes: Vec<ResourceChange>,
     /// The resources whose objects were deleted outside of this stack.
@@ -65,7 +66,7 @@ pub(crate) struct SavedPlan {
 ///
 /// # Errors
 /// The input is not one whole plan, or the plan failed.
-pub(crate) fn read_plan(
+pub fn read_plan(
     input: &mut dyn Read,
     is_needed: ArgumentFilter,
 ) -> Result<(State, SavedPlan), PlanFileError> {

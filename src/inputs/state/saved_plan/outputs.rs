@@ -6,9 +6,9 @@ use arcstr::ArcStr;
 use serde::Deserialize;
 
 use super::{PlanFileError, ResourceAction};
-use crate::inputs::state::RecordedRow;
-use crate::inputs::state::json_stream::{JsonStream, StreamError};
-use crate::inputs::state::outputs::{OutputShapes, PlannedShape, RawValue};
+use crate::state::RecordedRow;
+use crate::state::json_stream::{JsonStream, StreamError};
+use crate::state::outputs::{OutputShapes, PlannedShape, RawValue};
 
 #[derive(Default)]
 pub(super) struct OutputReader {

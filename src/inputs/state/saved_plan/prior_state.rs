@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
+use gantrycd_identity::ModulePath;
 use rayon::Scope;
 
 use super::batches::{BatchQueue, EntryBatch};
 use super::secrets;
 use super::trim::trim_resource;
-use crate::identity::ModulePath;
-use crate::inputs::state::RecordedRow;
-use crate::inputs::state::interner::Interner;
-use crate::inputs::state::json::Field;
-use crate::inputs::state::json_stream::{JsonStream, StreamError};
-use crate::inputs::state::show_json::ShowResource;
+use crate::state::RecordedRow;
+use crate::state::interner::Interner;
+use crate::state::json::Field;
+use crate::state::json_stream::{JsonStream, StreamError};
+use crate::state::show_json::ShowResource;
 
 pub(super) struct PriorStateReader {
     resources: BatchQueue<Result<ParsedRows, StreamError>>,

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
 use chrono::DateTime;
+use gantrycd_base::files;
+use gantrycd_identity::Address;
 use rayon::Scope;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
@@ -13,10 +15,8 @@ use super::changes::{self, ResourceAction, ResourceChange};
 use super::outputs::OutputReader;
 use super::prior_state::PriorStateReader;
 use super::{ArgumentFilter, PlanFileError, ProviderKeys, SavedPlan};
-use crate::base::files;
-use crate::identity::Address;
-use crate::inputs::state::json_stream::JsonStream;
-use crate::inputs::state::{RecordedRow, State, StateFormat};
+use crate::state::json_stream::JsonStream;
+use crate::state::{RecordedRow, State, StateFormat};
 
 /// The parts of a plan that were read so far.
 struct PlanReader {

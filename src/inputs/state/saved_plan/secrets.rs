@@ -1,9 +1,8 @@
 //! Finds the sensitive values that an id reveals. A plan marks a sensitive name, but not the ARN
 //! that contains it.
 
+use gantrycd_identity::mention::ID_ATTRIBUTES;
 use serde_json::Value as Json;
-
-use crate::identity::mention::ID_ATTRIBUTES;
 
 /// Whether an attribute can be part of an id. Providers mark these others in every resource, and a
 /// parameter `/prod/stage` with the value `prod` has no secret name.

@@ -163,14 +163,14 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
     ] {
         let path = format!(
             "{}/tests/cases/plans/{case}/plan.json",
-            env!("CARGO_MANIFEST_DIR")
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../..")
         );
         let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
         let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
         first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
         let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");
         // A plan decides the replacements itself, so its reader skips their arguments.
-        let describe = |state: crate::inputs::state::State| {
+        let describe = |state: crate::state::State| {
             let mut rows = state.rows.unpack_all().to_vec();
             rows.iter_mut()
                 .for_each(|it| it.row.attributes.arguments = None);
@@ -178,7 +178,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         };
         assert_eq!(
             describe(read(text.as_bytes()).unwrap().0),
-            describe(crate::inputs::state::read(text.as_bytes()).unwrap()),
+            describe(crate::state::read(text.as_bytes()).unwrap()),
             "{case}"
         );
     }

@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 
 use memchr::memmem::Finder;
 
-use crate::inputs::state::brackets::split_members;
-use crate::inputs::state::known_names::KnownNames;
+use crate::state::brackets::split_members;
+use crate::state::known_names::KnownNames;
 
 static MARK: LazyLock<Finder> = LazyLock::new(|| Finder::new("true"));
 

@@ -7,10 +7,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::{PieceText, TextPiece};
-use crate::language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{PieceText, TextPiece};
+use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
+
+use crate::config::ConfigFile;
 
 /// Stands for a hole until its position is known. It parses as a name and as literal text.
 const PROBE: &str = "terragrunt___";

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::base::text::{Source, Span};
-use crate::language::eval::{Location, PieceText, TextPiece};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::{Location, PieceText, TextPiece};
 
 use super::GeneratedFile;
 
@@ -13,7 +13,7 @@ type SourceLookup<'a> = &'a dyn Fn(&Path) -> Option<&'a Source>;
 impl GeneratedFile {
     /// The written text behind a span. Within one interpolated value, this is the literal that the
     /// value comes from. Otherwise it is a part of the template.
-    pub(crate) fn locate(&self, span: Span, sources: SourceLookup) -> Option<Location> {
+    pub fn locate(&self, span: Span, sources: SourceLookup) -> Option<Location> {
         let (first, last) = (self.piece_at(span.start)?, self.last_piece(span)?);
         let within = |(piece, _): &(Span, TextPiece)| {
             let start = span.start.clamp(piece.start, piece.end) - piece.start;
@@ -37,7 +37,7 @@ impl GeneratedFile {
     }
 
     /// The expression or the text in the template that gives the piece at an offset.
-    pub(crate) fn locate_piece(&self, offset: u32) -> Option<&Location> {
+    pub fn locate_piece(&self, offset: u32) -> Option<&Location> {
         self.piece_at(offset).map(|(_, piece)| &piece.location)
     }
 

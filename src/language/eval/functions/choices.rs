@@ -1,9 +1,9 @@
 //! Functions that choose or find an element.
 
 use super::*;
-use crate::language::eval::convert::convert;
-use crate::language::eval::set::equal;
-use crate::language::eval::unify::unify;
+use crate::eval::convert::convert;
+use crate::eval::set::equal;
+use crate::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("alltrue", &[BOOLS], BOOL, |_, args| {

@@ -1,7 +1,7 @@
 //! Type conversions and sensitive marks.
 
 use super::*;
-use crate::language::eval::convert::convert;
+use crate::eval::convert::convert;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("tobool", &[VERBATIM], BOOL, |_, args| {

@@ -6,7 +6,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::files::encode_file;
 use super::*;
-use crate::language::eval::value::ValueEntry;
+use crate::eval::value::ValueEntry;
 
 const QUERY: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')

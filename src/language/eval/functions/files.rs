@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use gantrycd_base::files::clean_path;
 use globset::GlobBuilder;
 
 use super::*;
-use crate::base::files::clean_path;
-use crate::language::eval::budget::BYTES_PER_STEP;
-use crate::language::eval::set::build_set;
+use crate::eval::budget::BYTES_PER_STEP;
+use crate::eval::set::build_set;
 
 const PATH: ValueSpec = TEXT.allow(UNKNOWN | SENSITIVE);
 

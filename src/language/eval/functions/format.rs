@@ -3,7 +3,7 @@
 //! See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/stdlib/format.go>.
 
 use super::*;
-use crate::language::eval::convert::{convert, to_number};
+use crate::eval::convert::{convert, to_number};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     variadic("format", &[TEXT], NULLABLE, TEXT, |evaluator, args| {

@@ -1,11 +1,11 @@
 //! `jsondecode` and `jsonencode`.
 
+use gantrycd_base::limits::Limit;
 use serde_json::Value as Json;
 
 use super::*;
-use crate::base::limits::Limit;
-use crate::language::eval::value::ValueEntry;
-use crate::language::syntax::JsonSize;
+use crate::eval::value::ValueEntry;
+use crate::syntax::JsonSize;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("jsondecode", &[TEXT], ANY, |evaluator, args| {
@@ -32,7 +32,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 /// `jsondecode(jsonencode(value))`, the usual way to drop the types of collections.
-pub(in crate::language::eval) const ROUND_TRIP: Function = fixed(
+pub(in crate::eval) const ROUND_TRIP: Function = fixed(
     "jsondecode",
     &[NULLABLE.allow(UNKNOWN_CONTENT)],
     ANY,

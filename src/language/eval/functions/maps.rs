@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::*;
-use crate::language::eval::convert::{convert, with_unknown_type};
-use crate::language::eval::value::{KeyLookup, PartialObject, ValueEntry};
+use crate::eval::convert::{convert, with_unknown_type};
+use crate::eval::value::{KeyLookup, PartialObject, ValueEntry};
 
 const TEXTS_BY_KEY: ValueSpec = ValueSpec::new(|| Type::map(Type::list(Type::Text)));
 

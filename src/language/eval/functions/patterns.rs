@@ -11,7 +11,7 @@ use regex::{Captures, Regex, RegexBuilder};
 use rustc_hash::FxHashMap;
 
 use super::*;
-use crate::language::eval::value::ValueEntry;
+use crate::eval::value::ValueEntry;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("regex", &[TEXT, TEXT], ANY, |evaluator, args| {
@@ -43,7 +43,7 @@ const REGEX_SIZES: [usize; 3] = [16 << 10, 128 << 10, 1 << 20];
 
 /// The last compiled patterns. All instances of a block usually use the same ones.
 #[derive(Default)]
-pub(in crate::language::eval) struct RegexCache(RefCell<FxHashMap<Box<str>, Option<SizedRegex>>>);
+pub(in crate::eval) struct RegexCache(RefCell<FxHashMap<Box<str>, Option<SizedRegex>>>);
 
 /// A pattern, and the smallest of [`REGEX_SIZES`] that it fits into.
 type SizedRegex = (Rc<Regex>, usize);

@@ -1,9 +1,9 @@
 //! Lists and tuples.
 
 use super::*;
-use crate::language::eval::convert::{convert, to_number};
-use crate::language::eval::set::ValueSet;
-use crate::language::eval::unify::unify;
+use crate::eval::convert::{convert, to_number};
+use crate::eval::set::ValueSet;
+use crate::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed(

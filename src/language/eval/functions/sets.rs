@@ -1,9 +1,9 @@
 //! Sets.
 
 use super::*;
-use crate::language::eval::convert::convert;
-use crate::language::eval::set::{ValueSet, build_set};
-use crate::language::eval::unify::unify;
+use crate::eval::convert::convert;
+use crate::eval::set::{ValueSet, build_set};
+use crate::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     variadic("setintersection", &[SET], SET, ANY, |evaluator, args| {

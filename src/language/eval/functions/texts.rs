@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use gantrycd_base::limits::Limit;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::*;
-use crate::base::limits::Limit;
 
 /// The bytes that count as one step in a function that reads each character.
 const CHARACTERS_PER_STEP: usize = 8;

@@ -7,16 +7,16 @@
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::{Source, Span};
 use regex::Regex;
 
 use super::*;
-use crate::base::limits::Limit;
-use crate::base::text::{Source, Span};
-use crate::language::eval::budget::YAML_BYTES_PER_STEP;
-use crate::language::eval::convert::convert;
-use crate::language::eval::decoded_texts::shared_source;
-use crate::language::eval::value::{Location, ValueEntry, ValueOrigin};
-use crate::language::syntax::{
+use crate::eval::budget::YAML_BYTES_PER_STEP;
+use crate::eval::convert::convert;
+use crate::eval::decoded_texts::shared_source;
+use crate::eval::value::{Location, ValueEntry, ValueOrigin};
+use crate::syntax::{
     EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml,
     parse_yaml_without_merging,
 };
@@ -27,7 +27,7 @@ pub(super) const FUNCTIONS: &[Function] =
     })];
 
 /// `yamldecode(file(PATH))` as one function, so that its values have locations in the file.
-pub(in crate::language::eval) const DECODE_FILE: Function =
+pub(in crate::eval) const DECODE_FILE: Function =
     fixed("yamldecode", &[TEXT], ANY, |evaluator, args| {
         let Some(bytes) = files::read_file(evaluator, &args[0])? else {
             return Ok(evaluator.unsupported());

@@ -1,6 +1,6 @@
 //! Parses bodies: attributes and nested blocks.
 
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::super::expression::{Attribute, Body, ExpressionKind, Name, NestedBlock, TemplatePart};
 use super::super::{SyntaxError, header};

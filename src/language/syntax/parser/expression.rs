@@ -1,8 +1,7 @@
 //! Parses expressions.
 
 use compact_str::CompactString;
-
-use crate::base::text::Span;
+use gantrycd_base::text::Span;
 
 use super::super::SyntaxError;
 use super::super::expression::{

@@ -5,10 +5,9 @@
 //! its own line of a heredoc, and the indentation is measured afterwards.
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
 use memchr::memchr3;
 use smallvec::SmallVec;
-
-use crate::base::text::Span;
 
 use super::super::SyntaxError;
 use super::super::expression::{Expression, ExpressionKind, Template, TemplateFor, TemplatePart};

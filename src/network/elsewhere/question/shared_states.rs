@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::claims::{IndexSubject, OtherUse};
-use crate::inputs::project::StateAddress;
-use crate::inputs::published::{IndexKey, IndexStack, IndexUsage};
-use crate::network::organization_index::IndexAnswers;
+use gantrycd_claims::{IndexSubject, OtherUse};
+use gantrycd_inputs::project::StateAddress;
+use gantrycd_inputs::published::{IndexKey, IndexStack, IndexUsage};
+
+use crate::organization_index::IndexAnswers;
 
 use super::IndexQuestion;
 

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_inputs::config::BackendConfig;
+use gantrycd_inputs::project::{StackInput, recorded_backend};
 use serde_json::Value as Json;
 
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{StackInput, recorded_backend};
-use crate::network::fetch::init::is_same_value;
+use crate::fetch::init::is_same_value;
 
 use super::{DirectError, DirectResult};
 
@@ -113,12 +113,12 @@ impl BackendArguments {
 
     /// The content of the file that a text names. Any other text is the content itself.
     pub(super) fn path_or_content(&self, text: String) -> String {
-        crate::base::files::read_text(&self.path(&text)).unwrap_or(text)
+        gantrycd_base::files::read_text(&self.path(&text)).unwrap_or(text)
     }
 
     /// The trimmed content of a file. `name` is the setting that has the path.
     pub(super) fn read_file(&self, name: &str, path: &str) -> DirectResult<String> {
-        match crate::base::files::read_text(&self.path(path)) {
+        match gantrycd_base::files::read_text(&self.path(path)) {
             Ok(text) => Ok(text.trim().to_owned()),
             Err(error) => Err(DirectError::no_login(format!(
                 "the file in `{name}` cannot be read: {error}"

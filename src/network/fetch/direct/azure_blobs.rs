@@ -6,11 +6,10 @@ use std::time::SystemTime;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use chrono::{DateTime, Utc};
+use gantrycd_base::cache::Digest;
+use gantrycd_inputs::project::DEFAULT_WORKSPACE;
 use ring::hmac;
 use serde::Deserialize;
-
-use crate::base::cache::Digest;
-use crate::inputs::project::DEFAULT_WORKSPACE;
 
 use super::arguments::{BackendArguments, unsupported_argument};
 use super::azure_login::{AzureCloud, AzureLogin};

@@ -4,9 +4,9 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::network::fetch::command::ToolCommand;
-use crate::network::fetch::pull::{FailureKind, FetchFailure};
-use crate::network::fetch::{find_program, tool_errors};
+use crate::fetch::command::ToolCommand;
+use crate::fetch::pull::{FailureKind, FetchFailure};
+use crate::fetch::{find_program, tool_errors};
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument};
 use super::client::{ServiceClient, ServiceRequest, escape};

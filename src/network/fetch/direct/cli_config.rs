@@ -21,7 +21,7 @@ impl CliConfig {
         };
         let mut files = Vec::new();
         for path in paths {
-            let Ok(text) = crate::base::files::read_text(&path) else {
+            let Ok(text) = gantrycd_base::files::read_text(&path) else {
                 continue;
             };
             let file = serde_json::from_str(&text).or_else(|_| hcl::from_str(&text));

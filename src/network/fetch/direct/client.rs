@@ -19,10 +19,10 @@ use ureq::http::{Method, Request, Response, StatusCode, Uri, request};
 use ureq::tls::{PemItem, RootCerts, parse_pem};
 use ureq::{Agent, Body};
 
-use crate::network::fetch::CancelToken;
-use crate::network::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
-use crate::network::fetch::https::{client_config, is_confidential};
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::CancelToken;
+use crate::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use crate::fetch::https::{client_config, is_confidential};
+use crate::fetch::pull::FailureKind;
 
 use super::proxy::{bypasses_proxy, find_proxy};
 use super::response::{ServiceResponse, no_response};
@@ -72,7 +72,7 @@ impl ConnectionPools {
 
 /// Clones share their connections and answers.
 #[derive(Clone)]
-pub(in crate::network::fetch) struct ServiceClient {
+pub(in crate::fetch) struct ServiceClient {
     pools: ConnectionPools,
     timeout: Duration,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
@@ -80,7 +80,7 @@ pub(in crate::network::fetch) struct ServiceClient {
 
 impl ServiceClient {
     /// It trusts the certificates of the system.
-    pub(in crate::network::fetch) fn new(timeout: Duration) -> Self {
+    pub(in crate::fetch) fn new(timeout: Duration) -> Self {
         Self {
             pools: ConnectionPools::new(timeout, &RootCerts::PlatformVerifier),
             timeout,
@@ -93,7 +93,7 @@ impl ServiceClient {
         let read = async {
             // A relative path would start in the repository.
             let absolute = Some(Path::new(path)).filter(|path| path.is_absolute());
-            let pem = absolute.and_then(|path| crate::base::files::read(path).ok());
+            let pem = absolute.and_then(|path| gantrycd_base::files::read(path).ok());
             let pem =
                 pem.ok_or_else(|| DirectError::unsupported(format!("{path} cannot be read")))?;
             let certificates =

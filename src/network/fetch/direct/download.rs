@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::Arc;
 
+use gantrycd_base::cache::Digest;
+use gantrycd_base::pool::run_in_pool;
+use gantrycd_inputs::state::{self, Problem, ReadError, State, StateFormat};
 use parking_lot::Mutex;
 use ureq::http::StatusCode;
 
-use crate::base::cache::Digest;
-use crate::base::pool::run_in_pool;
-use crate::inputs::state::{self, Problem, ReadError, State, StateFormat};
-use crate::network::fetch::pull::{FailureKind, FetchFailure};
+use crate::fetch::pull::{FailureKind, FetchFailure};
 
 use super::client::run_detached;
 use super::response::ServiceResponse;
@@ -24,7 +24,7 @@ const MAX_BUFFERED_BYTES: usize = 8 << 20;
 
 /// The buffers that no download of a run is using. Reusing them avoids page faults.
 #[derive(Clone, Default)]
-pub(in crate::network::fetch) struct BodyBuffers(Arc<Mutex<Vec<Vec<u8>>>>);
+pub(in crate::fetch) struct BodyBuffers(Arc<Mutex<Vec<Vec<u8>>>>);
 
 pub(super) enum StateDownload {
     /// The workspace has no state.

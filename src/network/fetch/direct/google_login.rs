@@ -16,7 +16,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use ureq::http::Uri;
 
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::pull::FailureKind;
 
 use super::arguments::{BackendArguments, user_directory, variable};
 use super::client::{ServiceClient, ServiceRequest, escape, parse_url};
@@ -151,7 +151,7 @@ impl GoogleLogin<'_> {
         let settings = if cfg!(windows) { "" } else { ".config" };
         let file = "gcloud/application_default_credentials.json";
         let path = user_directory().map(|it| it.join(settings).join(file));
-        let text = path.and_then(|path| crate::base::files::read_text(&path).ok());
+        let text = path.and_then(|path| gantrycd_base::files::read_text(&path).ok());
         text.ok_or_else(|| {
             DirectError::no_login(
                 "there is no login for Google Cloud: run `gcloud auth application-default login`",

@@ -2,12 +2,12 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use gantrycd_base::cache::Digest;
+use gantrycd_base::files::clean_path;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
-use crate::base::cache::Digest;
-use crate::base::files::clean_path;
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::pull::FailureKind;
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument, variable};
 use super::client::{ServiceClient, ServiceRequest, escape, parse_url, query};

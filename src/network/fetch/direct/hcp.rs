@@ -1,12 +1,12 @@
 //! The `cloud` block and the `remote` backend: HCP Terraform, and other services with its API.
 
+use gantrycd_base::cache::Digest;
+use gantrycd_inputs::project::DEFAULT_WORKSPACE;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use ureq::http::Uri;
 
-use crate::base::cache::Digest;
-use crate::inputs::project::DEFAULT_WORKSPACE;
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::pull::FailureKind;
 
 use super::arguments::{BackendArguments, missing_argument, variable};
 use super::cli_config::CliConfig;

@@ -17,10 +17,9 @@ mod hcp;
 mod proxy;
 mod response;
 
+use gantrycd_base::cache::Digest;
+use gantrycd_inputs::state::{SourceVersion, State};
 use tokio::time::timeout;
-
-use crate::base::cache::Digest;
-use crate::inputs::state::{SourceVersion, State};
 
 use self::arguments::BackendArguments;
 use self::aws::S3Bucket;

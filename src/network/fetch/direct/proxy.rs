@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use ureq::http::Uri;
 use ureq::{Proxy, ProxyProtocol};
 
-use crate::network::fetch::https::is_loopback;
+use crate::fetch::https::is_loopback;
 
 use super::arguments::variable;
 use super::{DirectError, DirectResult};

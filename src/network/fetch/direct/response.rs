@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use ureq::Body;
 use ureq::http::{Response, StatusCode, Uri};
 
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::pull::FailureKind;
 
 use super::client::run_detached;
 use super::{DirectError, DirectResult};

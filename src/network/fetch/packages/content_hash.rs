@@ -4,10 +4,9 @@
 use std::path::Path;
 use std::{fs, io};
 
+use gantrycd_base::files::{self, file_name};
+use gantrycd_inputs::packages::Package;
 use sha2::{Digest as _, Sha256};
-
-use crate::base::files::{self, file_name};
-use crate::inputs::packages::Package;
 
 /// Whether a directory of the store still has the files that gave it its name.
 pub(super) fn is_intact(package: &Package, directory: &Path) -> bool {

@@ -9,20 +9,18 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::time::SystemTime;
 
+use gantrycd_base::files::GitDirectory;
+use gantrycd_inputs::packages::Package;
+use gantrycd_inputs::settings::Tool;
 use regex::Regex;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
-use crate::base::files::GitDirectory;
-use crate::inputs::packages::Package;
-use crate::inputs::settings::Tool;
-use crate::network::fetch::command::{
-    StdoutReader, ToolCall, ToolCommand, ToolExit, ToolOutput, run_tool,
-};
-use crate::network::fetch::init::private_temporary_directory;
-use crate::network::fetch::pull::{FailureKind, FetchFailure};
-use crate::network::fetch::tool::MissingTool;
-use crate::network::fetch::tool_errors;
+use crate::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, ToolOutput, run_tool};
+use crate::fetch::init::private_temporary_directory;
+use crate::fetch::pull::{FailureKind, FetchFailure};
+use crate::fetch::tool::MissingTool;
+use crate::fetch::tool_errors;
 
 use super::save::{FinishedDownload, save};
 use super::{DownloadContext, PackageOutcome, PackageRequest};

@@ -12,10 +12,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-
-use crate::engine::analysis::Snapshot;
-use crate::inputs::packages::{Package, PackageKey, PackageStore};
-use crate::inputs::settings::StateSettings;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::packages::{Package, PackageKey, PackageStore};
+use gantrycd_inputs::settings::StateSettings;
 
 use super::CancelToken;
 use super::tool::InstalledTools;
@@ -23,11 +22,11 @@ use super::tool_errors::environment_secrets;
 use download::download;
 use requests::NestedSources;
 
-pub(crate) use requests::{PackageRequest, find_package_requests, find_stacks};
-pub(crate) use summary::{PackageOutcome, PackageResult, PackageSummary};
+pub use requests::{PackageRequest, find_package_requests, find_stacks};
+pub use summary::{PackageOutcome, PackageResult, PackageSummary};
 
 /// The parameters of one run.
-pub(crate) struct PackageRun {
+pub struct PackageRun {
     /// The workspace that gets the packages.
     pub snapshot: Snapshot,
     pub requests: Vec<PackageRequest>,

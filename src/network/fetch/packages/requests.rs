@@ -4,16 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::packages::{PackageStore, RemoteSource};
-use crate::inputs::project::{StackInput, is_path, local_directories, normalize};
-use crate::inputs::settings::{StateSettings, Tool, compile_glob};
-use crate::network::fetch::pull::{FailureKind, FetchFailure};
-use crate::network::fetch::targets::{StackFilter, TargetError, unknown_stack};
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::packages::{PackageStore, RemoteSource};
+use gantrycd_inputs::project::{StackInput, is_path, local_directories, normalize};
+use gantrycd_inputs::settings::{StateSettings, Tool, compile_glob};
+
+use crate::fetch::pull::{FailureKind, FetchFailure};
+use crate::fetch::targets::{StackFilter, TargetError, unknown_stack};
 
 /// A remote source, and one of the stacks that need it.
 #[derive(Clone)]
-pub(crate) struct PackageRequest {
+pub struct PackageRequest {
     pub(super) source: RemoteSource,
     pub(super) stack: Box<str>,
     /// The stack's directory, relative to the workspace.
@@ -23,7 +24,7 @@ pub(crate) struct PackageRequest {
 }
 
 /// The distinct remote sources of some stacks. A name that matches no stack adds none.
-pub(crate) fn find_package_requests(
+pub fn find_package_requests(
     snapshot: &Snapshot,
     settings: &StateSettings,
     filter: &StackFilter,
@@ -65,7 +66,7 @@ fn all_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &StackInput> {
 }
 
 /// The stacks that match a name, a directory or a glob, with any backend.
-pub(crate) fn find_stacks<'a>(
+pub fn find_stacks<'a>(
     snapshot: &'a Snapshot,
     name: &str,
 ) -> Result<Vec<&'a StackInput>, TargetError> {

@@ -9,11 +9,12 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::base::files;
-use crate::inputs::packages::{
+use gantrycd_base::files;
+use gantrycd_inputs::packages::{
     PACKAGE_DIRECTORY, Package, PackageKey, PackageRecord, PackageStore,
 };
-use crate::network::fetch::store::{create_cache_directory, write_private};
+
+use crate::fetch::store::{create_cache_directory, write_private};
 
 use super::content_hash::{hash_directory, is_intact};
 

@@ -3,13 +3,14 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::base::text::count_noun;
-use crate::network::fetch::pull::FetchFailure;
+use gantrycd_base::text::count_noun;
+
+use crate::fetch::pull::FetchFailure;
 
 use super::PackageRequest;
 
 #[derive(Debug)]
-pub(crate) enum PackageOutcome {
+pub enum PackageOutcome {
     /// With the absolute path of its record.
     Downloaded(PathBuf),
     /// It is pinned, and an earlier run has stored it.
@@ -20,7 +21,7 @@ pub(crate) enum PackageOutcome {
 }
 
 #[derive(Debug)]
-pub(crate) struct PackageResult {
+pub struct PackageResult {
     /// The address and the version, without a login.
     pub package: String,
     /// One of the stacks that need the package.
@@ -29,7 +30,7 @@ pub(crate) struct PackageResult {
 }
 
 #[derive(Default, Debug)]
-pub(crate) struct PackageSummary {
+pub struct PackageSummary {
     pub results: Vec<PackageResult>,
 }
 
@@ -57,19 +58,19 @@ impl PackageSummary {
     }
 
     /// The records that the run wrote.
-    pub(crate) fn written_files(&self) -> impl Iterator<Item = &PathBuf> {
+    pub fn written_files(&self) -> impl Iterator<Item = &PathBuf> {
         self.results.iter().filter_map(|it| match &it.outcome {
             PackageOutcome::Downloaded(path) => Some(path),
             _ => None,
         })
     }
 
-    pub(crate) fn failures(&self) -> impl Iterator<Item = (&PackageResult, &FetchFailure)> {
+    pub fn failures(&self) -> impl Iterator<Item = (&PackageResult, &FetchFailure)> {
         let results = self.results.iter();
         results.filter_map(|result| Some((result, result.failure()?)))
     }
 
-    pub(crate) fn is_cancelled(&self) -> bool {
+    pub fn is_cancelled(&self) -> bool {
         self.count(|it| matches!(it, PackageOutcome::Cancelled)) > 0
     }
 }

@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chrono::{DateTime, Utc};
+use gantrycd_identity::internals::schema_names;
+use gantrycd_identity::{ProviderRules, TagScheme};
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
-
-use crate::identity::{ProviderRules, TagScheme, schema_names};
 
 use super::PrintedResource;
 
@@ -186,7 +186,7 @@ fn named_attributes(provider: &str) -> BlockAttributes {
 }
 
 fn in_repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).join(path)
 }
 
 fn tags_path(provider: &str) -> PathBuf {

@@ -4,15 +4,15 @@ use std::path::Path;
 
 use ureq::http::Uri;
 
-use crate::network::fetch::https::is_confidential;
-use crate::network::fetch::program_output;
-use crate::network::git::{Git, RemoteUrl};
+use crate::fetch::https::is_confidential;
+use crate::fetch::program_output;
+use crate::git::{Git, RemoteUrl};
 
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.
-pub(crate) struct GithubConnection {
+pub struct GithubConnection {
     /// `OWNER/NAME`.
-    pub repository: String,
+    pub(crate) repository: String,
     /// Whether `origin` names this repository. Without that remote, `GITHUB_REPOSITORY` counts.
     pub is_checked_out: bool,
     pub(super) api: Uri,
@@ -23,7 +23,7 @@ pub(crate) struct GithubConnection {
 
 /// Why no request can be sent.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ConnectionError {
+pub enum ConnectionError {
     #[error("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")]
     NoRepository,
     #[error("the name of the repository is not valid. Pass `--repo OWNER/NAME`.")]

@@ -1,13 +1,15 @@
 //! Requests for environments. GitHub reads and writes them in different formats, and keeps their
 //! branch patterns at another address.
 
+use gantrycd_inputs::github::file::{
+    BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat,
+};
+use gantrycd_inputs::github::names::is_same_environment;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use ureq::http::Method;
 
-use crate::inputs::github::file::{BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat};
-use crate::inputs::github::names::is_same_environment;
-use crate::network::github_sync::service::{ApiError, ApiResult, SettingsApi};
+use crate::github_sync::service::{ApiError, ApiResult, SettingsApi};
 
 use super::http::Freshness::{self, Cached, Fresh};
 use super::http::READ_DELAY;

@@ -11,8 +11,8 @@ use serde_json::Value;
 use ureq::Agent;
 use ureq::http::{Method, Request, StatusCode, Uri};
 
-use crate::network::fetch::https::{client_config, is_loopback};
-use crate::network::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN};
+use crate::fetch::https::{client_config, is_loopback};
+use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN};
 
 use super::connection::GithubConnection;
 use super::response::{ApiResponse, parse};

@@ -7,6 +7,9 @@ mod response;
 
 use std::time::{Duration, SystemTime};
 
+use gantrycd_inputs::github::cache::GithubCache;
+use gantrycd_inputs::github::file::{Environment, Variable};
+use gantrycd_inputs::github::scope::SettingScope;
 use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::IgnoredAny;
@@ -14,11 +17,8 @@ use serde_json::json;
 use ureq::http::{Method, StatusCode};
 
 use super::service::{ApiResult, SettingsApi};
-use crate::inputs::github::cache::GithubCache;
-use crate::inputs::github::file::{Environment, Variable};
-use crate::inputs::github::scope::SettingScope;
 
-pub(crate) use connection::GithubConnection;
+pub use connection::GithubConnection;
 
 use http::Freshness::{Cached, Fresh};
 use http::{Freshness, HttpClient};
@@ -28,7 +28,7 @@ use response::ApiResponse;
 const MAX_WRITES_AT_ONCE: usize = 60;
 
 /// The client of one command.
-pub(crate) struct GithubClient {
+pub struct GithubClient {
     http: HttpClient,
     /// Updated by each read and write of variables.
     cache: Mutex<GithubCache>,
@@ -56,14 +56,14 @@ impl GithubClient {
     }
 
     /// Slows writes down if their number would reach GitHub's limit.
-    pub(crate) fn expect_writes(&mut self, count: usize) {
+    pub fn expect_writes(&mut self, count: usize) {
         if count > MAX_WRITES_AT_ONCE {
             self.http.pause_before_write = Duration::from_secs(1);
         }
     }
 
     /// The cache with everything that this client read and wrote.
-    pub(crate) fn into_cache(self) -> GithubCache {
+    pub fn into_cache(self) -> GithubCache {
         self.cache.into_inner()
     }
 

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use gantrycd_base::text::{capitalize, escape_control_characters};
 use serde::Deserialize;
 use serde_json::Value;
 use ureq::http::{HeaderMap, StatusCode};
 
-use crate::base::text::{capitalize, escape_control_characters};
-use crate::network::github_sync::service::{ApiError, ApiResult};
+use crate::github_sync::service::{ApiError, ApiResult};
 
 /// The value of `X-Accepted-GitHub-Permissions` for an endpoint that is open to all tokens.
 const NO_PERMISSION_NEEDED: &str = "allows_permissionless_access";

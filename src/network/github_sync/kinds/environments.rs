@@ -4,13 +4,15 @@
 //! applies them. Only `export` includes them here: it is split by section, so that each kind
 //! produces one complete section of the file.
 
+use gantrycd_inputs::github::file::{
+    Environment, RepositorySettings, SettingPath, SettingsSection,
+};
+use gantrycd_inputs::github::names::{environment_key, is_same_environment};
+use gantrycd_inputs::github::scope::SettingScope;
 use hcl::Value;
 
-use crate::inputs::github::file::{Environment, RepositorySettings, SettingPath, SettingsSection};
-use crate::inputs::github::names::{environment_key, is_same_environment};
-use crate::inputs::github::scope::SettingScope;
-use crate::network::github_sync::change::{ChangeAction, SettingChange};
-use crate::network::github_sync::service::{ApiResult, SettingsApi, read_each};
+use crate::github_sync::change::{ChangeAction, SettingChange};
+use crate::github_sync::service::{ApiResult, SettingsApi, read_each};
 
 use super::variables::export_scope;
 use super::{KindId, Prune, SettingKind};

@@ -4,16 +4,16 @@
 mod environments;
 mod variables;
 
+use gantrycd_inputs::github::file::{RepositorySettings, SettingsSection};
 use petgraph::algo::toposort;
 use petgraph::graphmap::DiGraphMap;
 
 use super::change::{ChangeAction, SettingChange};
 use super::service::{ApiResult, SettingsApi};
-use crate::inputs::github::file::{RepositorySettings, SettingsSection};
 
 /// The name of a kind: in `--only`, and as a section of the file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, clap::ValueEnum)]
-pub(crate) enum KindId {
+pub enum KindId {
     Environments,
     Variables,
 }
@@ -34,7 +34,7 @@ impl KindId {
 
 /// Decides whether undeclared settings of managed scopes are deleted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Prune {
+pub enum Prune {
     /// The flag of each section decides.
     AsDeclared,
     Always,

@@ -7,15 +7,13 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_inputs::github::file::{FieldDiff, ManagedScope, RepositorySettings};
+use gantrycd_inputs::github::names::stored_variable_name;
+use gantrycd_inputs::github::scope::SettingScope;
 use hcl::Value;
 
-use crate::inputs::github::file::{FieldDiff, ManagedScope, RepositorySettings};
-use crate::inputs::github::names::stored_variable_name;
-use crate::inputs::github::scope::SettingScope;
-use crate::network::github_sync::change::{ChangeAction, SettingChange};
-use crate::network::github_sync::service::{
-    ApiError, ApiResult, HIDDEN_TOKEN, SettingsApi, read_each,
-};
+use crate::github_sync::change::{ChangeAction, SettingChange};
+use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN, SettingsApi, read_each};
 
 use super::{KindId, Prune, SettingKind};
 
@@ -130,9 +128,10 @@ fn diff_scope(
 
 #[cfg(test)]
 mod tests {
+    use gantrycd_inputs::github::file::{SettingPath, SettingsSection, Variable};
+
     use super::*;
-    use crate::inputs::github::file::{SettingPath, SettingsSection, Variable};
-    use crate::network::github_sync::kinds::deletions_last;
+    use crate::github_sync::kinds::deletions_last;
 
     fn pairs(list: &str) -> impl Iterator<Item = (String, String)> {
         let pairs = list.split(',').filter_map(|pair| pair.split_once('='));

@@ -1,10 +1,10 @@
 //! Reads the readers that a stack has published before.
 
+use gantrycd_inputs::published::{IndexKey, IndexUsage, PublishedObject, RowDetails};
 use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 
-use crate::inputs::published::{IndexKey, IndexUsage, PublishedObject, RowDetails};
-use crate::network::organization_index::{IndexConnection, IndexError};
+use crate::organization_index::{IndexConnection, IndexError};
 
 use super::{PublishSource, RowToPublish, StackToPublish};
 
@@ -27,7 +27,7 @@ order by address, identity_key";
 
 impl IndexConnection {
     /// The rows of the index by which a stack reads objects, states and outputs.
-    pub(crate) async fn read_readers(
+    pub async fn read_readers(
         &self,
         publisher: &PublishSource,
         stack: &StackToPublish,

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use gantrycd_inputs::published::{IndexUsage, STATE_TYPE};
 use tokio_postgres::types::{ToSql, Type};
 use uuid::Uuid;
 
-use crate::inputs::published::{IndexUsage, STATE_TYPE};
-use crate::network::organization_index::{IndexConnection, IndexError};
+use crate::organization_index::{IndexConnection, IndexError};
 
 use super::RowToPublish;
 

@@ -24,7 +24,7 @@ pub(super) fn common_directory<'a>(names: &[&'a str]) -> &'a str {
 }
 
 /// The grouping that needs the least room.
-pub(super) fn group_names<'a>(names: &[&'a str]) -> NameGroups<'a> {
+pub fn group_names<'a>(names: &[&'a str]) -> NameGroups<'a> {
     let cuts = SEPARATORS
         .into_iter()
         .flat_map(|separator| (0..=MAX_DEPTH).map(move |depth| (depth, separator)));

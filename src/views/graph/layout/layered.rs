@@ -82,7 +82,7 @@ impl SugiyamaInput {
     }
 }
 
-pub(super) fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
+pub fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
     let input = SugiyamaInput::new(ranks);
     let config = Config {
         minimum_length: 1,

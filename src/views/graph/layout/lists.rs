@@ -4,8 +4,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::base::text::count_noun;
-use crate::views::graph::Graph;
+use gantrycd_base::text::count_noun;
+
+use crate::graph::Graph;
 
 use super::groups::{GroupMember, NameGroups, common_directory, group_names};
 use super::ranks::Ranks;

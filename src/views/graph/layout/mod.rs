@@ -3,18 +3,15 @@
 //! Owners are left of their readers. Connected stacks are laid out together, stacks without a line
 //! in a grid below. A larger graph becomes [`lists`]. Lengths are in pixels.
 
-mod groups;
-mod layered;
+pub(crate) mod groups;
+pub mod layered;
 mod lists;
-mod ranks;
-#[cfg(test)]
-mod tests;
+pub(crate) mod ranks;
 
 use std::collections::BTreeMap;
 
+use gantrycd_base::text::count_noun;
 use petgraph::unionfind::UnionFind;
-
-use crate::base::text::count_noun;
 
 use super::Graph;
 use ranks::Ranks;
@@ -23,7 +20,7 @@ use ranks::Ranks;
 const MAX_LAYERED_STACKS: usize = 40;
 
 /// The height of a stack's box.
-const BOX_HEIGHT: f64 = 40.0;
+pub const BOX_HEIGHT: f64 = 40.0;
 
 /// The smallest and the largest width of a box.
 const BOX_WIDTHS: (f64, f64) = (96.0, 310.0);
@@ -54,9 +51,9 @@ const ASPECT: f64 = 1.8;
 
 /// A position from the upper left corner.
 #[derive(Clone, Copy, PartialEq, Default, Debug)]
-pub(super) struct Point {
-    pub(super) x: f64,
-    pub(super) y: f64,
+pub struct Point {
+    pub x: f64,
+    pub y: f64,
 }
 
 impl Point {
@@ -67,30 +64,30 @@ impl Point {
 }
 
 #[derive(Default, Debug)]
-pub(super) struct Layout {
-    pub(super) size: Point,
+pub struct Layout {
+    pub size: Point,
     /// All boxes have the same size.
-    pub(super) box_width: f64,
-    pub(super) box_height: f64,
+    pub box_width: f64,
+    pub box_height: f64,
     /// The text in the box of each stack.
-    pub(super) captions: Vec<StackCaption>,
+    pub captions: Vec<StackCaption>,
     /// The upper left corner of each stack.
-    pub(super) stacks: Vec<Point>,
+    pub stacks: Vec<Point>,
     /// The line of each dependency, from reader to owner.
-    pub(super) dependencies: Vec<Route>,
+    pub dependencies: Vec<Route>,
     /// The lines between duplicates.
-    pub(super) lines: Vec<Route>,
+    pub lines: Vec<Route>,
     /// The text above the grid or above all lists, with its upper left corner.
-    pub(super) title: Option<(Point, String)>,
+    pub title: Option<(Point, String)>,
     /// The same for each list.
-    pub(super) labels: Vec<(Point, String)>,
+    pub labels: Vec<(Point, String)>,
 }
 
 #[derive(Clone, Copy, Default, Debug)]
-pub(super) struct StackCaption {
+pub struct StackCaption {
     /// The directory or the repository, in smaller letters. It can be empty.
-    pub(super) above: &'static str,
-    pub(super) name: &'static str,
+    pub(crate) above: &'static str,
+    pub name: &'static str,
 }
 
 impl StackCaption {
@@ -116,17 +113,17 @@ pub(super) type Route = Vec<Point>;
 
 /// The layout of connected stacks.
 #[derive(Default)]
-struct LayoutPart {
+pub struct LayoutPart {
     /// The stacks and their upper left corners.
-    stacks: Vec<(usize, Point)>,
+    pub stacks: Vec<(usize, Point)>,
     /// By dependency, the points where its line enters the columns that it passes, from left to
     /// right.
     passed_columns: BTreeMap<usize, Vec<Point>>,
-    size: Point,
+    pub size: Point,
 }
 
 impl Layout {
-    pub(super) fn new(graph: &Graph) -> Self {
+    pub fn new(graph: &Graph) -> Self {
         let (connected, unconnected) = connected_parts(graph);
         let parts = Vec::from_iter(connected.iter().map(|stacks| Ranks::new(graph, stacks)));
         if graph.stacks.len() <= MAX_LAYERED_STACKS && parts.iter().all(layered::is_small_enough) {

@@ -9,24 +9,24 @@ use petgraph::stable_graph::StableDiGraph;
 use petgraph::unionfind::UnionFind;
 use petgraph::visit::EdgeRef as _;
 
-use crate::views::graph::Graph;
+use crate::graph::Graph;
 
 /// The columns of connected stacks.
-pub(super) struct Ranks {
+pub struct Ranks {
     /// The sorted stacks of each column, from left to right.
-    pub(super) columns: Vec<Vec<usize>>,
-    pub(super) arcs: Vec<Arc>,
+    pub columns: Vec<Vec<usize>>,
+    pub arcs: Vec<Arc>,
 }
 
 /// A line between two columns.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Arc {
-    pub(super) left: usize,
-    pub(super) right: usize,
+pub struct Arc {
+    pub left: usize,
+    pub right: usize,
     /// The distance of the columns.
-    pub(super) length: usize,
+    pub length: usize,
     /// An index in [`Graph::dependencies`]. `None` for a line between duplicates.
-    pub(super) dependency: Option<usize>,
+    pub dependency: Option<usize>,
 }
 
 impl Ranks {

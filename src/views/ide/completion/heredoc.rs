@@ -1,8 +1,8 @@
 //! Treats a heredoc of a `generate` block as the code that it generates.
 
-use crate::base::text::{Source, Span};
-use crate::inputs::config::ConfigFile;
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 /// The file with only the text of the heredoc at byte `offset`. All offsets stay valid.
 pub(super) fn isolate_heredoc(file: &ConfigFile, offset: u32) -> Option<ConfigFile> {

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span};
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::find_output_reads_in_block;
-use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock};
-use crate::inputs::project::{StackId, StateAddress};
-use crate::views::report::markdown::prose;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock};
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_plan::find_output_reads_in_block;
+
+use crate::report::markdown::prose;
 
 use super::{Completion, CompletionKind, closers, name_at};
 

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::file::keys;
-use crate::inputs::github::names::stored_variable_name;
-use crate::inputs::github::paths::{is_settings_file, is_workflow};
-use crate::inputs::github::repository::GithubRepository;
-use crate::inputs::github::scope::SettingScope;
-use crate::inputs::github::workflows::JobEnvironment;
-use crate::views::ide::completion::{Completion, CompletionKind};
-use crate::views::ide::key_cursor::{KeyCursor, SettingsPosition, word_at};
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::file::keys;
+use gantrycd_inputs::github::names::stored_variable_name;
+use gantrycd_inputs::github::paths::{is_settings_file, is_workflow};
+use gantrycd_inputs::github::repository::GithubRepository;
+use gantrycd_inputs::github::scope::SettingScope;
+use gantrycd_inputs::github::workflows::JobEnvironment;
+
+use crate::ide::completion::{Completion, CompletionKind};
+use crate::ide::key_cursor::{KeyCursor, SettingsPosition, word_at};
 
 /// A cursor in a settings file, and its position in the table of keys.
 pub(super) fn find_cursor(
@@ -22,7 +23,7 @@ pub(super) fn find_cursor(
     Some((cursor, position))
 }
 
-pub(in crate::views::ide) fn complete(
+pub(in crate::ide) fn complete(
     repository: &GithubRepository,
     file: &ConfigFile,
     offset: u32,

@@ -1,13 +1,14 @@
 //! The hover text for a variable, an environment, or a key of the settings file.
 
-use crate::base::text::{Encoding, count_noun, join_names, shorten};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::format_age;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::github::repository::GithubRepository;
-use crate::inputs::github::workflows::{StackApply, TextPart};
-use crate::views::ide::{Hover, LinkBuilder};
-use crate::views::report::markdown;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Encoding, count_noun, join_names, shorten};
+use gantrycd_checks::format_age;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::repository::GithubRepository;
+use gantrycd_inputs::github::workflows::{StackApply, TextPart};
+
+use crate::ide::{Hover, LinkBuilder};
+use crate::report::markdown;
 
 use super::completion::find_cursor;
 use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
@@ -15,7 +16,7 @@ use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
 /// Longer values are cut.
 const MAX_CHARACTERS: usize = 200;
 
-pub(in crate::views::ide) fn hover(
+pub(in crate::ide) fn hover(
     snapshot: &Snapshot,
     repository: &GithubRepository,
     file: &ConfigFile,

@@ -2,16 +2,14 @@
 
 mod completion;
 mod hover;
-#[cfg(test)]
-mod tests;
 
 use std::path::Path;
 
-use crate::base::text::Span;
-use crate::inputs::github::repository::GithubRepository;
-use crate::inputs::github::scope::SettingScope;
-use crate::inputs::github::workflows::JobEnvironment;
-use crate::language::eval::Location;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::github::repository::GithubRepository;
+use gantrycd_inputs::github::scope::SettingScope;
+use gantrycd_inputs::github::workflows::JobEnvironment;
+use gantrycd_language::eval::Location;
 
 use super::{Definition, NavigationTarget};
 

@@ -1,20 +1,18 @@
 //! The hover for a name in the code: it finds the block or the value that the name stands for.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::BTreeSet;
 
-use crate::base::text::{Span, count_noun, join_names};
-use crate::engine::claims::RowRef;
-use crate::identity::Mode;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::is_module_file;
-use crate::language::syntax::{Body, SyntaxPath};
-use crate::views::ide::file_syntax::{ArgumentKind, read_body};
-use crate::views::ide::namespace::Namespace;
-use crate::views::report::markdown::code;
-use crate::views::report::{BlockObjects, used_by_rows};
+use gantrycd_base::text::{Span, count_noun, join_names};
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Mode;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::is_module_file;
+use gantrycd_language::syntax::{Body, SyntaxPath};
+
+use crate::ide::file_syntax::{ArgumentKind, read_body};
+use crate::ide::namespace::Namespace;
+use crate::report::markdown::code;
+use crate::report::{BlockObjects, used_by_rows};
 
 use super::units::claiming_rows;
 use super::{Hover, HoverPrinter};

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{MAX_NAMES, join_names, shorten};
-use crate::engine::claims::RowRef;
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{RowId, StackId, StateAddress};
-use crate::language::syntax::{Body, SyntaxPath};
-use crate::views::ide::output_readers::find_reads;
-use crate::views::ide::remote_output::reads_at;
-use crate::views::report::markdown::{code, prose};
-use crate::views::report::{Markup, ResourceReport};
+use gantrycd_base::text::{MAX_NAMES, join_names, shorten};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::{RowId, StackId, StateAddress};
+use gantrycd_language::syntax::{Body, SyntaxPath};
+
+use crate::ide::output_readers::find_reads;
+use crate::ide::remote_output::reads_at;
+use crate::report::markdown::{code, prose};
+use crate::report::{Markup, ResourceReport};
 
 use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter};

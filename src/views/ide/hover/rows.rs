@@ -1,15 +1,16 @@
 //! The hover text of resources with rows.
 
-use crate::base::text::{MAX_NAMES, capitalize, join_names};
-use crate::engine::checks::unreached_tag;
-use crate::engine::claims::RowRef;
-use crate::identity::{
+use gantrycd_base::text::{MAX_NAMES, capitalize, join_names};
+use gantrycd_checks::unreached_tag;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{
     Address, Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme,
 };
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
-use crate::views::report::markdown::{code, prose};
-use crate::views::report::{
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::report::markdown::{code, prose};
+use crate::report::{
     EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, describe_state,
     group_by_phrase, related_and_used_rows,
 };

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::{MAX_NAMES, capitalize, join_names};
-use crate::engine::claims::RowRef;
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::ResourceId;
-use crate::views::report::markdown::{code, prose};
-use crate::views::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
+use gantrycd_base::text::{MAX_NAMES, capitalize, join_names};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::ResourceId;
+
+use crate::report::markdown::{code, prose};
+use crate::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
 use super::HoverPrinter;
 

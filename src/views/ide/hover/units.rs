@@ -1,11 +1,12 @@
 //! The hover text for the block that stands for some Terragrunt units: their objects and their readers.
 
-use crate::base::text::{count_noun, join_names};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::Stack;
-use crate::inputs::config::ConfigFile;
-use crate::views::report::BlockObjects;
-use crate::views::report::markdown::{code, prose};
+use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_plan::Stack;
+
+use crate::report::BlockObjects;
+use crate::report::markdown::{code, prose};
 
 use super::{Hover, HoverPrinter};
 

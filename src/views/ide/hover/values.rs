@@ -1,17 +1,20 @@
 //! The hover for a variable, a local, an argument or `each`: its value in each stack.
 
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::base::text::secrets::{NAMED_VALUES, holds_secret, is_switch};
-use crate::engine::analysis::ModuleNodeRef;
-use crate::engine::plan::InspectedExpression;
-use crate::inputs::config::{Argument, ConfigFile, MergedBlock, is_variables_file};
-use crate::inputs::project::{NodeId, is_loaded_automatically, is_module_file, may_set_variables};
-use crate::language::eval::{Location, Marks};
-use crate::language::syntax::{Expression, ExpressionKind, SyntaxPath};
-use crate::views::ide::file_syntax::ArgumentKind;
-use crate::views::report::markdown::code;
-use crate::views::report::{Markup, ValueReport};
+use gantrycd_analysis::ModuleNodeRef;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_base::text::secrets::{NAMED_VALUES, holds_secret, is_switch};
+use gantrycd_inputs::config::{Argument, ConfigFile, MergedBlock, is_variables_file};
+use gantrycd_inputs::project::{
+    NodeId, is_loaded_automatically, is_module_file, may_set_variables,
+};
+use gantrycd_language::eval::{Location, Marks};
+use gantrycd_language::syntax::{Expression, ExpressionKind, SyntaxPath};
+use gantrycd_plan::InspectedExpression;
+
+use crate::ide::file_syntax::ArgumentKind;
+use crate::report::markdown::code;
+use crate::report::{Markup, ValueReport};
 
 use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter};

@@ -4,12 +4,12 @@
 use std::path::{Path, PathBuf};
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Expression, ExpressionKind, NestedBlock};
 
-use crate::base::text::Span;
-use crate::language::eval::Location;
-use crate::language::syntax::{Expression, ExpressionKind, NestedBlock};
-use crate::views::ide::file_syntax::ArgumentKind;
-use crate::views::ide::namespace::Namespace;
+use crate::ide::file_syntax::ArgumentKind;
+use crate::ide::namespace::Namespace;
 
 use super::Renamer;
 use super::code_index::{Code, CodeIndex, has_word};

@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::{file_name, normalize};
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::{ConfigFile, MergedBlock, Module, is_test_file};
+use gantrycd_inputs::project::{NodeId, is_module_file, real_path, source_directory};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Body, NestedBlock};
+use gantrycd_plan::LazyStack;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::base::files::{file_name, normalize};
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::LazyStack;
-use crate::inputs::config::{ConfigFile, MergedBlock, Module, is_test_file};
-use crate::inputs::project::{NodeId, is_module_file, real_path, source_directory};
-use crate::language::eval::Location;
-use crate::language::syntax::{Body, NestedBlock};
-use crate::views::ide::file_syntax::read_body;
+use crate::ide::file_syntax::read_body;
 
 use super::refusal::{Obstacle, Outcome};
 
@@ -54,7 +54,7 @@ pub(super) struct CodeIndex<'a> {
 }
 
 impl<'a> CodeIndex<'a> {
-    pub fn new(snapshot: &'a Snapshot) -> Self {
+    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
         let mut index = Self {
             snapshot,
             files: list_files(snapshot),
@@ -75,7 +75,7 @@ impl<'a> CodeIndex<'a> {
         index
     }
 
-    pub fn test_files(&self) -> impl Iterator<Item = &'a ConfigFile> {
+    pub(crate) fn test_files(&self) -> impl Iterator<Item = &'a ConfigFile> {
         let files = self.files.iter().map(|&file| &**file);
         files.filter(|file| is_test_file(file_name(&file.path)))
     }
@@ -103,7 +103,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// The module that the references of a top-level block belong to.
-    pub fn module_of_block(&self, file: &ConfigFile, block: &NestedBlock) -> PathBuf {
+    pub(crate) fn module_of_block(&self, file: &ConfigFile, block: &NestedBlock) -> PathBuf {
         let directory = parent(&file.path);
         if !is_test_file(file_name(&file.path)) {
             return directory.to_owned();
@@ -127,17 +127,17 @@ impl<'a> CodeIndex<'a> {
         real_path(&self.snapshot.root, &directory).unwrap_or(directory)
     }
 
-    pub fn is_module(&self, directory: &Path) -> bool {
+    pub(crate) fn is_module(&self, directory: &Path) -> bool {
         self.directories.contains_key(directory)
     }
 
     /// All module directories, sorted.
-    pub fn directories(&self) -> impl Iterator<Item = &'a Path> {
+    pub(crate) fn directories(&self) -> impl Iterator<Item = &'a Path> {
         self.directories.keys().copied()
     }
 
     /// The configuration files of a module, and the files of its tests.
-    pub fn files_of(&self, directory: &Path) -> impl Iterator<Item = &'a ConfigFile> {
+    pub(crate) fn files_of(&self, directory: &Path) -> impl Iterator<Item = &'a ConfigFile> {
         self.directories
             .get(directory)
             .into_iter()
@@ -147,7 +147,7 @@ impl<'a> CodeIndex<'a> {
             })
     }
 
-    pub fn read<'f>(&self, file: &'f ConfigFile) -> Code<'f> {
+    pub(crate) fn read<'f>(&self, file: &'f ConfigFile) -> Code<'f> {
         let mut bodies = self.bodies.borrow_mut();
         let body = (bodies.entry(file.path.clone())).or_insert_with(|| read_body(file).into());
         Code {
@@ -157,7 +157,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// The code of a module and its tests, without the parts that have a syntax error.
-    pub fn readable_code(&self, directory: &Path) -> Vec<Code<'a>> {
+    pub(crate) fn readable_code(&self, directory: &Path) -> Vec<Code<'a>> {
         let Some(directory) = self.directories.get(directory) else {
             return Vec::new();
         };
@@ -166,7 +166,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// All code of a module and its tests. Refuses a module that may have more.
-    pub fn code(&self, directory: &Path) -> Outcome<Vec<Code<'a>>> {
+    pub(crate) fn code(&self, directory: &Path) -> Outcome<Vec<Code<'a>>> {
         let unread = self
             .snapshot
             .unread_files()
@@ -178,7 +178,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// The same, with the files that Terragrunt adds to the module.
-    pub fn joined_code(&self, directory: &'a Path) -> Outcome<Vec<Code<'a>>> {
+    pub(crate) fn joined_code(&self, directory: &'a Path) -> Outcome<Vec<Code<'a>>> {
         let parts = self
             .joined_directories(directory)
             .into_iter()
@@ -187,7 +187,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// A directory, and those whose files Terragrunt copies into one root module with it.
-    pub fn joined_directories(&self, directory: &'a Path) -> BTreeSet<&'a Path> {
+    pub(crate) fn joined_directories(&self, directory: &'a Path) -> BTreeSet<&'a Path> {
         let units = self
             .root_stacks(directory)
             .filter_map(|it| it.unit.as_ref());
@@ -199,7 +199,10 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// The stacks whose root module has files of a directory.
-    pub fn root_stacks(&self, directory: &Path) -> impl Iterator<Item = &'a LazyStack> + use<'a> {
+    pub(crate) fn root_stacks(
+        &self,
+        directory: &Path,
+    ) -> impl Iterator<Item = &'a LazyStack> + use<'a> {
         let snapshot = self.snapshot;
         let nodes = snapshot.nodes_of_directory(directory).iter();
         let roots = nodes.filter(|at| at.node == NodeId::ROOT);
@@ -207,14 +210,14 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// The real path of a file, and all symbolic links to it.
-    pub fn names_of_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
+    pub(crate) fn names_of_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
         let real = self.snapshot.resolve_symlink(path);
         let links = self.links.get(real).into_iter().flatten();
         links.copied().chain([real])
     }
 
     /// The module as OpenTofu reads it, and as Terraform reads it if that differs.
-    pub fn modules(&self, path: &Path) -> impl Iterator<Item = &Module> + Clone + use<'_> {
+    pub(crate) fn modules(&self, path: &Path) -> impl Iterator<Item = &Module> + Clone + use<'_> {
         let module = self.directories.get(path).map(|directory| {
             let files = directory.files.iter().copied().cloned();
             (directory.module).get_or_init(|| Module::new(path.into(), files.collect(), None))
@@ -223,7 +226,11 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// `None` if the source is remote or computed, or if it depends on the tool.
-    pub fn find_call<'s>(&'s self, caller: &'s Path, name: &'s str) -> Option<LocalCall<'s>> {
+    pub(crate) fn find_call<'s>(
+        &'s self,
+        caller: &'s Path,
+        name: &'s str,
+    ) -> Option<LocalCall<'s>> {
         let mut modules = self.modules(caller).filter(|it| it.calls.contains(name));
         let module = modules.next()?;
         let source = module.call_source(name)?;
@@ -238,7 +245,7 @@ impl<'a> CodeIndex<'a> {
             .then_some(call)
     }
 
-    pub fn calls<'s>(&'s self, caller: &'s Path) -> impl Iterator<Item = LocalCall<'s>> {
+    pub(crate) fn calls<'s>(&'s self, caller: &'s Path) -> impl Iterator<Item = LocalCall<'s>> {
         let names = BTreeSet::from_iter(self.modules(caller).flat_map(|it| it.calls.names()));
         names
             .into_iter()
@@ -247,11 +254,11 @@ impl<'a> CodeIndex<'a> {
 }
 
 impl Code<'_> {
-    pub fn location(&self, span: Span) -> Location {
+    pub(crate) fn location(&self, span: Span) -> Location {
         Location::new(&self.file.path, span)
     }
 
-    pub fn is_test(&self) -> bool {
+    pub(crate) fn is_test(&self) -> bool {
         is_test_file(file_name(&self.file.path))
     }
 }

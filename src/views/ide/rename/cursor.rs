@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::{ConfigFile, is_variables_file};
+use gantrycd_inputs::project::{StackId, StateAddress, is_module_file};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Expression, ExpressionKind, SyntaxPath};
 
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::inputs::config::{ConfigFile, is_variables_file};
-use crate::inputs::project::{StackId, StateAddress, is_module_file};
-use crate::language::eval::Location;
-use crate::language::syntax::{Expression, ExpressionKind, SyntaxPath};
-use crate::views::ide::file_syntax::ArgumentKind;
-use crate::views::ide::namespace::{Namespace, list_declarations};
-use crate::views::ide::remote_output::reads_at;
+use crate::ide::file_syntax::ArgumentKind;
+use crate::ide::namespace::{Namespace, list_declarations};
+use crate::ide::remote_output::reads_at;
 
 use super::RESERVED_VARIABLES;
 use super::code_index::{Code, CodeIndex};

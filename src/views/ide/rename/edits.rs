@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::engine::checks::Edit;
-use crate::inputs::config::{ConfigFile, is_test_file};
-use crate::inputs::project::{is_editable, is_module_file};
-use crate::language::eval::Location;
-use crate::views::ide::namespace::{Namespace, list_declarations};
+use gantrycd_base::files::file_name;
+use gantrycd_checks::Edit;
+use gantrycd_inputs::config::{ConfigFile, is_test_file};
+use gantrycd_inputs::project::{is_editable, is_module_file};
+use gantrycd_language::eval::Location;
+
+use crate::ide::namespace::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, parent};

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::engine::analysis::ModuleNodeRef;
-use crate::engine::plan::LazyStack;
-use crate::inputs::project::{StackId, is_editable, is_module_file, real_path, source_patterns};
-use crate::views::ide::namespace::{Namespace, list_declarations};
+use gantrycd_analysis::ModuleNodeRef;
+use gantrycd_base::files::file_name;
+use gantrycd_inputs::project::{StackId, is_editable, is_module_file, real_path, source_patterns};
+use gantrycd_plan::LazyStack;
+
+use crate::ide::namespace::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, LocalCall, check_syntax, has_word, parent};

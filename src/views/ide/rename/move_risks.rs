@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::analysis::ModuleNodeRef;
-use crate::identity::{Address, InstanceKey, Mode};
-use crate::inputs::config::{ConfigFile, MergedBlock};
-use crate::inputs::project::{ModuleTree, NodeId, is_editable};
-use crate::language::eval::Location;
-use crate::language::syntax::ExpressionKind;
-use crate::views::ide::namespace::Namespace;
+use gantrycd_analysis::ModuleNodeRef;
+use gantrycd_identity::{Address, InstanceKey, Mode};
+use gantrycd_inputs::config::{ConfigFile, MergedBlock};
+use gantrycd_inputs::project::{ModuleTree, NodeId, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::ExpressionKind;
+
+use crate::ide::namespace::Namespace;
 
 use super::Renamer;
 use super::refusal::{Obstacle, Outcome};

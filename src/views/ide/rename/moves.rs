@@ -5,12 +5,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::base::text::Span;
-use crate::engine::checks::Edit;
-use crate::inputs::config::{BlockRef, ConfigFile, is_override};
-use crate::language::eval::Location;
-use crate::views::ide::namespace::Namespace;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::Span;
+use gantrycd_checks::Edit;
+use gantrycd_inputs::config::{BlockRef, ConfigFile, is_override};
+use gantrycd_language::eval::Location;
+
+use crate::ide::namespace::Namespace;
 
 use super::Renamer;
 use super::addresses::{AddressStep, WrittenMove};

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::language::syntax::Expression;
+use gantrycd_language::syntax::Expression;
 
 use super::Renamer;
 use super::code_index::{Code, CodeIndex, LocalCall};

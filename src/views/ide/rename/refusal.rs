@@ -1,9 +1,9 @@
 //! The reasons why a rename is refused.
 
-use crate::engine::analysis::Snapshot;
-use crate::inputs::project::StackId;
-use crate::inputs::terragrunt::UnitGap;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_language::eval::Location;
 
 pub(super) type Outcome<T = ()> = Result<T, LocatedObstacle>;
 
@@ -94,12 +94,12 @@ pub(super) enum Obstacle {
 }
 
 impl Obstacle {
-    pub fn at(self, location: Location) -> LocatedObstacle {
+    pub(crate) fn at(self, location: Location) -> LocatedObstacle {
         LocatedObstacle(self, Some(location))
     }
 
     /// Refuses the rename if a search for this obstacle has a result.
-    pub fn refuse_at(self, found: Option<Location>) -> Outcome {
+    pub(crate) fn refuse_at(self, found: Option<Location>) -> Outcome {
         found.map_or(Ok(()), |location| Err(self.at(location)))
     }
 }

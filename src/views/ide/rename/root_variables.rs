@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::base::files::file_name;
-use crate::inputs::config::{ConfigFile, is_variables_file};
-use crate::inputs::project::{StackInput, is_loaded_automatically, is_module_file};
-use crate::inputs::terragrunt::{Unit, VariableArgument};
-use crate::language::eval::{KeyLookup, Location, Value};
+use gantrycd_base::files::file_name;
+use gantrycd_inputs::config::{ConfigFile, is_variables_file};
+use gantrycd_inputs::project::{StackInput, is_loaded_automatically, is_module_file};
+use gantrycd_inputs::terragrunt::{Unit, VariableArgument};
+use gantrycd_language::eval::{KeyLookup, Location, Value};
 
 use super::Renamer;
 use super::code_index::{CodeIndex, check_syntax, find_word, has_word, parent};
@@ -26,7 +26,7 @@ pub(super) struct InputKeys<'a> {
 }
 
 impl<'a> InputKeys<'a> {
-    pub fn new(index: &'a CodeIndex<'a>, name: &'a str) -> Self {
+    pub(crate) fn new(index: &'a CodeIndex<'a>, name: &'a str) -> Self {
         let stacks =
             BTreeSet::from_iter(index.snapshot.stacks.iter_lazy().map(|it| &*it.directory));
         let mut files: BTreeMap<_, Vec<&ConfigFile>> = BTreeMap::new();
@@ -43,7 +43,7 @@ impl<'a> InputKeys<'a> {
     }
 
     /// All keys that may reach a stack, also those that others override.
-    pub fn of_stack(&self, stack: &'a StackInput) -> Vec<Location> {
+    pub(crate) fn of_stack(&self, stack: &'a StackInput) -> Vec<Location> {
         let files = self
             .files_of_stack(stack)
             .flat_map(|file| self.in_file(file));

@@ -6,13 +6,13 @@
 use std::ptr;
 
 use compact_str::CompactString;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Call, Expression, ExpressionKind, Splat, SyntaxPath};
 use rustc_hash::FxHashSet;
 
-use crate::base::text::Span;
-use crate::inputs::config::MergedBlock;
-use crate::language::eval::Location;
-use crate::language::syntax::{Call, Expression, ExpressionKind, Splat, SyntaxPath};
-use crate::views::ide::file_syntax::ArgumentKind;
+use crate::ide::file_syntax::ArgumentKind;
 
 use super::code_index::Code;
 
@@ -56,7 +56,7 @@ pub(super) struct Route {
 
 impl RouteStep {
     /// The step to all instances of a block. `None` if it has no keys.
-    pub fn to_instances(block: &MergedBlock) -> Option<Self> {
+    pub(crate) fn to_instances(block: &MergedBlock) -> Option<Self> {
         let count = block.attribute("count").map(|_| Self::Elements);
         count.or_else(|| block.attribute("for_each").map(|_| Self::Entries))
     }
@@ -69,25 +69,25 @@ impl From<&str> for RouteStep {
 }
 
 impl Route {
-    pub fn new<'n>(names: impl IntoIterator<Item = &'n str>) -> Self {
+    pub(crate) fn new<'n>(names: impl IntoIterator<Item = &'n str>) -> Self {
         Self {
             steps: names.into_iter().map(RouteStep::from).collect(),
             is_certain: true,
         }
     }
 
-    pub fn then(mut self, steps: impl IntoIterator<Item = RouteStep>) -> Self {
+    pub(crate) fn then(mut self, steps: impl IntoIterator<Item = RouteStep>) -> Self {
         self.steps.extend(steps);
         self
     }
 
-    pub fn certain_if(mut self, is_certain: bool) -> Self {
+    pub(crate) fn certain_if(mut self, is_certain: bool) -> Self {
         self.is_certain &= is_certain;
         self
     }
 
     /// The route from a value that contains the current one.
-    pub fn behind(mut self, step: impl Into<RouteStep>) -> Self {
+    pub(crate) fn behind(mut self, step: impl Into<RouteStep>) -> Self {
         self.steps.insert(0, step.into());
         self
     }
@@ -105,7 +105,7 @@ impl Route {
 }
 
 impl AttributeSelection {
-    pub fn has_name(&self, name: &str) -> bool {
+    pub(crate) fn has_name(&self, name: &str) -> bool {
         matches!(&self.kind, SelectionKind::Name(own) if own == name)
     }
 }

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use crate::engine::plan::OutputSource;
-use crate::language::syntax::{Expression, SyntaxPath};
-use crate::views::ide::namespace::Namespace;
+use gantrycd_language::syntax::{Expression, SyntaxPath};
+use gantrycd_plan::OutputSource;
+
+use crate::ide::namespace::Namespace;
 
 use super::Renamer;
 use super::code_index::{Code, check_syntax, has_word};

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::base::text::join_briefly;
-use crate::engine::plan::{OutputSource, PossibleState};
-use crate::identity::InstanceKey;
-use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{StackId, StateAddress};
-use crate::language::eval::Location;
-use crate::views::ide::namespace::Namespace;
-use crate::views::report::block_relations_elsewhere;
+use gantrycd_base::text::join_briefly;
+use gantrycd_identity::InstanceKey;
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{OutputSource, PossibleState};
+
+use crate::ide::namespace::Namespace;
+use crate::report::block_relations_elsewhere;
 
 use super::Renamer;
 use super::code_index::has_word;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::inputs::terragrunt::{OutputNeed, Unit};
-use crate::language::eval::Location;
+use gantrycd_inputs::terragrunt::{OutputNeed, Unit};
+use gantrycd_language::eval::Location;
 
 use super::Renamer;
 use super::code_index::{Code, check_syntax};

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::base::files::file_name;
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::StackId;
-use crate::inputs::terragrunt::{Unit, UnitGap, is_entry_file};
-use crate::language::syntax::ExpressionKind;
-use crate::views::ide::namespace::{Namespace, list_declarations};
+use gantrycd_base::files::file_name;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::terragrunt::{Unit, UnitGap, is_entry_file};
+use gantrycd_language::syntax::ExpressionKind;
+
+use crate::ide::namespace::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, CodeIndex, check_syntax, find_word, has_word, parent};

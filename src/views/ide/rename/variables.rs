@@ -1,6 +1,6 @@
 //! Renames a variable where calls and tests set it.
 
-use crate::language::syntax::NestedBlock;
+use gantrycd_language::syntax::NestedBlock;
 
 use super::Renamer;
 use super::code_index::Code;

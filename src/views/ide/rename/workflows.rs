@@ -2,9 +2,10 @@
 //!
 //! The directory of a command is often computed, so it may mean another stack. The user decides.
 
-use crate::base::text::join_names;
-use crate::inputs::github::paths::is_workflow;
-use crate::views::ide::namespace::Namespace;
+use gantrycd_base::text::join_names;
+use gantrycd_inputs::github::paths::is_workflow;
+
+use crate::ide::namespace::Namespace;
 
 use super::Renamer;
 use super::code_index::{find_word, has_word};

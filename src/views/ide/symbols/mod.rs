@@ -4,19 +4,21 @@
 //! A whole id is looked up in the index of claims. Everything else is searched in the texts of all
 //! stacks, in parallel. The result does not depend on the order of the threads.
 
-mod search;
+pub(crate) mod search;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
-use crate::identity::Mode;
-use crate::language::eval::Location;
-use crate::views::report::{Markup, ResourceReport};
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Mode;
+use gantrycd_language::eval::Location;
 
-pub(crate) use search::{Rank, SymbolMatch};
+use crate::report::{Markup, ResourceReport};
+
+pub(crate) use search::Rank;
+pub use search::SymbolMatch;
 use search::{SearchHit, search};
 
 /// The largest number of symbols in a result.
-pub(crate) const MAX_SYMBOLS: usize = 256;
+pub const MAX_SYMBOLS: usize = 256;
 
 /// A resource or stack that matches a query.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -24,13 +26,13 @@ pub struct FoundSymbol {
     /// An address, or the name of a stack.
     pub name: String,
     /// For a resource: its stack and its identity.
-    pub(crate) container: Option<String>,
+    pub container: Option<String>,
     /// Its kind.
     pub kind: SymbolKind,
     /// Its location.
     pub location: Location,
     /// How well it matches: lower is better.
-    pub(crate) rank: Rank,
+    pub rank: Rank,
 }
 
 /// The kind of a [`FoundSymbol`].
@@ -103,176 +105,4 @@ fn to_symbol(snapshot: &Snapshot, hit: SearchHit) -> Option<FoundSymbol> {
         location: location.or_else(|| snapshot.state_location(at))?,
         rank: hit.rank,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fixture::{Fixture, describe_targets};
-    use crate::views::ide::NavigationTarget;
-
-    const WORKSPACE: &str = r#"
-#- live/account/main.tf
-terraform {
-  backend "s3" {}
-}
-resource "aws_iam_role" "deploy" {}
-resource "aws_sns_topic" "alerts" {
-  tags = { "gantrycd:resource-identity-realm" = "later" }
-}
-#- live/account/terraform.tfstate
-aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
-aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts
-#- live/web/main.tf
-data "aws_iam_role" "deploy" {}
-module "m" {
-  source = "../../m"
-}
-#- live/web/terraform.tfstate
-data.aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
-module.m["a"].aws_s3_bucket.deployed arn=arn:aws:s3:::assets.deploy realm=blue
-#- m/main.tf
-resource "aws_s3_bucket" "deployed" {}
-#- old/only.tfstate
-aws_sqs_queue.declared id=The-Queue
-data.aws_vpc.nobodys arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-"#;
-
-    /// `name | container | place`, in order.
-    fn found_symbols(query: &str) -> Vec<String> {
-        let fixture = Fixture::new(WORKSPACE);
-        let snapshot = fixture.snapshot();
-        let symbols = symbols(&snapshot, query, &|| false);
-        assert!(symbols.is_sorted_by_key(|it| it.rank), "{symbols:#?}");
-        let one = |symbol: &FoundSymbol| {
-            let target = NavigationTarget::new(&snapshot, symbol.location.clone());
-            let location = describe_targets(&snapshot, &[target]).remove(0);
-            let location = location.split(' ').next().unwrap();
-            let container = symbol.container.as_deref().unwrap_or("-");
-            format!("{} | {container} | {location}", symbol.name)
-        };
-        symbols.iter().map(one).collect()
-    }
-
-    /// The names of the found symbols, in order.
-    fn names(query: &str) -> Vec<String> {
-        let all = found_symbols(query).into_iter();
-        let name = |line: String| line.split(" | ").next().unwrap().to_owned();
-        all.map(name).collect()
-    }
-
-    const ROLE: &str = "aws_iam_role.deploy | live/account: \
-                        arn:aws:iam::111122223333:role/Shop-Deploy | live/account/main.tf:4";
-    const READER: &str = "data.aws_iam_role.deploy | live/web: reads \
-                          arn:aws:iam::111122223333:role/Shop-Deploy | live/web/main.tf:1";
-    const BUCKET: &str = "module.m[\"a\"].aws_s3_bucket.deployed";
-
-    #[test]
-    fn a_pasted_id_finds_its_owner_and_then_its_readers() {
-        let arn = "arn:aws:iam::111122223333:role/Shop-Deploy";
-        assert_eq!(found_symbols(arn), [ROLE, READER]);
-        assert_eq!(found_symbols(&format!(" \"{arn}\"\n")), [ROLE, READER]);
-        // in another case, only the text search finds the id, and it finds only owners
-        assert_eq!(found_symbols(&arn.to_uppercase()), [ROLE]);
-        assert_eq!(names("The-Queue"), ["aws_sqs_queue.declared"]);
-        let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/v";
-        assert_eq!(names(vpc), ["data.aws_vpc.nobodys"]);
-    }
-
-    #[test]
-    fn a_part_of_an_id_finds_it() {
-        for part in ["role/shop", "Shop-Deploy", "hop-dep", "iam::111122223333"] {
-            assert_eq!(found_symbols(part), [ROLE], "{part}");
-        }
-        assert_eq!(found_symbols("role/other"), [""; 0]);
-    }
-
-    #[test]
-    fn what_matches_better_comes_first() {
-        // the order: a whole address, the start of a text, the start of a word, any other part
-        assert_eq!(
-            names("deploy"),
-            ["aws_iam_role.deploy", "data.aws_iam_role.deploy", BUCKET,]
-        );
-        assert_eq!(names("aws_iam_role.deploy")[0], "aws_iam_role.deploy");
-        assert_eq!(names("aws_s")[0], "aws_sns_topic.alerts");
-        assert_eq!(names("live")[..2], ["live/web", "live/account"]);
-    }
-
-    #[test]
-    fn an_address_with_its_stack_finds_it() {
-        for query in [
-            "live/account/aws_iam_role.deploy",
-            "account/aws_iam",
-            "Live/Account/aws_iam_role",
-        ] {
-            assert_eq!(found_symbols(query), [ROLE], "{query}");
-        }
-        assert_eq!(
-            names("live/web/"),
-            ["data.aws_iam_role.deploy", BUCKET],
-            "all of it"
-        );
-        for query in [
-            "count/aws_iam",
-            "web/aws_iam",
-            "/aws_iam",
-            "live/account/iam",
-        ] {
-            assert_eq!(found_symbols(query), [""; 0], "{query}");
-        }
-    }
-
-    #[test]
-    fn a_realm_finds_its_rows_now_and_after_the_next_apply() {
-        assert_eq!(names("blue"), [BUCKET]);
-        assert_eq!(names("later"), ["aws_sns_topic.alerts"]);
-    }
-
-    #[test]
-    fn a_stack_is_found_by_its_name_and_shown_at_its_backend() {
-        let account = "live/account | - | live/account/main.tf:2";
-        assert_eq!(found_symbols("live/account"), [account]);
-        assert_eq!(found_symbols("account"), [account]);
-        assert_eq!(
-            found_symbols("old/only"),
-            ["old/only | - | old/only.tfstate"]
-        );
-        // an empty query finds all stacks
-        assert_eq!(names(""), ["live/account", "live/web", "old/only"]);
-    }
-
-    #[test]
-    fn what_has_no_block_is_shown_at_its_state() {
-        let queue = "aws_sqs_queue.declared | old/only: The-Queue | old/only.tfstate";
-        assert_eq!(found_symbols("declared"), [queue]);
-    }
-
-    #[test]
-    fn of_a_short_query_what_begins_with_it() {
-        assert_eq!(names("aw").len(), 3);
-        let arns = [BUCKET, "aws_sns_topic.alerts", "aws_iam_role.deploy"];
-        assert_eq!(names("ar"), arns, "the shortest first");
-        assert_eq!(names("oy"), [""; 0]);
-        assert_eq!(names("a\0"), [""; 0]);
-    }
-
-    #[test]
-    fn an_edit_updates_the_search() {
-        let fixture = Fixture::new(WORKSPACE);
-        let mut workspace = fixture.workspace();
-        let find = |workspace: &mut crate::inputs::project::Workspace, query: &str| {
-            symbols(&crate::engine::analysis::analyze(workspace), query, &|| {
-                false
-            })
-            .len()
-        };
-        assert_eq!(find(&mut workspace, "sooner"), 0);
-        let path = fixture.path("live/account/main.tf");
-        let text = std::fs::read_to_string(&path).unwrap();
-        let text = text.replace("later", "sooner");
-        workspace.open_document(&path, crate::base::text::Source::new(&text));
-        assert_eq!(find(&mut workspace, "sooner"), 1);
-        assert_eq!(find(&mut workspace, "later"), 0);
-    }
 }

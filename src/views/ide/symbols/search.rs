@@ -1,21 +1,20 @@
 //! Searches the texts of all stacks in parallel, and keeps only the best matches.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::RowId;
+use gantrycd_plan::{IndexedName, IndexedNameKind, SearchIndex};
 use memchr::memmem::Finder;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{IndexedName, IndexedNameKind, SearchIndex};
-use crate::inputs::project::RowId;
-
 use super::MAX_SYMBOLS;
 
 /// How well a text matches, and its length. Lower is better.
-pub(crate) type Rank = (SymbolMatch, u32);
+pub type Rank = (SymbolMatch, u32);
 
 /// The kind of a match, the best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum SymbolMatch {
+pub enum SymbolMatch {
     /// The query is the id.
     Id,
     /// The query is the address, or the name of the stack.
@@ -30,12 +29,12 @@ pub(crate) enum SymbolMatch {
 
 /// A matching row or stack. The order is that of the result.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct SearchHit {
-    pub(super) rank: Rank,
+pub struct SearchHit {
+    pub rank: Rank,
     /// Position in [`Snapshot::stacks`].
-    pub(super) stack: u32,
+    pub stack: u32,
     /// `None` for the stack itself.
-    pub(super) row: Option<RowId>,
+    pub row: Option<RowId>,
 }
 
 /// The best hits of one thread. The list grows to twice [`MAX_SYMBOLS`], then drops the worst hits.
@@ -76,7 +75,7 @@ impl BestHits {
 }
 
 /// The rows and stacks that match a lower-case query, the best first, each once.
-pub(super) fn search(
+pub fn search(
     snapshot: &Snapshot,
     query: &str,
     is_cancelled: &(dyn Fn() -> bool + Sync),
@@ -230,89 +229,5 @@ fn split_while(
     match names.last() {
         Some(longest) if is_short(longest) => (names, &[]),
         _ => names.split_at(names.partition_point(is_short)),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::fixture::Fixture;
-
-    /// The workspace has more matches than the result may have.
-    #[test]
-    fn the_search_finds_the_same_as_a_simple_scan() {
-        let names = [
-            "abc", "xabc", "x-abc", "abcabc", "ab", "zz-abc-1", "aabc", "q",
-        ];
-        let mut text = String::new();
-        for stack in 0..12 {
-            text += &format!("#- s{stack:02}/only.tfstate\n");
-            // the shortest come last
-            for row in (0..600).rev() {
-                let name = names[(row * 7 + stack) % names.len()];
-                let filler = "y".repeat((row / 10 * 13 + stack * 5) % 17);
-                let realm = if row % 9 == 0 { " realm=abc" } else { "" };
-                let id = names[(row + stack * 3) % names.len()];
-                text +=
-                    &format!("aws_sqs_queue.{name}{filler}{row} id={filler}:{id}/{row}{realm}\n");
-            }
-        }
-        let fixture = Fixture::new(&text);
-        let snapshot = fixture.snapshot();
-        // So that the limit of one stack applies to the next.
-        let one_thread = rayon::ThreadPoolBuilder::new()
-            .num_threads(1)
-            .build()
-            .unwrap();
-        for query in [
-            "abc",
-            "ab",
-            "a",
-            "aws_sqs_queue.abc",
-            "aws_sqs_queue.",
-            "x-a",
-            ":abc",
-            "1",
-            "abc/7",
-            "nothing",
-        ] {
-            let found = one_thread.install(|| search(&snapshot, query, &|| false));
-            assert_eq!(found, simple_scan(&snapshot, query), "{query}");
-        }
-    }
-
-    fn simple_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
-        let mut all = Vec::new();
-        for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
-            for (row, resolved) in stack_data.rows.unpack_all().iter_enumerated() {
-                let (address, claim) = (
-                    stack_data.address(row).to_string(),
-                    resolved.recorded_claim().unwrap(),
-                );
-                let realm = claim.realm.as_ref().map_or("", |it| it.as_str());
-                let fields = [&*address, &claim.id, realm].into_iter().enumerate();
-                let ranks = fields.flat_map(|(number, field)| {
-                    let at =
-                        (0..field.len()).filter(move |start| field[*start..].starts_with(query));
-                    at.filter_map(move |at| {
-                        let before = field[..at].chars().next_back();
-                        let how = match before {
-                            None if field == query && number == 0 => SymbolMatch::Address,
-                            None if field == query && number == 1 => SymbolMatch::Id,
-                            None => SymbolMatch::Start,
-                            _ if query.len() < 3 => return None,
-                            Some(letter) if letter.is_alphanumeric() => SymbolMatch::Substring,
-                            Some(_) => SymbolMatch::Word,
-                        };
-                        Some((how, field.len() as u32))
-                    })
-                });
-                let (stack, row) = (stack as u32, Some(row));
-                all.extend(ranks.min().map(|rank| SearchHit { rank, stack, row }));
-            }
-        }
-        all.sort();
-        all.truncate(MAX_SYMBOLS);
-        all
     }
 }

@@ -2,17 +2,18 @@
 
 use std::borrow::Cow;
 
-use crate::base::text::{count_noun, join_names};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::{Duplicate, RowRef, StackDependency};
-use crate::identity::{Address, object_noun};
-use crate::inputs::project::StackInput;
-use crate::views::report::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_checks::Finding;
+use gantrycd_claims::{Duplicate, RowRef, StackDependency};
+use gantrycd_identity::{Address, object_noun};
+use gantrycd_inputs::project::StackInput;
+
+use crate::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
     summarise_harms, timing_prefix,
 };
-use crate::views::setup::{CoverageReport, GapReport};
+use crate::setup::{CoverageReport, GapReport};
 
 use super::{TreeLine, TreeLineKind, TreeNode};
 

@@ -1,10 +1,12 @@
 //! The lines of the tree for the links between stacks.
 
-use crate::base::text::count_noun;
-use crate::engine::analysis::{Snapshot, configured_uses};
-use crate::engine::claims::Link;
-use crate::inputs::project::StackId;
-use crate::views::report::timing_prefix;
+use gantrycd_analysis::{Snapshot, configured_uses};
+use gantrycd_base::text::count_noun;
+use gantrycd_claims::Link;
+use gantrycd_inputs::project::StackId;
+
+use crate::report::timing_prefix;
+use crate::report::uses::{describe_link, describe_use, end_name, locate_end};
 
 use super::{TreeLine, TreeLineKind, TreeNode};
 
@@ -53,10 +55,14 @@ pub(super) fn lines_between(snapshot: &Snapshot, user: StackId, owner: StackId) 
         .links_from(&[user], configured_uses(snapshot));
     links.retain(|link| link.owner.stack() == owner);
     let lines = links.iter().map(|link| TreeLine {
-        description: timing_prefix(link.timing).to_owned() + &link.describe_use(snapshot),
-        tooltip: link.describe(snapshot),
-        location: link.user.location(snapshot),
-        ..TreeLine::new(TreeLineKind::Resource, &link.user.name(snapshot), None)
+        description: timing_prefix(link.timing).to_owned() + &describe_use(link, snapshot),
+        tooltip: describe_link(link, snapshot),
+        location: locate_end(&link.user, snapshot),
+        ..TreeLine::new(
+            TreeLineKind::Resource,
+            &end_name(&link.user, snapshot),
+            None,
+        )
     });
     lines.collect()
 }

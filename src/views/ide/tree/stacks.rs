@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::engine::analysis::Snapshot;
+use gantrycd_analysis::Snapshot;
 
 use super::TreeLine;
 use super::item::{line_of_directory, line_of_stack};

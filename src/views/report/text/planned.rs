@@ -1,8 +1,8 @@
 //! The configured tags of a resource, and its identity after the next apply.
 
-use crate::engine::plan::GapReason;
-use crate::engine::plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
-use crate::identity::{DefaultTagsSyntax, TagScheme};
+use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
+use gantrycd_plan::GapReason;
+use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 
 use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
 use super::{EFFECTIVE_MARK, ReportPrinter};

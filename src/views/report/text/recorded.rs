@@ -1,7 +1,7 @@
 //! The state of a resource, and the identity rules that were applied to it.
 
-use crate::base::text::escape_control_characters;
-use crate::identity::{
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_identity::{
     ConsultedSection, IdOrigin, IdSource, IdentityResult, Mode, SectionValue, Trace,
 };
 

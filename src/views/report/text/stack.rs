@@ -3,18 +3,20 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::escape_control_characters;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Link, RowOrStack, StackDependency};
-use crate::engine::plan::Stack;
-use crate::inputs::project::StackId;
-use crate::views::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_claims::{Link, RowOrStack, StackDependency};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Stack;
+
+use crate::report::uses::describe_link;
+use crate::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
 
 use super::ReportPrinter;
 
 /// Prints the reports. `describe_status` gives the text about the state of a stack, and
 /// `describe_coverage` the lines about its coverage.
-pub(crate) fn render_stacks(
+pub fn render_stacks(
     snapshot: &Snapshot,
     reports: &[StackReport],
     describe_status: impl Fn(&Stack) -> String,
@@ -92,7 +94,7 @@ impl ReportPrinter<'_> {
         for uses in uses.chunk_by(|first, second| other(first) == other(second)) {
             let name = escape_control_characters(other(&uses[0]).name());
             self.write_rows(&name, uses, |printer, used| {
-                timing_prefix(used.timing).to_owned() + &used.describe(printer.snapshot)
+                timing_prefix(used.timing).to_owned() + &describe_link(used, printer.snapshot)
             });
         }
     }

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::base::text::with_unix_line_ends;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::trial::try_edits;
-use crate::engine::checks::{Edit, Fix};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::with_unix_line_ends;
+
+use crate::fixes::trial::try_edits;
+use crate::{Edit, Fix};
 
 use super::{DirectoryMove, MoveRefusal};
 
@@ -14,7 +15,7 @@ use super::{DirectoryMove, MoveRefusal};
 ///
 /// # Errors
 /// One of the moves cannot be finished, or not together with the others.
-pub(crate) fn finish_together(
+pub fn finish_together(
     snapshot: &Snapshot,
     moves: &[DirectoryMove],
 ) -> Result<Option<(Vec<Fix>, Snapshot)>, MoveRefusal> {

@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::join_with;
-use crate::base::text::secrets::is_secret_name;
-use crate::engine::analysis::declaration_locations;
-use crate::engine::checks::Edit;
-use crate::engine::checks::fixes::ignore_fix::IgnoredArguments;
-use crate::engine::plan::moves::{Arrival, Mismatch, MovedObject, PlacementMatch};
-use crate::engine::plan::{Doubt, Stack};
-use crate::identity::Address;
-use crate::inputs::project::{DEFAULT_WORKSPACE, StackId};
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::declaration_locations;
+use gantrycd_base::text::join_with;
+use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId};
+use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::moves::{Arrival, Mismatch, MovedObject, PlacementMatch};
+use gantrycd_plan::{Doubt, Stack};
+
+use crate::Edit;
+use crate::fixes::ignore_fix::IgnoredArguments;
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};

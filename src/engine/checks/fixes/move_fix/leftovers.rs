@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::checks::Edit;
-use crate::engine::checks::fixes::forget_fix::delete_block;
-use crate::engine::checks::fixes::forget_obstacle::ForgetObstacle;
-use crate::identity::{Address, ModulePath};
-use crate::inputs::config::{MoveEndpoint, MovedBlock};
-use crate::inputs::project::NodeId;
+use gantrycd_identity::{Address, ModulePath};
+use gantrycd_inputs::config::{MoveEndpoint, MovedBlock};
+use gantrycd_inputs::project::NodeId;
+
+use crate::Edit;
+use crate::fixes::forget_fix::delete_block;
+use crate::fixes::forget_obstacle::ForgetObstacle;
 
 use super::DirectoryMove;
 use super::refusal::{MoveObstacle, Obstacles};

@@ -3,11 +3,12 @@
 //! To forget an object, Terraform and OpenTofu need the provider block that the state names for it. A
 //! `removed` block cannot name another one.
 
-use crate::engine::analysis::StackMove;
-use crate::engine::checks::fixes::forget_obstacle::state_rm_command;
-use crate::engine::plan::Stack;
-use crate::inputs::config::normalize_provider_source;
-use crate::inputs::project::{ModuleTree, NodeId};
+use gantrycd_analysis::StackMove;
+use gantrycd_inputs::config::normalize_provider_source;
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+use gantrycd_plan::Stack;
+
+use crate::fixes::forget_obstacle::state_rm_command;
 
 use super::refusal::{MoveObstacle, Obstacles};
 

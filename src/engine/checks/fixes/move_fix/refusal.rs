@@ -3,17 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::base::text::join_briefly;
-use crate::engine::checks::fixes::UnsoundState;
-use crate::engine::checks::fixes::forget_obstacle::ForgetObstacle;
-use crate::engine::checks::fixes::ignore_fix::IgnoreRefusal;
-use crate::engine::checks::fixes::trial::TrialFailure;
-use crate::engine::plan::Doubt;
-use crate::identity::{Address, ImportRefusal};
-use crate::inputs::project::StackId;
+use gantrycd_base::text::join_briefly;
+use gantrycd_identity::{Address, ImportRefusal};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Doubt;
+
+use crate::fixes::UnsoundState;
+use crate::fixes::forget_obstacle::ForgetObstacle;
+use crate::fixes::ignore_fix::IgnoreRefusal;
+use crate::fixes::trial::TrialFailure;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum MoveRefusal {
+pub enum MoveRefusal {
     #[error("{0}")]
     Resources(Obstacles),
     #[error(
@@ -148,7 +149,7 @@ fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {
 
 /// The resources that cannot move, by their reason.
 #[derive(Default, Debug)]
-pub(crate) struct Obstacles(BTreeMap<MoveObstacle, BTreeSet<Address>>);
+pub struct Obstacles(BTreeMap<MoveObstacle, BTreeSet<Address>>);
 
 impl Obstacles {
     pub(super) fn add(&mut self, address: &Address, obstacle: MoveObstacle) {
@@ -175,7 +176,7 @@ impl fmt::Display for Obstacles {
 
 impl MoveRefusal {
     /// The whole cause, with one line for each resource.
-    pub(crate) fn lines(&self) -> Vec<String> {
+    pub fn lines(&self) -> Vec<String> {
         let Self::Resources(Obstacles(all)) = self else {
             return vec![self.to_string()];
         };

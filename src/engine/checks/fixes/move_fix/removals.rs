@@ -3,14 +3,15 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::engine::checks::Edit;
-use crate::engine::checks::fixes::forget_fix::{
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, ModulePath};
+use gantrycd_plan::Action;
+use gantrycd_plan::moves::Move;
+
+use crate::Edit;
+use crate::fixes::forget_fix::{
     RemovalEdits, add_to_stack, can_forget, is_excluded_instance, removed_block,
 };
-use crate::engine::claims::RowRef;
-use crate::engine::plan::Action;
-use crate::engine::plan::moves::Move;
-use crate::identity::{Address, ModulePath};
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};

@@ -3,21 +3,22 @@
 //! Each duplicate has about three such fixes, and a plan for each would take far longer than the whole
 //! check. The proof reads only the edits and the stacks of their file. If it fails, the plans decide.
 
-use crate::base::text::{Source, Span};
-use crate::engine::analysis::{ModuleNodeRef, Snapshot};
-use crate::engine::checks::Edit;
-use crate::engine::checks::fixes::forget_fix::removed_block;
-use crate::engine::checks::fixes::opt_out::may_opt_out;
-use crate::identity::search::SearchType;
-use crate::identity::{Mode, TagScheme};
-use crate::inputs::config::{BlockRef, ConfigFile, ReferencedPart};
-use crate::inputs::project::is_module_file;
-use crate::language::eval::Location;
-use crate::language::syntax::{Body, EntryExpression, Expression, ExpressionKind};
+use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Mode, TagScheme};
+use gantrycd_inputs::config::{BlockRef, ConfigFile, ReferencedPart};
+use gantrycd_inputs::project::is_module_file;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Body, EntryExpression, Expression, ExpressionKind};
+
+use crate::Edit;
+use crate::fixes::forget_fix::removed_block;
+use crate::fixes::opt_out::may_opt_out;
 
 /// Whether the edits change only comments, change the gantrycd tags of one resource, or forget one
 /// unused resource.
-pub(in crate::engine::checks) fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
+pub fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
     let in_code = Vec::from_iter(edits.iter().filter(|it| !is_between_blocks(snapshot, it)));
     if in_code.is_empty() {
         return true;

@@ -3,12 +3,11 @@
 use std::collections::{BTreeSet, HashMap};
 
 use arcstr::ArcStr;
-
-use crate::engine::analysis::{Snapshot, SnapshotDiff, find_configured_losses, find_conflicts};
-use crate::engine::claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
-use crate::engine::plan::{Action, ResolvedRow};
-use crate::identity::{Address, IdOrigin, Identity};
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, SnapshotDiff, find_configured_losses, find_conflicts};
+use gantrycd_claims::{Conflict, Harm, RowOrStack, RowRef, SharedKey};
+use gantrycd_identity::{Address, IdOrigin, Identity};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{Action, ResolvedRow};
 
 use super::TrialFailure;
 

@@ -23,11 +23,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::nearest::nearest;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{CHECK_CODES, Check, CheckScope, Finding, Fix, Severity, no_fixes};
-use crate::inputs::config::{ALLOW, AllowComment, ConfigFile};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::nearest::nearest;
+use gantrycd_inputs::config::{ALLOW, AllowComment, ConfigFile};
+use gantrycd_language::eval::Location;
+
+use crate::{CHECK_CODES, Check, CheckScope, Finding, Fix, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "malformed-allow",
@@ -66,36 +67,4 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
     let title = format!("Change `{code}` to `{}`", near.word);
     let finding = finding.with_help(format!("did you mean `{}`?", near.word));
     Some(finding.with_fix(Fix::replacing(title, location, near.word)))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{check, check_action};
-
-    #[test]
-    fn missing_and_unknown_codes_are_reported() {
-        check(
-            r##"
-#- main.tf
-# gantrycd-ls: allow -- later
-  ^^^^^^^^^^^^^^^^^^ malformed-allow: it names no check
-# gantrycd-ls: allow syntax because é says so
-                            ^^^^^^^ malformed-allow: -- reason
-# gantrycd-ls: allows nothing, and "gantrycd-ls: allow x" is prose
-# gantrycd-ls: allow unused-ignore, malformed-ignore -- ignore this
-locals {
-  text = "# gantrycd-ls: allow nothing"
-}
-"##,
-        );
-    }
-
-    #[test]
-    fn a_typo_is_corrected() {
-        check_action(
-            "#- main.tf\n# gantrycd-ls: allow bare_$0null\nlocals {}\n",
-            "Change",
-            "# gantrycd-ls: allow bare-null\nlocals {}\n",
-        );
-    }
 }

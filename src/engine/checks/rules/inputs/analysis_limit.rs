@@ -30,13 +30,14 @@
 //! }
 //! ```
 
-use crate::base::limits::Limit;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::allow::allow_fix;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity, StackFindings};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::limits::Limit;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::allow::allow_fix;
+use crate::{Check, CheckScope, Finding, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
     code: "analysis-limit",
@@ -75,75 +76,4 @@ fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {
         .with_label(format!("this exceeds the limit of {limit}"))
         .with_note("everything beyond the limit is unknown, so findings may be missing")
         .with_help("make it smaller, or check the real plan with `check --plan`")
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::base::limits::Limit;
-    use crate::base::text::Source;
-    use crate::engine::analysis::Analyzer;
-    use crate::fixture::{Fixture, check};
-
-    #[test]
-    fn a_limit_in_an_installed_module_is_reported_at_its_call() {
-        check(
-            r#"
-#- main.tf
-module "m" {
-^^^^^^^^^^ analysis-limit: 50,000 instances
-  source = "example/m/aws"
-}
-#- terraform.tfstate
-module.m.aws_vpc.v[0] id=x
-#- .terraform/modules/modules.json
-{"Modules": [{"Key": "m", "Source": "registry.terraform.io/example/m/aws", "Dir": ".terraform/modules/m"}]}
-#- .terraform/modules/m/main.tf
-resource "aws_vpc" "v" {
-  count = 200000
-}
-"#,
-        );
-    }
-
-    #[test]
-    fn a_workflow_that_applies_a_stack_names_its_limit() {
-        let large = format!("#- s0.sh\n# {}\n", "x".repeat(1 << 20));
-        let chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
-        let insertions = format!("echo {}", "${{ env.A }}".repeat(300));
-        for (command, scripts, limit) in [
-            ("./s0.sh", large, Limit::ScriptSize),
-            ("./s0.sh", chain.collect(), Limit::ScriptDepth),
-            (&insertions, String::new(), Limit::WorkflowText),
-        ] {
-            let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
-            for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
-                check(&format!(
-                    "#- main.tf\nlocals {{}}\n{scripts}#- .github/workflows/w.yml\non: push\n{mark}\
-                     env:\n  A: {}\njobs:\n  j:\n    steps:\n      - run: {command}\n      - run: {last_step}\n",
-                    "a".repeat(4096)
-                ));
-            }
-        }
-    }
-
-    /// The edited module alone is within the limit, and the results of the other one are reusable.
-    #[test]
-    fn an_edit_counts_the_instances_of_unchanged_modules() {
-        let module =
-            |count: usize| format!("resource \"aws_vpc\" \"v\" {{\n  count = {count}\n}}\n");
-        let fixture = Fixture::new(&format!(
-            "#- s/main.tf\nmodule \"a\" {{\n  source = \"../a\"\n}}\nmodule \"b\" {{\n  source = \"../b\"\n}}\n\
-             #- s/terraform.tfstate\nmodule.a.aws_vpc.v[0] untaggable\nmodule.b.aws_vpc.v[0] untaggable\n\
-             #- a/main.tf\n{}#- b/main.tf\n{}",
-            module(30_000),
-            module(1)
-        ));
-        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        for (count, expected) in [(1, None), (30_000, Some(Limit::Instances)), (2, None)] {
-            workspace.open_document(&fixture.path("b/main.tf"), Source::new(&module(count)));
-            let snapshot = analyzer.update(&mut workspace).0;
-            let exceeded = snapshot.stacks[0].exceeded_limits();
-            assert_eq!(exceeded.into_keys().next(), expected, "{count}");
-        }
-    }
 }

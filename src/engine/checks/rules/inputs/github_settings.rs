@@ -30,14 +30,15 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
-use crate::inputs::github::file::is_for_other_tool;
-use crate::inputs::github::repository::GithubRepository;
-use crate::inputs::github::scope::SettingScope;
-use crate::inputs::github::workflows::{JobEnvironment, Workflow};
-use crate::inputs::settings::SettingsProblem;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::github::file::is_for_other_tool;
+use gantrycd_inputs::github::repository::GithubRepository;
+use gantrycd_inputs::github::scope::SettingScope;
+use gantrycd_inputs::github::workflows::{JobEnvironment, Workflow};
+use gantrycd_inputs::settings::SettingsProblem;
+use gantrycd_language::eval::Location;
+
+use crate::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "github-settings",
@@ -127,6 +128,3 @@ fn find_pruned_environments(repository: &GithubRepository, workflow: &Workflow) 
     }
     findings
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,15 +1,16 @@
 //! The part of `workspace-file` that finds values which reach no stack, because another block counts.
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Severity};
-use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::{Settings, StackSettings};
-use crate::language::eval::Location;
-use crate::language::syntax::string_literal;
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::settings::{Settings, StackSettings};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::string_literal;
+
+use crate::{Finding, Severity};
 
 use super::workspace_file::CHECK;
 
-pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     // No block hides one with the exact name of a stack.
     let blocks = snapshot.settings().stack.iter();
     let weak = blocks.filter(|block| snapshot.stack_id(&block.label).is_none());
@@ -69,34 +70,4 @@ fn locate_key(file: &ConfigFile, label: &str, key: &str) -> Option<Location> {
         .filter(|it| it.keyword == "stack" && it.label() == Some(label));
     let mut spans = blocks.filter_map(|it| Some(file.body(it.id).attribute(key)?.span));
     Some(Location::new(&file.path, spans.next()?))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    #[test]
-    fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
-        let (x, y) = ("variables = { x = 1 }", "variables = { y = 1 }");
-        #[rustfmt::skip]
-        let cases = [
-            (x, "live/{a,b}", y, Some("variables")),
-            ("var_files = []", "live/{a,b}", y, Some("var_files")),
-            ("environment = { X = \"1\" }", "live/{a,b}", y, Some("environment")),
-            (x, "live/a", y, None),
-            (x, "live/{a,b}", "variables = { x = 2 }", None),
-            (x, "live/{a,b}", "scopes = { aws = \"dev\" }", None),
-        ];
-        for (first, label, second, key) in cases {
-            let stack = "terraform {\nbackend \"local\" {}\n}\n";
-            let text = format!(
-                "#- live/a/main.tf\n{stack}#- live/b/main.tf\n{stack}#- gantrycd.hcl\n\
-                 stack \"live/*\" {{ {first} }}\nstack \"{label}\" {{ {second} }}\n"
-            );
-            let findings = super::check(&Fixture::new(&text).snapshot());
-            let titles = Vec::from_iter(findings.iter().map(|it| it.title.to_string()));
-            let expected = key.map(|key| format!("No stack gets this `{key}`"));
-            assert_eq!(titles, Vec::from_iter(expected), "{text}");
-        }
-    }
 }

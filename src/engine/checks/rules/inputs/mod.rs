@@ -2,16 +2,16 @@
 
 pub(crate) mod analysis_limit;
 pub(crate) mod github_settings;
-mod hidden_settings;
+pub(crate) mod hidden_settings;
 mod scope_contradictions;
 pub(crate) mod syntax;
 pub(crate) mod unreadable_file;
 pub(crate) mod unreadable_state;
 pub(crate) mod workspace_file;
 
-use crate::base::text::Span;
-use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::eval::Location;
 
 /// The location for a finding about a whole file.
 fn first_line(file: &ConfigFile) -> Location {

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{ScopeContradiction, Snapshot, find_scope_contradictions};
-use crate::engine::checks::{Finding, Severity};
-use crate::identity::ProviderRules;
-use crate::language::eval::Location;
+use gantrycd_analysis::{ScopeContradiction, Snapshot, find_scope_contradictions};
+use gantrycd_base::text::join_briefly;
+use gantrycd_identity::ProviderRules;
+use gantrycd_language::eval::Location;
+
+use crate::{Finding, Severity};
 
 use super::workspace_file::CHECK;
 

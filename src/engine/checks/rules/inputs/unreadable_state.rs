@@ -34,11 +34,12 @@
 //! {"version": 4, "serial": 8, "lineage": "network", "resources": []}
 //! ```
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Severity, StackFindings, no_fixes};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::{Check, CheckScope, Severity, StackFindings, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unreadable-state",
@@ -73,146 +74,5 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             .with_label(unreadable.problem.to_string())
             .with_note(consequence);
         findings.report_about(finding, Some(state));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{Fixture, check};
-
-    #[test]
-    fn reported_at_the_backend_or_at_the_first_file() {
-        check(
-            r#"
-#- a/main.tf
-terraform {
-  backend "local" {
-  ^^^^^^^^^^^^^^^ unreadable-state: The state a/terraform.tfstate of a cannot be read: state format 3 is not read: run `terraform apply -refresh-only` once. Note: its resources are unknown, so their duplicates are not found.
-  }
-}
-#- a/terraform.tfstate
-{"version": 3, "modules": []}
-#- b/z.tf
-#- b/main.tf
-# what b is
-^^^^^^^^^^^ unreadable-state: The state b/terraform.tfstate of b cannot be read
-#- b/terraform.tfstate
-{"version": 4, "serial"
-"#,
-        );
-    }
-
-    #[test]
-    fn reported_at_the_state_without_configuration() {
-        let fixture = Fixture::new("#- a/terraform.tfstate\n{\"version\": 4,\n");
-        let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
-        assert_eq!(findings.len(), 1);
-        assert!(findings[0].location.path.ends_with("a/terraform.tfstate"));
-    }
-
-    #[test]
-    fn rows_of_the_last_readable_state_stay() {
-        let fixture = Fixture::new(
-            "#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/terraform.tfstate\naws_vpc.v id=x\n#- b/terraform.tfstate\naws_vpc.v id=x\n",
-        );
-        let mut workspace = fixture.workspace();
-        let state = fixture.path("a/terraform.tfstate");
-        let whole = std::fs::read_to_string(&state).unwrap();
-        std::fs::write(&state, &whole[..whole.len() / 2]).unwrap();
-        workspace.reload();
-        let mut analyzer = crate::engine::analysis::Analyzer::default();
-        let (snapshot, _) = analyzer.update(&mut workspace);
-        let findings = crate::engine::checks::run(&snapshot, &Default::default());
-        let codes: Vec<_> = findings.iter().map(|it| it.code).collect();
-        assert_eq!(codes, ["duplicate-identity", "unreadable-state"]);
-        assert!(
-            findings[1]
-                .message()
-                .contains("the last state that could be read"),
-            "{}",
-            findings[1].message()
-        );
-        std::fs::write(&state, whole).unwrap();
-        workspace.reload();
-        let (snapshot, _) = analyzer.update(&mut workspace);
-        let findings = crate::engine::checks::run(&snapshot, &Default::default());
-        assert_eq!(findings.len(), 1);
-    }
-
-    #[test]
-    fn newer_copy_replaces_an_unreadable_state() {
-        let encrypted = r#"{"serial": 3, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}"#;
-        let shown = r#"{"format_version": "1.0", "values": {"root_module": {"resources": []}}}"#;
-        let inventory = |cached_at: u64| {
-            format!(
-                r#"{{"version": 1, "name": "a", "directory": "a", "workspace": "default", "cached_at": {cached_at}, "state": null, "resources": []}}"#
-            )
-        };
-        for (copy_path, copy, expected) in [
-            (
-                "b/state.json",
-                shown,
-                Some("its resources are unknown, so their duplicates are not found."),
-            ),
-            ("a/state.json", shown, None),
-            (".gantrycd/state/a.json", &inventory(4_000_000_000), None),
-            (
-                ".gantrycd/state/a.json",
-                &inventory(1),
-                Some(".gantrycd/state/a.json is used instead."),
-            ),
-        ] {
-            let fixture = Fixture::new(&format!(
-                "#- a/main.tf\nlocals {{}}\n#- a/terraform.tfstate\n{encrypted}\n#- {copy_path}\n{copy}\n"
-            ));
-            let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
-            let messages: Vec<_> = findings.iter().map(|it| it.message()).collect();
-            assert_eq!(
-                messages.len(),
-                usize::from(expected.is_some()),
-                "{messages:?}"
-            );
-            assert!(
-                messages
-                    .iter()
-                    .all(|message| message.ends_with(expected.unwrap()))
-            );
-        }
-    }
-
-    #[test]
-    fn silent_for_other_files() {
-        let fixture = Fixture::new(
-            "#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\n#- a/x.tfstate.backup\nrubbish\n#- a/.terraform/terraform.tfstate\n{\"version\": 3}\n",
-        );
-        std::fs::create_dir(fixture.path("a/named.tfstate")).unwrap();
-        let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
-        assert!(findings.is_empty(), "{findings:#?}");
-    }
-
-    #[test]
-    fn an_errored_state_of_the_same_lineage_counts_when_it_is_newer() {
-        let state = |lineage: &str, serial: u32, id: &str| {
-            format!(
-                r#"{{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "{id}"}}}}}}]}}]}}"#
-            )
-        };
-        for (errored, expected, unreadable) in [
-            (state("l", 8, "new"), "new", 0),
-            (state("l", 7, "new"), "old", 0),
-            (state("l", 6, "new"), "old", 0),
-            (state("other", 9, "new"), "old", 1),
-        ] {
-            let fixture = Fixture::new(&format!(
-                "#- terraform.tfstate\n{}\n#- errored.tfstate\n{errored}\n",
-                state("l", 7, "old")
-            ));
-            let snapshot = fixture.snapshot();
-            let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
-                panic!("one stack");
-            };
-            assert_eq!(&*stack.rows[0].recorded_claim().unwrap().id, expected);
-            assert_eq!(stack.unreadable.len(), unreadable);
-        }
     }
 }

@@ -59,13 +59,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{
+use gantrycd_analysis::{
     AbandonedState, Snapshot, StateContent, find_abandoned_states, locate_new_address,
 };
-use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "abandoned-state",

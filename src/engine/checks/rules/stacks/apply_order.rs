@@ -45,16 +45,15 @@
 
 mod readers;
 mod resources;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, StackMove, find_order_conflicts};
-use crate::engine::checks::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
-use crate::engine::claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, StackMove, find_order_conflicts};
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
+use gantrycd_inputs::project::StackId;
+
+use crate::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "apply-order",
@@ -65,7 +64,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// The advice if stacks must wait for each other.
-pub(crate) const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
+pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
      and move their users, then remove the old ones";
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -192,7 +191,7 @@ impl StackCycles {
 
 impl Finding {
     /// Whether its stacks must wait for the apply of another stack.
-    pub(crate) fn is_about_order(&self) -> bool {
+    pub fn is_about_order(&self) -> bool {
         match self.conflict.as_ref().map(|conflict| &conflict.subject) {
             Some(ConflictSubject::Move { waiting, .. }) => *waiting == self.stack(),
             Some(ConflictSubject::Order(WaitReason::Import { is_pending, .. })) => *is_pending,
@@ -201,12 +200,12 @@ impl Finding {
     }
 
     /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.
-    pub(crate) fn stops_apply(&self) -> bool {
+    pub fn stops_apply(&self) -> bool {
         self.is_about_order() && self.severity == Severity::Error
     }
 
     /// Makes a finding about the order an error if one of its stacks is about to be applied.
-    pub(crate) fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
+    pub fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
         if self.is_about_order() && self.parties.iter().any(|party| is_applied(party.stack)) {
             self.severity = Severity::Error;
         }

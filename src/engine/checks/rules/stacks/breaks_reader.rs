@@ -65,10 +65,11 @@ mod searches;
 mod second_matches;
 mod slots;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::output_fix::reader_fixes;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject};
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Conflict, ConflictSubject};
+
+use crate::fixes::output_fix::reader_fixes;
+use crate::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "breaks-reader",
@@ -98,6 +99,3 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         .chain(slots::findings(snapshot, conflicts))
         .collect()
 }
-
-#[cfg(test)]
-mod tests;

@@ -32,20 +32,20 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_analysis::{Snapshot, list_named_moves};
+use gantrycd_base::cache::{Digest, DigestBuilder};
+use gantrycd_base::text::with_article;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::RowId;
+use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
-use crate::base::cache::{Digest, DigestBuilder};
-use crate::base::text::with_article;
-use crate::engine::analysis::{Snapshot, list_named_moves};
-use crate::engine::checks::finding::{Audience, FixData};
-use crate::engine::checks::fixes::forget_fix::takes_blocks;
-use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, keep_fix};
-use crate::engine::checks::fixes::restore_fix::{list_restorable_names, restore_fix};
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, UnsoundState};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::{Action, LazyStack, object_noun};
-use crate::identity::ResourceType;
-use crate::inputs::project::RowId;
+use crate::finding::{Audience, FixData};
+use crate::fixes::forget_fix::takes_blocks;
+use crate::fixes::keep_fix::{describe_loss_remedy, keep_fix};
+use crate::fixes::restore_fix::{list_restorable_names, restore_fix};
+use crate::{Check, CheckScope, Finding, Fix, Severity, UnsoundState};
 
 use super::harm_wording::describe_change;
 
@@ -176,7 +176,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 }
 
 impl Finding {
-    pub(in crate::engine::checks) fn is_data_loss(&self) -> bool {
+    pub(crate) fn is_data_loss(&self) -> bool {
         self.code == CHECK.code
     }
 }

@@ -41,12 +41,13 @@
 //! }
 //! ```
 
-use crate::base::text::with_article;
-use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::Harm;
-use crate::engine::plan::Action;
-use crate::identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_base::text::with_article;
+use gantrycd_claims::Harm;
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_plan::Action;
+
+use crate::fixes::conflict_fixes;
+use crate::{Check, CheckScope, Finding, Severity};
 
 use super::overlap::{self, OverlapWording};
 

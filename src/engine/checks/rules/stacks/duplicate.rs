@@ -1,25 +1,22 @@
 //! Reports a group of duplicates. Used by the checks for duplicates.
 
-#[cfg(test)]
-mod server_tests;
-#[cfg(test)]
-mod tests;
 mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::keep_fix::keep_fix;
-use crate::engine::checks::fixes::restore_fix::restore_fix;
-use crate::engine::checks::ignored_calls::is_downloaded;
-use crate::engine::checks::rules::tags::declaration_does_not_reach::find_unreached_tag;
-use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
-use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
-use crate::engine::plan::{Action, ResolvedRow};
-use crate::identity::Identity;
-use crate::identity::stand_in::readable_id;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
+use gantrycd_identity::Identity;
+use gantrycd_identity::stand_in::readable_id;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, ResolvedRow};
+
+use crate::fixes::keep_fix::keep_fix;
+use crate::fixes::restore_fix::restore_fix;
+use crate::ignored_calls::is_downloaded;
+use crate::rules::tags::declaration_does_not_reach::find_unreached_tag;
+use crate::{Check, Finding, Fix, RelatedLocation, limit_related};
 
 use super::harm_wording::describe_change;
 use wording::{DuplicateWording, EmulatorAdvice, NamedRows, find_owners};
@@ -28,8 +25,8 @@ use wording::{DuplicateWording, EmulatorAdvice, NamedRows, find_owners};
 pub(super) struct DuplicateTexts {
     /// Stands between the addresses of the claims.
     pub(super) relation: &'static str,
-    pub(crate) consequence: &'static str,
-    pub(crate) help: &'static str,
+    pub consequence: &'static str,
+    pub help: &'static str,
 }
 
 /// The duplicate that some conflicts are about.

@@ -44,9 +44,10 @@
 //! data.aws_sqs_queue.orders arn=arn:aws:sqs:eu-west-1:111122223333:orders
 //! ```
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::Conflict;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::Conflict;
+
+use crate::{Check, CheckScope, Finding, Severity};
 
 use super::{duplicate, duplicate_identity};
 

@@ -55,15 +55,16 @@
 //! }
 //! ```
 
-use crate::base::text::with_article;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::fixes::keep_fix::describe_loss_remedy;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{Conflict, RowRef};
-use crate::engine::plan::object_noun;
-use crate::identity::TagScheme;
-use crate::identity::overlap::OverlapRelation;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::with_article;
+use gantrycd_claims::{Conflict, RowRef};
+use gantrycd_identity::TagScheme;
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_plan::object_noun;
+
+use crate::fixes::conflict_fixes;
+use crate::fixes::keep_fix::describe_loss_remedy;
+use crate::{Check, CheckScope, Finding, Severity};
 
 use super::overlap::{self, OverlapWording};
 

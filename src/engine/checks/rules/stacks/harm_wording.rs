@@ -1,10 +1,10 @@
 //! Phrases for all checks that report the harm of an apply.
 
-use crate::base::text::name_stacks;
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::RowRef;
-use crate::engine::plan::Action;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::name_stacks;
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
 
 /// The help if `cause` wants the name of another resource. The finding is in the stack `viewer`.
 pub(super) fn describe_collision_remedy(

@@ -52,14 +52,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::join_first;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{ClaimIndex, Conflict, ConflictSubject, MissingOutput, RowOrStack};
-use crate::inputs::project::{StackId, WORKSPACE_FILE};
-use crate::inputs::terragrunt::UnreadOutputs;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_first;
+use gantrycd_claims::{ClaimIndex, Conflict, ConflictSubject, MissingOutput, RowOrStack};
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_inputs::terragrunt::UnreadOutputs;
+use gantrycd_language::eval::Location;
+
+use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
+use crate::{Check, CheckScope, Finding, Severity};
 
 use super::breaks_reader::outputs::owner_finding;
 
@@ -206,6 +207,3 @@ fn readers_by_location<'a>(
     }
     readers
 }
-
-#[cfg(test)]
-mod tests;

@@ -43,19 +43,17 @@ mod absent_units;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use gantrycd_analysis::{Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written};
+use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_claims::{RowOrStack, RowRef};
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_inputs::terragrunt::DeclaredDependency;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
-use crate::base::text::{join_briefly, with_article};
-use crate::engine::analysis::{
-    Snapshot, find_abandoned_copy, find_heirs_of_copy, is_state_written,
-};
-use crate::engine::checks::assumptions::ASSUMED_SCOPE;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
-use crate::engine::claims::{RowOrStack, RowRef};
-use crate::engine::plan::{IdentityAfter, LazyStack, object_noun};
-use crate::inputs::project::{StackId, StateAddress};
-use crate::inputs::terragrunt::DeclaredDependency;
-use crate::language::eval::Location;
+use crate::assumptions::ASSUMED_SCOPE;
+use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "missing-stack",
@@ -276,6 +274,3 @@ fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding
     });
     merged.collect()
 }
-
-#[cfg(test)]
-mod tests;

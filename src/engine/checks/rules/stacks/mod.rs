@@ -17,5 +17,5 @@ pub(crate) mod missing_stack;
 mod overlap;
 pub(crate) mod same_slot;
 pub(crate) mod shared_state;
-pub(in crate::engine::checks) mod unfinished_move;
+pub(crate) mod unfinished_move;
 pub(crate) mod unknown_scope;

@@ -1,20 +1,18 @@
 //! The parts that the findings of the three checks for overlaps have in common.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
-use crate::engine::checks::{Check, Finding};
-use crate::engine::claims::{Conflict, RowOrStack, RowRef};
-use crate::engine::plan::{Action, OverlapUse, object_noun};
-use crate::identity::overlap::OverlapRelation;
-use crate::identity::{ProviderBehavior as _, ProviderRules};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, RowOrStack, RowRef};
+use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, OverlapUse, object_noun};
+
+use crate::finding::Audience;
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::{Check, Finding};
 
 use super::harm_wording::{describe_change, describe_removal_remedy};
 

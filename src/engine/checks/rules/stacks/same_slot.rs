@@ -46,13 +46,14 @@
 
 use std::iter::once;
 
-use crate::base::text::with_article;
-use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::Harm;
-use crate::engine::plan::Action;
-use crate::identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_base::text::with_article;
+use gantrycd_claims::Harm;
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_plan::Action;
+
+use crate::fixes::conflict_fixes;
+use crate::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
+use crate::{Check, CheckScope, Finding, Severity};
 
 use super::duplicate_identity;
 use super::overlap::{self, OverlapWording};

@@ -63,14 +63,15 @@ mod elsewhere;
 
 use std::collections::HashMap;
 
-use crate::base::text::{count_noun, join_first};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::conflict_fixes;
-use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject};
-use crate::engine::plan::Stack;
-use crate::inputs::project::{StackId, locating_arguments};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_first};
+use gantrycd_claims::{Conflict, ConflictSubject};
+use gantrycd_inputs::project::{StackId, locating_arguments};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::Stack;
+
+use crate::fixes::conflict_fixes;
+use crate::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "shared-state",
@@ -206,6 +207,3 @@ fn describe_remedy(stack: &Stack, is_prefix: bool) -> String {
         "{change}, and initialise it again without migrating the state. If it was applied already, also move its resources out of this state, or the other apply destroys them"
     )
 }
-
-#[cfg(test)]
-mod tests;

@@ -58,18 +58,17 @@ mod harmful_imports;
 mod import_harm;
 mod merged_stacks;
 mod problem;
-#[cfg(test)]
-mod tests;
 
 use std::cmp::Reverse;
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
-use crate::engine::checks::fixes::move_fix::DirectoryMove;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
-use crate::engine::plan::moves::{Arrival, MovedObject};
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{Arrival, MovedObject};
+
+use crate::fixes::move_fix::DirectoryMove;
+use crate::{Check, CheckScope, Finding, Fix, Severity};
 
 use super::harm_wording::describe_change;
 

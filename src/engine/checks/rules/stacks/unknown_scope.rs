@@ -37,20 +37,18 @@
 //! }
 //! ```
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::BTreeSet;
 
-use crate::base::text::{count_noun, join_briefly};
-use crate::engine::analysis::{Snapshot, list_set_scopes};
-use crate::engine::checks::fixes::scope_fix::{NewScopes, add_scopes, format_key};
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
-use crate::engine::claims::{OtherScope, PossibleCollision};
-use crate::engine::plan::ScopeKey;
-use crate::identity::stand_in::stand_in;
-use crate::identity::{ProviderBehavior, ProviderRules};
-use crate::inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_analysis::{Snapshot, list_set_scopes};
+use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_claims::{OtherScope, PossibleCollision};
+use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::{ProviderBehavior, ProviderRules};
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_plan::ScopeKey;
+
+use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
+use crate::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unknown-scope",

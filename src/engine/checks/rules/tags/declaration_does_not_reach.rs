@@ -45,16 +45,17 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::finding::FixData;
-use crate::engine::checks::ignored_calls::is_downloaded;
-use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
-use crate::engine::claims::RowRef;
-use crate::engine::plan::{Evidence, missing_support};
-use crate::identity::{IdOrigin, TagScheme, opts_out};
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{StackId, TagSupport};
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{IdOrigin, TagScheme, opts_out};
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{StackId, TagSupport};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Evidence, missing_support};
+
+use crate::finding::FixData;
+use crate::ignored_calls::is_downloaded;
+use crate::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
 
 use super::tag_keys;
 
@@ -93,16 +94,16 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
 }
 
 /// A realm or an opt-out in `default_tags` or a shared map that has no effect on a resource.
-pub(crate) struct UnreachedTag {
+pub struct UnreachedTag {
     /// `realm NAME` or `opt-out`.
     pub declaration: String,
     scheme: &'static TagScheme,
     /// The value in the configuration.
     pub location: Location,
     /// How the resource type supports tags.
-    pub tagging: TagSupport,
+    pub(crate) tagging: TagSupport,
     /// The evidence for that.
-    pub evidence: Evidence,
+    pub(crate) evidence: Evidence,
     /// The name of the provider with these default tags. `None` for a shared map.
     provider: Option<Box<str>>,
     /// The key in the shared map. `None` for default tags.
@@ -121,7 +122,7 @@ impl UnreachedTag {
 
 /// The realm or the opt-out that a row would get from `default_tags` or a shared map if its type
 /// had tags. `None` if the row has no identity, or one that does not come from its recorded id alone.
-pub(crate) fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
+pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
     let is_effective = |key: &Location| {
         let stacks = [row.stack]
             .into_iter()
@@ -134,10 +135,7 @@ pub(crate) fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<Unreache
 }
 
 /// Like [`unreached_tag`], but also for a shared map that has no effect anywhere.
-pub(in crate::engine::checks) fn find_unreached_tag(
-    snapshot: &Snapshot,
-    row_ref: RowRef,
-) -> Option<UnreachedTag> {
+pub(crate) fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedTag> {
     let stack = snapshot.stack(row_ref);
     let configured = stack.row_config(row_ref.row)?;
     if configured.provider.default_tags.is_empty()
@@ -238,374 +236,4 @@ fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
     let (count, sections) = (edits.len(), Vec::from_iter(sections).join(" and "));
     let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
     (count > 1).then(|| Fix::new(title, edits))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::base::text::Source;
-    use crate::engine::analysis::Analyzer;
-    use crate::engine::checks::Findings;
-    use crate::engine::claims::RowRef;
-    use crate::fixture::{Fixture, check, check_action};
-
-    const EMULATOR: &str = r#"
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "emu" }
-  }
-}
-"#;
-
-    #[test]
-    fn realm_does_not_reach_an_untaggable_resource() {
-        let text = format!(
-            r#"
-#- main.tf
-{EMULATOR}
-resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as aws_kms_alias.a[0] in this stack's state shows). Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to exclude it, add an ignore comment.
-  count = 2
-}}
-resource "aws_sqs_queue" "q" {{}}
-resource "aws_ses_domain_identity_verification" "no_identity" {{}}
-resource "aws_kms_alias" "never_applied" {{}}
-#- terraform.tfstate
-aws_kms_alias.a[0] arn=arn:aws:kms:us-east-1:000000000000:alias/a0 untaggable
-aws_kms_alias.a[1] arn=arn:aws:kms:us-east-1:000000000000:alias/a1 untaggable
-aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu
-aws_ses_domain_identity_verification.no_identity arn=arn:aws:ses:us-east-1:000000000000:identity/d untaggable
-"#
-        );
-        check(&text);
-        let findings =
-            crate::engine::checks::run(&Fixture::new(&text).snapshot(), &Default::default());
-        assert_eq!(
-            findings[0].related[0].message,
-            "the realm emu of provider \"aws\""
-        );
-    }
-
-    #[test]
-    fn opt_out_does_not_reach_an_untaggable_resource() {
-        check(
-            r#"
-#- main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity" = "null" }
-  }
-}
-resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in default_tags does not reach aws_kms_alias.a
-#- terraform.tfstate
-aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-"#,
-        );
-    }
-
-    #[test]
-    fn silent_without_a_matching_default_tag() {
-        let row = "aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable";
-        let alias = r#"resource "aws_kms_alias" "a" {}"#;
-        for configuration in [
-            alias.to_owned(),
-            format!("provider \"aws\" {{}}\n{alias}"),
-            // unknown realm
-            format!("{}{alias}", EMULATOR.replace("\"emu\"", "var.realm")),
-            format!("{EMULATOR}# gantrycd:resource-identity: ignore=true\n{alias}"),
-            // another provider block
-            format!("{EMULATOR}resource \"aws_kms_alias\" \"a\" {{\n  provider = aws.live\n}}"),
-        ] {
-            check(&format!(
-                "#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n"
-            ));
-        }
-    }
-
-    #[test]
-    fn by_alias_and_through_the_providers_of_a_module_call() {
-        let emu = "provider \"aws\" {\n  alias = \"emu\"\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"emu\" }\n  }\n}";
-        check(&format!(
-            r#"
-#- a/main.tf
-{emu}
-resource "aws_kms_alias" "direct" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: reach aws_kms_alias.direct
-  provider = aws.emu
-}}
-resource "aws_kms_alias" "default" {{}}
-module "passed" {{
-  source    = "../m"
-  providers = {{ aws = aws.emu }}
-}}
-#- a/terraform.tfstate
-aws_kms_alias.direct arn=arn:aws:kms:us-east-1:111122223333:alias/direct untaggable
-aws_kms_alias.default arn=arn:aws:kms:us-east-1:111122223333:alias/default untaggable
-module.passed.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/passed untaggable
-#- m/main.tf
-resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: reach module.passed.aws_kms_alias.a
-#- c/main.tf
-{emu}
-module "inherits_the_default_only" {{
-  source = "../n"
-}}
-#- c/terraform.tfstate
-module.inherits_the_default_only.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/n untaggable
-#- n/main.tf
-resource "aws_kms_alias" "a" {{}}
-"#
-        ));
-    }
-
-    #[test]
-    fn empty_provider_block_inherits_from_the_caller() {
-        check(&format!(
-            r#"
-#- a/main.tf
-{EMULATOR}
-module "m" {{
-  source    = "../m"
-  providers = {{ aws = aws }}
-}}
-#- a/terraform.tfstate
-module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-#- m/main.tf
-provider "aws" {{}}
-resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm emu
-"#
-        ));
-    }
-
-    /// Checks whether a realm in the default tags of the caller applies to a module.
-    fn check_module_call(call: &str, module: &str, reaches: bool) {
-        let finding = if reaches {
-            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm emu"
-        } else {
-            ""
-        };
-        check(&format!(
-            r#"
-#- a/main.tf
-{EMULATOR}
-provider "aws" {{
-  alias = "live"
-}}
-module "m" {{
-  source = "../m"
-  {call}
-}}
-#- a/terraform.tfstate
-module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
-#- m/main.tf
-{module}
-resource "aws_kms_alias" "a" {{}}
-{finding}
-"#
-        ));
-    }
-
-    #[test]
-    fn the_default_configuration_is_inherited_beside_those_that_are_passed() {
-        let module = "terraform {\n  required_providers {\n    aws = {\n      \
-            source                = \"hashicorp/aws\"\n      \
-            configuration_aliases = [aws.other]\n    }\n  }\n}";
-        check_module_call("providers = {}", "", true);
-        check_module_call("providers = { aws.other = aws.live }", module, true);
-        check_module_call("providers = { google = google }", module, true);
-        check_module_call("providers = { aws = aws.live }", module, false);
-        // The passed providers are unknown.
-        check_module_call(
-            "providers = { aws.other = aws.live, (x) = aws }",
-            module,
-            false,
-        );
-        check_module_call("providers = var.providers", module, false);
-        let source = module.replace("\"hashicorp/aws\"", "var.source");
-        check_module_call("providers = { aws.other = aws.live, }", &source, false);
-    }
-
-    #[test]
-    fn empty_provider_block_without_a_passed_provider() {
-        let empty = "provider \"aws\" {}";
-        check_module_call("providers = { aws = aws }", empty, true);
-        check_module_call("", empty, false);
-        check_module_call("providers = {}", empty, false);
-        check_module_call("providers = { aws.other = aws }", empty, false);
-        check_module_call("", "provider \"aws\" {\n  alias = \"other\"\n}", true);
-    }
-
-    #[test]
-    fn by_an_instance_of_a_provider_configuration() {
-        check(
-            r#"
-#- main.tf
-provider "aws" {
-  alias    = "emu"
-  for_each = { alice = "realm-a", bob = "b/b" }
-                                         ^^^ malformed-realm
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = each.value }
-  }
-}
-resource "aws_kms_alias" "alice" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm realm-a
-  provider = aws.emu["alice"]
-}
-resource "aws_kms_alias" "bob" {
-  provider = aws.emu["bob"]
-}
-resource "aws_kms_alias" "any" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm realm-a
-  for_each = toset(["alice"])
-  provider = aws.emu[each.key]
-}
-#- terraform.tfstate
-aws_kms_alias.alice arn=arn:aws:kms:us-east-1:000000000000:alias/alice untaggable
-aws_kms_alias.bob arn=arn:aws:kms:us-east-1:000000000000:alias/bob untaggable
-aws_kms_alias.any["alice"] arn=arn:aws:kms:us-east-1:000000000000:alias/any untaggable
-"#,
-        );
-    }
-
-    #[test]
-    fn fix_for_all_resources_of_a_file() {
-        let state = "#- terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable\naws_kms_alias.b arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable\n";
-        let alias = |name: &str, above: &str| {
-            format!("{above}resource \"aws_kms_alias\" \"{name}\" {{}}\n")
-        };
-        let comment = "# gantrycd:resource-identity: ignore=true\n";
-        check_action(
-            &format!(
-                "#- main.tf\n{EMULATOR}{}{}{state}",
-                alias("$0a", "# é\n"),
-                alias("b", "")
-            ),
-            "Ignore all 2 resources of this file that default_tags do not reach",
-            &format!(
-                "{EMULATOR}{}{}",
-                alias("a", &format!("{comment}# é\n")),
-                alias("b", comment)
-            ),
-        );
-    }
-
-    #[test]
-    fn fix_adds_an_ignore_comment() {
-        check_action(
-            &format!(
-                "#- main.tf\n{EMULATOR}\nresource \"aws_kms_alias\" \"a$0\" {{}}\n#- terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable\n"
-            ),
-            "Ignore ",
-            &format!(
-                "{EMULATOR}\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {{}}\n"
-            ),
-        );
-    }
-
-    #[test]
-    fn in_json() {
-        check(
-            r#"
-#- main.tf.json
-{"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity-realm": "emu"}}}}, "resource": {"aws_kms_alias": {"é": {}}}}
-                                                                                                                              ^^^ declaration-does-not-reach: The realm emu
-#- terraform.tfstate
-aws_kms_alias.é arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-"#,
-        );
-    }
-
-    #[test]
-    fn in_a_module_of_two_stacks_with_the_first_of_them() {
-        let stack = |name: &str| {
-            format!(
-                "#- {name}/main.tf\n{EMULATOR}module \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable\n"
-            )
-        };
-        let module = "#- m/main.tf\nresource \"aws_kms_alias\" \"a\" {}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: alias/a without\n";
-        check(&[&stack("a"), &stack("b"), module].concat());
-    }
-
-    #[test]
-    fn an_edit_in_another_stack_decides_whether_a_shared_key_has_an_effect() {
-        let fixture = Fixture::new(
-            r#"
-#- tags/main.tf
-output "all" {
-  value = { "gantrycd:resource-identity-realm" = "alice" }
-}
-#- a/main.tf
-module "tags" { source = "../tags" }
-resource "aws_kms_alias" "a" { tags = module.tags.all }
-#- a/terraform.tfstate
-aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
-#- b/main.tf
-module "tags" { source = "../tags" }
-"#,
-        );
-        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        let settings = Default::default();
-        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
-        for (tags, code) in [
-            ("module.tags.all", "declaration-does-not-reach"),
-            ("{}", "untaggable-type"),
-        ] {
-            let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ tags = {tags} }}\n");
-            workspace.open_document(&fixture.path("b/queue.tf"), Source::new(&queue));
-            let (snapshot, diff) = analyzer.update(&mut workspace);
-            assert_eq!(diff.stacks, [snapshot.stacks[1].id].into());
-            findings.update_single_stack(&snapshot, &diff, &settings);
-            assert_eq!(
-                Vec::from_iter(findings.by_file().all().map(|it| it.code)),
-                [code]
-            );
-            let in_hover = super::unreached_tag(
-                &snapshot,
-                RowRef {
-                    stack: snapshot.stacks[0].id,
-                    row: 0.into(),
-                },
-            );
-            assert_eq!(in_hover.is_some(), code == super::CHECK.code);
-        }
-    }
-
-    #[test]
-    fn a_realm_in_a_shared_map() {
-        let text = |at_key: &str, at_block: &str, queue_tags: &str| {
-            format!(
-                r#"
-#- main.tf
-locals {{
-  tags = {{ "gantrycd:resource-identity-realm" = "alice" }}
-           {at_key}
-}}
-resource "aws_sqs_queue" "q" {{
-  tags = {queue_tags}
-}}
-resource "aws_autoscaling_group" "g" {{
-{at_block}
-  dynamic "tag" {{
-    for_each = local.tags
-    content {{
-      key   = tag.key
-      value = tag.value
-    }}
-  }}
-}}
-#- terraform.tfstate
-aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:111122223333:autoScalingGroup:1:autoScalingGroupName/g untaggable
-"#
-            )
-        };
-        let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: The realm alice in a shared map does not reach aws_autoscaling_group.g";
-        check(&text("", unreached, "local.tags"));
-        check(&text(
-            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type",
-            "",
-            "{}",
-        ));
-    }
 }

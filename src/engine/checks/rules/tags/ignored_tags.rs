@@ -43,14 +43,13 @@
 //! }
 //! ```
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{
-    Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes,
-};
-use crate::engine::plan::{IgnoredTags, ResourceConfig, Stack};
-use crate::identity::TagScheme;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::TagScheme;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{IgnoredTags, ResourceConfig, Stack};
+
+use crate::{Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes};
 
 use super::tag_keys;
 
@@ -130,154 +129,4 @@ fn ignored_change(
         .with_help(format!("remove the {noun} from ignore_changes"))
         .with_related("the entry in ignore_changes", entry);
     Some(finding)
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{Fixture, check};
-
-    #[test]
-    fn tags_that_the_provider_ignores() {
-        let text = r#"
-#- keys/main.tf
-locals {
-  realm = "gantrycd:resource-identity-realm"
-}
-provider "aws" {
-  default_tags {
-    tags = {
-      "gantrycd:resource-identity-realm" = "é"
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity-realm has no effect: ignore_tags of the provider has "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from ignore_tags.
-    }
-  }
-  ignore_tags {
-    keys = [local.realm, "Name"]
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identity"       = "y"
-    "gantrycd:resource-identity-realm" = var.realm
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-  }
-}
-#- prefixes/main.tf
-provider "aws" {
-  alias = "west"
-  ignore_tags {
-    key_prefixes = ["gantrycd"]
-  }
-}
-resource "aws_sqs_queue" "west" {
-  provider = aws.west
-  tags     = { "gantrycd:resource-identity" = "x" }
-               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: of the provider has "gantrycd"
-}
-resource "aws_sqs_queue" "default" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-"#;
-        check(text);
-        let findings =
-            crate::engine::checks::run(&Fixture::new(text).snapshot(), &Default::default());
-        assert!(findings.iter().all(|finding| finding.related.len() == 1));
-    }
-
-    #[test]
-    fn in_a_module_that_two_stacks_use() {
-        let stack = |name: &str, ignore: &str| {
-            format!(
-                "#- {name}/main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignore}\n  }}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n}}\n"
-            )
-        };
-        let module = |mark: &str| {
-            format!(
-                "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"null\" }}\n{mark}}}\n"
-            )
-        };
-        let ours = "keys = [\"gantrycd:resource-identity\"]";
-        let mark = "           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags\n";
-        check(&[stack("a", ours), stack("b", ours), module(mark)].concat());
-        // One of the stacks uses the tag.
-        check(&[stack("a", ours), stack("b", ""), module("")].concat());
-    }
-
-    #[test]
-    fn in_json() {
-        check(
-            r#"
-#- main.tf.json
-{"provider": {"aws": {"ignore_tags": {"keys": ["gantrycd:resource-identity"]}}}, "resource": {"aws_sqs_queue": {"q": {"tags": {
-  "gantrycd:resource-identity": "x"
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-}}}}}
-"#,
-        );
-    }
-
-    #[test]
-    fn edits_that_ignore_changes_discards() {
-        for ignored in [
-            "[tags]",
-            "all",
-            "[name, tags[\"gantrycd:resource-identity\"]]",
-            "[\"tags\"]",
-            "[\"tags[\\\"gantrycd:resource-identity\\\"]\"]",
-        ] {
-            check(&format!(
-                r#"
-#- main.tf
-resource "aws_sqs_queue" "new" {{
-  tags = {{ "gantrycd:resource-identity" = "x" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied: ignore_changes has this tag. Note: the state of . does not have the tag. Help: remove the tag from ignore_changes.
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "changed" {{
-  tags = {{ "gantrycd:resource-identity" = "y" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: still has "x"
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "same" {{
-  tags = {{ "gantrycd:resource-identity" = "z" }}
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "not_there_yet" {{
-  tags = {{ "gantrycd:resource-identity" = "w" }}
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-#- terraform.tfstate
-aws_sqs_queue.new arn=arn:aws:sqs:eu-west-1:111122223333:new
-aws_sqs_queue.changed id=x
-aws_sqs_queue.same id=z
-"#
-            ));
-        }
-    }
-
-    #[test]
-    fn silent_if_the_tag_may_reach_the_state() {
-        for ignored in [
-            "keys = [\"Name\"]",
-            "key_prefixes = [\"gantrycd:resource-identity-realm:\"]",
-            "keys = var.keys",
-            "",
-        ] {
-            check(&format!(
-                "#- main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignored}\n  }}\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n}}\n"
-            ));
-        }
-        for ignored in ["[name]", "[tags_all]", "[tags[\"Name\"]]", "[tags.Name]"] {
-            check(&format!(
-                "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n  lifecycle {{\n    ignore_changes = {ignored}\n  }}\n}}\n#- terraform.tfstate\naws_sqs_queue.q id=y\n"
-            ));
-        }
-    }
 }

@@ -40,17 +40,16 @@
 
 use std::sync::Arc;
 
-use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{
-    Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes,
-};
-use crate::engine::plan::{ResolvedTagValue, Stack, Tag};
-use crate::identity::{SENSITIVE, TagScheme};
-use crate::inputs::config::{BlockRef, ConfigFile};
-use crate::inputs::project::{NodeId, StackId, is_editable};
-use crate::language::eval::Location;
-use crate::language::syntax::{Expression, ExpressionKind};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_identity::{SENSITIVE, TagScheme};
+use gantrycd_inputs::config::{BlockRef, ConfigFile};
+use gantrycd_inputs::project::{NodeId, StackId, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
+use gantrycd_plan::{ResolvedTagValue, Stack, Tag};
+
+use crate::{Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes};
 
 use super::tag_keys;
 
@@ -180,173 +179,4 @@ fn attribute_location(block: &BlockRef, value: Span) -> Option<Location> {
     let attribute = attributes.find(|attribute| attribute.value.span == value)?;
     let span: Span = (attribute.name.span.start..value.end).into();
     Some(Location::new(&block.file.path, span))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{Fixture, check};
-
-    #[test]
-    fn reported_at_the_value() {
-        let text = r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-variable "plain" {
-  default = "x"
-}
-locals {
-  realm = lower(var.secret)
-}
-resource "aws_vpc" "v" {
-  tags = {
-    "gantrycd:resource-identity" = var.secret
-                                   ^^^^^^^^^^ sensitive-declaration: The value of gantrycd:resource-identity is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive id look like one object. Help: use a value that is not sensitive.
-    "gantrycd:resource-identity-realm" = "é-${local.realm}"
-                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity.
-  }
-}
-resource "aws_vpc" "function" {
-  tags = { "gantrycd:resource-identity" = sensitive("x") }
-                                          ^^^^^^^^^^^^^^ sensitive-declaration
-}
-resource "aws_vpc" "plain" {
-  tags = { "gantrycd:resource-identity" = var.plain }
-}
-resource "aws_vpc" "revealed" {
-  tags = { "gantrycd:resource-identity" = nonsensitive(var.secret) }
-}
-"#;
-        check(text);
-        let findings =
-            crate::engine::checks::run(&Fixture::new(text).snapshot(), &Default::default());
-        let related: Vec<_> = findings.iter().map(|it| it.related.len()).collect();
-        assert_eq!(related, [1, 1, 0]);
-        assert_eq!(findings[1].related[0].message, "the variable is sensitive");
-        assert_eq!(
-            findings[1].related[0].location.span,
-            crate::base::text::Span::new(22, 38)
-        );
-    }
-
-    #[test]
-    fn through_modules_once_for_two_stacks() {
-        let call = |name: &str| {
-            format!(
-                "#- {name}/main.tf\nvariable \"token\" {{\n  sensitive = true\n}}\nmodule \"m\" {{\n  source = \"../m\"\n  name   = var.token\n}}\n"
-            )
-        };
-        let text = format!(
-            r#"{}{}#- m/main.tf
-variable "name" {{}}
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = var.name }}
-  }}
-}}
-resource "aws_vpc" "v" {{
-  tags = {{ "gantrycd:resource-identity-realm" = var.name }}
-                                                ^^^^^^^^ sensitive-declaration
-}}
-"#,
-            call("a"),
-            call("b")
-        );
-        check(&text);
-        let findings =
-            crate::engine::checks::run(&Fixture::new(&text).snapshot(), &Default::default());
-        assert!(findings[0].related[0].location.path.ends_with("a/main.tf"));
-    }
-
-    #[test]
-    fn resources_are_related_once() {
-        let text = r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-locals {
-  tags = { "gantrycd:resource-identity" = var.secret }
-                                          ^^^^^^^^^^ sensitive-declaration
-}
-#- other.tf
-resource "aws_vpc" "v" {
-  for_each = toset(["a", "b"])
-  tags     = local.tags
-}
-"#;
-        check(text);
-        let findings =
-            crate::engine::checks::run(&Fixture::new(text).snapshot(), &Default::default());
-        let related: Vec<_> = findings[0].related.iter().map(|it| &*it.message).collect();
-        assert_eq!(
-            related,
-            ["the variable is sensitive", "aws_vpc.v of . has this tag"]
-        );
-    }
-
-    #[test]
-    fn in_json() {
-        check(
-            r#"
-#- main.tf.json
-{"variable": {"s": {"sensitive": true}}, "resource": {"aws_vpc": {"q": {"tags": {"gantrycd:resource-identity": "${var.s}"}}}}}
-                                                                                                               ^^^^^^^^^^ sensitive-declaration
-"#,
-        );
-    }
-
-    #[test]
-    fn sensitive_ids_are_still_duplicates() {
-        let stack = |name: &str| {
-            format!(
-                r#"#- {name}/main.tf
-variable "id" {{
-  sensitive = true
-}}
-resource "aws_vpc" "v" {{
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: (sensitive value) (aws_vpc, no realm)
-  tags = {{ "gantrycd:resource-identity" = var.id }}
-                                          ^^^^^^ sensitive-declaration
-}}
-#- {name}/terraform.tfstate
-{{"version": 4, "serial": 1, "lineage": "{name}", "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "s3cr3t"}}, "tags_all": {{"gantrycd:resource-identity": "s3cr3t"}}}}, "sensitive_attributes": [[{{"type": "get_attr", "value": "tags"}}, {{"type": "index", "value": {{"value": "gantrycd:resource-identity", "type": "string"}}}}]]}}]}}]}}
-"#
-            )
-        };
-        check(&[stack("a"), stack("b")].concat());
-    }
-
-    #[test]
-    fn silent_if_gantrycd_does_not_read_it() {
-        check(
-            r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-provider "aws" {
-  alias = "ignoring"
-  ignore_tags {
-    key_prefixes = var.unknown
-  }
-}
-resource "aws_vpc" "perhaps_kept_from_the_state" {
-  provider = aws.ignoring
-  tags     = { "gantrycd:resource-identity" = var.secret }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_vpc" "ignored" {
-  tags = { "gantrycd:resource-identity" = var.secret }
-}
-resource "aws_vpc" "other" {
-  tags = { Name = var.secret }
-}
-data "aws_vpc" "data" {
-  tags = { "gantrycd:resource-identity" = var.secret }
-}
-"#,
-        );
-    }
 }

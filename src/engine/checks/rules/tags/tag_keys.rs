@@ -4,15 +4,16 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, RelatedLocation, StackFindings};
-use crate::engine::plan::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::TagScheme;
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_inputs::project::{TagSupport, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{
     Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack, missing_support,
 };
-use crate::identity::TagScheme;
-use crate::inputs::config::BlockRef;
-use crate::inputs::project::{TagSupport, is_editable};
-use crate::language::eval::Location;
+
+use crate::{Finding, RelatedLocation, StackFindings};
 
 /// The keys of the gantrycd tags in a section that are not null.
 fn declared_keys<'a>(

@@ -26,16 +26,17 @@
 //! }
 //! ```
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::key_uses::is_key_used;
-use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
-use crate::engine::checks::fixes::opt_out::may_opt_out_at;
-use crate::engine::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
-use crate::engine::plan::UnrecognizedKey;
-use crate::identity::{LookalikeKey, TagScheme};
-use crate::inputs::project::{StackId, is_editable};
-use crate::language::eval::Location;
-use crate::language::syntax::{EntryExpression, string_literal};
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::{LookalikeKey, TagScheme};
+use gantrycd_inputs::project::{StackId, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::{EntryExpression, string_literal};
+use gantrycd_plan::UnrecognizedKey;
+
+use crate::fixes::key_uses::is_key_used;
+use crate::fixes::object_editor::{ObjectEditor, is_unescaped};
+use crate::fixes::opt_out::may_opt_out_at;
+use crate::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
 
 use super::tag_keys;
 
@@ -132,149 +133,4 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let is_safe =
         intended != scheme.identity_key || !tag_keys::reaches_default_tags(snapshot, location);
     Some(Fix::new(format!("Write {intended}"), edits).safe_if(is_safe))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
-
-    #[test]
-    fn keys_that_gantrycd_does_not_read() {
-        check(
-            r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identiy" = "net/a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: gantrycd does not read the tag "gantrycd:resource-identiy": it has no effect. Help: did you mean gantrycd:resource-identity?
-    "Gantrycd:Owner"            = "team é"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: write gantrycd:resource-identity or gantrycd:resource-identity-realm.
-    gantrycd-team               = "x"
-    ^^^^^^^^^^^^^ unknown-gantrycd-tag
-    Name                        = "q"
-  }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrcyd:resource-identity-realm" = "x" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean gantrycd:resource-identity-realm?
-  }
-}
-"#,
-        );
-    }
-
-    #[test]
-    fn once_in_a_module_of_two_stacks_and_where_it_was_written() {
-        check(&format!(
-            r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  tags = merge({{ "gantrycd:realm" = "x" }}, {{ a = 1 }})
-                 ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
-}}
-resource "aws_sqs_queue" "q" {{
-  for_each = toset(["a", "b"])
-  tags     = local.tags
-}}
-"#
-        ));
-    }
-
-    #[test]
-    fn in_json() {
-        check(
-            r#"
-#- main.tf.json
-{"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource.identity": "x"}}}}}
-                                               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
-"#,
-        );
-    }
-
-    #[test]
-    fn silent_for_other_keys() {
-        check(
-            r#"
-#- main.tf
-locals {
-  unused = { "gantrycd:nothing" = 1 }
-}
-resource "aws_sqs_queue" "q" {
-  name = "gantrycd:resource-identiy"
-  tags = {
-    gantrycd                           = "x"
-    "gantrycd:resource-identity"       = "x"
-    "gantrycd:resource-identity-realm" = "x"
-    "kubernetes.io/gantrycd:owner"     = "x"
-    Name                               = "gantrycd:resource-identiy"
-  }
-}
-resource "aws_ssm_parameter" "p" {
-  insecure_value = jsonencode({ "gantrycd:other" = 1 })
-}
-"#,
-        );
-    }
-
-    #[test]
-    fn fix_writes_the_intended_key() {
-        check_action(
-            r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    # é
-    Name                        = "q"
-    "gantrycd$0:resource-idntity" = "x"
-  }
-}
-"#,
-            "Write gantrycd:resource-identity",
-            r#"resource "aws_sqs_queue" "q" {
-  tags = {
-    # é
-    Name                         = "q"
-    "gantrycd:resource-identity" = "x"
-  }
-}
-"#,
-        );
-        // Entries that were not aligned stay so.
-        check_action(
-            "#- main.tf\r\nresource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    gantrycd-resource-identity-realm$0 = \"x\"\r\n  }\r\n}\r\n",
-            "Write",
-            "resource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \"gantrycd:resource-identity-realm\" = \"x\"\r\n  }\r\n}\r\n",
-        );
-    }
-
-    #[test]
-    fn unsafe_fixes_in_json_templates_and_default_tags() {
-        check_no_action(
-            "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \\\"gantrycd:resource-$0identiy\\\" = \\\"x\\\" })}\"}}}}\n",
-        );
-        let safe = |key: &str| {
-            let text = format!(
-                "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \"{key}\" = \"x\" }}\n  }}\n}}\n"
-            );
-            let snapshot = Fixture::new(&text).snapshot();
-            let findings = crate::engine::checks::run(&snapshot, &Default::default());
-            findings[0].fixes(&snapshot)[0].is_safe
-        };
-        assert!(safe("gantrycd:resource-identity-relam"));
-        assert!(!safe("gantrycd:resource-identiy"));
-    }
-
-    #[test]
-    fn no_fix_without_a_unique_key() {
-        for entry in [
-            "\"gantrycd:owner$0\" = 1",
-            "\"gantrycd:resource-identiy$0\" = 1, \"gantrycd:resource-identity\" = 2",
-            "\"gantrycd:resource-identiy$0\" = 1, \"gantrycd.resource-identity\" = 2",
-            "($0local.key) = 1",
-        ] {
-            check_no_action(&format!(
-                "#- main.tf\nlocals {{\n  key = \"gantrycd:resource-identiy\"\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ {entry} }}\n}}\n"
-            ));
-        }
-    }
 }

@@ -2,28 +2,27 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::model::{
-    Action, Doubt, ImportRisks, OverlapUse, PendingImport, Stack, overlap_uses_of_row,
-};
-use crate::engine::plan::moves::likeness::compare_arguments;
-use crate::engine::plan::moves::moved_object::{
-    Arrival, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
-};
-use crate::engine::plan::moves::signs::MoveSign;
-use crate::engine::plan::predict::{
-    explain_regenerated_name, explain_replacement, find_import_risks, on_conflict, own_placement,
-    passes_providers,
-};
-use crate::identity::overlap::{OverlapEffect, OverlapRole};
-use crate::identity::replacement::ArgumentChange;
-use crate::identity::stand_in::has_stand_in;
-use crate::identity::template::{at_path, split_path, unknown};
-use crate::identity::{
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole};
+use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_identity::template::{at_path, split_path, unknown};
+use gantrycd_identity::{
     Address, IdOrigin, ImportEffects, ImportRefusal, OnConflict, PlacementPart, ProviderRules,
     ResourceType, StateRow,
 };
-use crate::inputs::project::RowId;
+use gantrycd_inputs::project::RowId;
+
+use crate::evaluation::Evaluations;
+use crate::model::{
+    Action, Doubt, ImportRisks, OverlapUse, PendingImport, Stack, overlap_uses_of_row,
+};
+use crate::moves::likeness::compare_arguments;
+use crate::moves::moved_object::{Arrival, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+use crate::moves::signs::MoveSign;
+use crate::predict::{
+    explain_regenerated_name, explain_replacement, find_import_risks, on_conflict, own_placement,
+    passes_providers,
+};
 
 use super::MoveSearch;
 use super::loss::find_loss;

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
-use crate::engine::plan::moves::moved_object::{Mismatch, MovedObject};
-use crate::engine::plan::moves::pasted_block::block_labels;
-use crate::identity::{Address, InstanceKey};
-use crate::inputs::project::RowId;
+use gantrycd_identity::{Address, InstanceKey};
+use gantrycd_inputs::project::RowId;
+
+use crate::moves::moved_object::{Mismatch, MovedObject};
+use crate::moves::pasted_block::block_labels;
 
 use super::MoveSearch;
 use super::loss::find_loss;

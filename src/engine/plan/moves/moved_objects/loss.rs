@@ -1,9 +1,10 @@
 //! Decides whether a new object lacks something that the old one has.
 
-use crate::engine::plan::evaluation::Evaluations;
-use crate::engine::plan::moves::moved_object::Loss;
-use crate::engine::plan::predict::on_conflict;
-use crate::identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
+use gantrycd_identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
+
+use crate::evaluation::Evaluations;
+use crate::moves::moved_object::Loss;
+use crate::predict::on_conflict;
 
 /// The ending of the arguments whose value is in no state.
 const WRITE_ONLY_ENDING: &str = "_wo";

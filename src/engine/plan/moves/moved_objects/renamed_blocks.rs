@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::plan::moves::likeness::{Likeness, Pairing, compare_arguments, pair};
-use crate::engine::plan::moves::moved_object::{
-    Mismatch, MoveEvidence, MovedObject, PlacementMatch,
-};
-use crate::engine::plan::moves::pasted_block::{BlockLikeness, PastedBlock};
-use crate::identity::{Address, PlacementPart};
-use crate::inputs::project::RowId;
+use gantrycd_identity::{Address, PlacementPart};
+use gantrycd_inputs::project::RowId;
+
+use crate::moves::likeness::{Likeness, Pairing, compare_arguments, pair};
+use crate::moves::moved_object::{Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+use crate::moves::pasted_block::{BlockLikeness, PastedBlock};
 
 use super::MoveSearch;
 use super::loss::find_loss;

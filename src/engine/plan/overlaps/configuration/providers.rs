@@ -2,23 +2,20 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{AddressTime, Evaluation, InstanceId, ServingBlock};
-use crate::engine::plan::model::{Endpoint, ResourceEndpoint};
-use crate::engine::plan::overlaps::values;
-use crate::identity::naming::id_prefixes;
-use crate::identity::overlap::{KeyValues, OverlapType, PROVIDER_ATTRIBUTE};
-use crate::identity::{Address, PlacementPart, ProviderRules};
-use crate::inputs::config::ProviderRef;
+use gantrycd_identity::naming::id_prefixes;
+use gantrycd_identity::overlap::{KeyValues, OverlapType, PROVIDER_ATTRIBUTE};
+use gantrycd_identity::{Address, PlacementPart, ProviderRules};
+use gantrycd_inputs::config::ProviderRef;
+
+use crate::evaluation::{AddressTime, Evaluation, InstanceId, ServingBlock};
+use crate::model::{Endpoint, ResourceEndpoint};
+use crate::overlaps::values;
 
 use super::{StackConfiguration, are_known, read_path};
 
 impl StackConfiguration<'_> {
     /// An argument of the provider block of a resource.
-    pub(in crate::engine::plan) fn provider_argument<'v>(
-        &self,
-        address: &Address,
-        path: &str,
-    ) -> KeyValues<'v> {
+    pub(crate) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
         self.prove(are_known, |evaluation| {
             let read = |instance, wanted: &ProviderRef| {
                 Some(match evaluation.serving_block(instance, Some(wanted)) {
@@ -33,11 +30,7 @@ impl StackConfiguration<'_> {
     }
 
     /// A part of the placement of the provider configuration of a resource, or its label.
-    pub(in crate::engine::plan) fn placement(
-        &self,
-        address: &Address,
-        part: PlacementPart,
-    ) -> Option<Arc<str>> {
+    pub(crate) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
         if part == PlacementPart::Account
             && let Some(endpoint) = self.endpoint(address)
         {
@@ -55,12 +48,12 @@ impl StackConfiguration<'_> {
     }
 
     /// `None` unless the scope of its provider is a cluster or a server.
-    pub(in crate::engine::plan) fn endpoint(&self, address: &Address) -> Option<Endpoint> {
+    pub(crate) fn endpoint(&self, address: &Address) -> Option<Endpoint> {
         self.endpoint_at(address, AddressTime::Lasting)
     }
 
     /// The id of the cloud object that a recorded resource is in, such as a cluster.
-    pub(in crate::engine::plan) fn host(&self, address: &Address) -> Option<Arc<str>> {
+    pub(crate) fn host(&self, address: &Address) -> Option<Arc<str>> {
         // A state can hide the address, for example in a sensitive map.
         let mut times = [AddressTime::Recorded, AddressTime::Lasting].into_iter();
         let scope = times.find_map(|time| self.endpoint_at(address, time)?.scope().cloned())?;
@@ -90,10 +83,7 @@ impl StackConfiguration<'_> {
     }
 
     /// The endpoint, with the setting that the stack lacks for it.
-    pub(in crate::engine::plan) fn explain_endpoint(
-        &self,
-        address: &Address,
-    ) -> Option<ResourceEndpoint> {
+    pub(crate) fn explain_endpoint(&self, address: &Address) -> Option<ResourceEndpoint> {
         let evaluation = self.evaluations.with_defaults;
         Some(ResourceEndpoint {
             endpoint: self.endpoint(address)?,

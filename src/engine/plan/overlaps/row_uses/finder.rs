@@ -4,36 +4,36 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::{MissingPart, OverlapRole, OverlapRule, OverlapType, RuleId};
+use gantrycd_identity::{IdentityRegistry, Mode, ProviderRules};
+use gantrycd_inputs::state::InventoryFact;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use crate::engine::plan::model::{
+use crate::model::{
     Action, Doubt, Endpoint, GapReason, IdentityAfter, KeyGaps, OverlapUse, StackContext,
 };
-use crate::engine::plan::overlaps::new_names::NameOwners;
-use crate::engine::plan::overlaps::realms::RealmFinder;
-use crate::engine::plan::overlaps::{KeyNames, StackConfiguration};
-use crate::identity::overlap::{MissingPart, OverlapRole, OverlapRule, OverlapType, RuleId};
-use crate::identity::{IdentityRegistry, Mode, ProviderRules};
-use crate::inputs::state::InventoryFact;
+use crate::overlaps::new_names::NameOwners;
+use crate::overlaps::realms::RealmFinder;
+use crate::overlaps::{KeyNames, StackConfiguration};
 
 use super::{OverlapRow, RowReader};
 
 /// Finds the uses of the rows of one stack.
-pub(in crate::engine::plan) struct OverlapFinder<'a> {
+pub(crate) struct OverlapFinder<'a> {
     stack: &'a StackContext,
-    pub(in crate::engine::plan::overlaps) registry: &'a IdentityRegistry,
-    pub(in crate::engine::plan::overlaps) configuration: Option<&'a StackConfiguration<'a>>,
-    pub(in crate::engine::plan::overlaps) realms: RealmFinder<'a>,
+    pub(in crate::overlaps) registry: &'a IdentityRegistry,
+    pub(in crate::overlaps) configuration: Option<&'a StackConfiguration<'a>>,
+    pub(in crate::overlaps) realms: RealmFinder<'a>,
     /// For each type with a new resource.
-    pub(in crate::engine::plan::overlaps) name_owners: FxHashMap<ArcStr, NameOwners>,
+    pub(in crate::overlaps) name_owners: FxHashMap<ArcStr, NameOwners>,
     pub gaps: KeyGaps,
     /// The kinds of slots that the next apply may fill under an unknown key.
     unknown_slots: Vec<(&'static OverlapRule, Arc<Doubt>)>,
 }
 
 impl<'a> OverlapFinder<'a> {
-    pub(in crate::engine::plan) fn new(
+    pub(crate) fn new(
         stack: &'a StackContext,
         registry: &'a IdentityRegistry,
         configuration: Option<&'a StackConfiguration<'a>>,
@@ -49,11 +49,7 @@ impl<'a> OverlapFinder<'a> {
         }
     }
 
-    pub(in crate::engine::plan) fn add_uses(
-        &mut self,
-        row: &OverlapRow,
-        uses: &mut Vec<OverlapUse>,
-    ) {
+    pub(crate) fn add_uses(&mut self, row: &OverlapRow, uses: &mut Vec<OverlapUse>) {
         let Some(known) = OverlapType::find(&row.address.resource_type) else {
             return;
         };
@@ -202,11 +198,7 @@ impl<'a> OverlapFinder<'a> {
     }
 
     /// Records that the next apply may create any object of a type.
-    pub(in crate::engine::plan) fn add_unknown_slots(
-        &mut self,
-        resource_type: &str,
-        doubt: impl Fn() -> Doubt,
-    ) {
+    pub(crate) fn add_unknown_slots(&mut self, resource_type: &str, doubt: impl Fn() -> Doubt) {
         let ids = OverlapType::find(resource_type)
             .into_iter()
             .flat_map(|it| &it.rules);
@@ -225,7 +217,7 @@ impl<'a> OverlapFinder<'a> {
     }
 
     /// Adds a doubt to each destroyed slot that the apply may fill again.
-    pub(in crate::engine::plan) fn finish(self, uses: &mut [OverlapUse]) -> KeyGaps {
+    pub(crate) fn finish(self, uses: &mut [OverlapUse]) -> KeyGaps {
         for used in uses.iter_mut().filter(|it| it.action == Action::Destroy) {
             if let Some((_, doubt)) = self
                 .unknown_slots

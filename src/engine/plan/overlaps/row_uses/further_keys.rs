@@ -4,11 +4,14 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use crate::engine::plan::model::{Action, OverlapUse, UseDetails};
-use crate::engine::plan::overlaps::values;
-use crate::identity::overlap::{KeyInput, KeySource, KeyValues, OverlapRole, OverlapRule, RuleId};
-use crate::identity::stand_in::lookup_stand_in;
-use crate::identity::{IdHash, SENSITIVE, find_ids};
+use gantrycd_identity::overlap::{
+    KeyInput, KeySource, KeyValues, OverlapRole, OverlapRule, RuleId,
+};
+use gantrycd_identity::stand_in::lookup_stand_in;
+use gantrycd_identity::{IdHash, SENSITIVE, find_ids};
+
+use crate::model::{Action, OverlapUse, UseDetails};
+use crate::overlaps::values;
 
 use super::RowReader;
 

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::engine::plan::model::{Action, Doubt, IdentityAfter, OverlapUse, UseDetails};
-use crate::identity::overlap::{KeyInput, KeySource, RuleId};
+use gantrycd_identity::overlap::{KeyInput, KeySource, RuleId};
+
+use crate::model::{Action, Doubt, IdentityAfter, OverlapUse, UseDetails};
 
 use super::{Keys, RowReader};
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use rustc_hash::FxHashMap;
 
-use crate::inputs::project::StateAddress;
+use crate::project::StateAddress;
 
 use super::{BackendDigest, StateIdentity, StateKey};
 
@@ -23,7 +23,7 @@ enum StateTrait<'a> {
 impl StateIdentity {
     /// For each position: whether that stack shares its state with no other one. A false result
     /// proves nothing.
-    pub(crate) fn find_separate<'a>(states: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
+    pub fn find_separate<'a>(states: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         // The position with each trait, or `None` for several.
         let mut owners = FxHashMap::default();
         for (position, state) in states.clone().enumerate() {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value as Json, json};
 
-use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{DEFAULT_WORKSPACE, normalize};
+use crate::config::BackendConfig;
+use crate::project::{DEFAULT_WORKSPACE, normalize};
 
 use super::{AddressGap, StateAddress};
 
@@ -16,7 +16,7 @@ const DEFAULT_KEY: &str = "terraform.tfstate";
 
 impl StateAddress {
     /// The same as [`Self::new`], with the reason for an unknown address.
-    pub(crate) fn locate(
+    pub fn locate(
         backend: &BackendConfig,
         workspace: &str,
         directory: &Path,

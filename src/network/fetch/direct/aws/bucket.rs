@@ -6,18 +6,18 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use gantrycd_base::cache::Digest;
+use gantrycd_inputs::project::DEFAULT_WORKSPACE;
 use md5::{Digest as _, Md5};
 use parking_lot::Mutex;
 use serde::Deserialize;
 
-use crate::base::cache::Digest;
-use crate::inputs::project::DEFAULT_WORKSPACE;
-use crate::network::fetch::direct::arguments::{BackendArguments, variable};
-use crate::network::fetch::direct::client::{ServiceRequest, escape, parse_url, query};
-use crate::network::fetch::direct::download::{ListedVersions, StateDownload};
-use crate::network::fetch::direct::response::ServiceResponse;
-use crate::network::fetch::direct::{DirectError, DirectResult, MAX_PAGES, ServiceClient};
-use crate::network::fetch::pull::FetchContext;
+use crate::fetch::direct::arguments::{BackendArguments, variable};
+use crate::fetch::direct::client::{ServiceRequest, escape, parse_url, query};
+use crate::fetch::direct::download::{ListedVersions, StateDownload};
+use crate::fetch::direct::response::ServiceResponse;
+use crate::fetch::direct::{DirectError, DirectResult, MAX_PAGES, ServiceClient};
+use crate::fetch::pull::FetchContext;
 
 use super::SharedBuckets;
 use super::endpoints::{AwsEndpoints, S3};
@@ -28,7 +28,7 @@ use super::session::{check_account, log_in};
 
 const CUSTOMER_KEY_HEADER: &str = "x-amz-server-side-encryption-customer";
 
-pub(in crate::network::fetch::direct) struct S3Bucket<'a> {
+pub(in crate::fetch::direct) struct S3Bucket<'a> {
     client: ServiceClient,
     shared: &'a SharedBuckets,
     address: BucketAddress,
@@ -77,7 +77,7 @@ struct BucketList {
 }
 
 impl<'a> S3Bucket<'a> {
-    pub async fn connect(
+    pub(crate) async fn connect(
         context: &'a FetchContext,
         arguments: &BackendArguments,
     ) -> DirectResult<Self> {
@@ -137,12 +137,12 @@ impl<'a> S3Bucket<'a> {
         })
     }
 
-    pub fn location(&self) -> Digest {
+    pub(crate) fn location(&self) -> Digest {
         Digest::new((&self.address, &self.workspace_prefix, &self.key))
     }
 
     /// Like the tool, it always lists `default`. One list serves all stacks of the bucket.
-    pub async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
+    pub(crate) async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
         let list = self.list(&self.workspace_prefix, MAX_PAGES).await?;
         if !list.is_complete {
             return Err(DirectError::endless_list());
@@ -157,7 +157,7 @@ impl<'a> S3Bucket<'a> {
             .collect())
     }
 
-    pub async fn download(
+    pub(crate) async fn download(
         &self,
         workspace: &str,
         known: Option<&str>,

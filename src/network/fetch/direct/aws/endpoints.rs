@@ -2,10 +2,10 @@
 
 use serde_json::Value as Json;
 
-use crate::network::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
-use crate::network::fetch::direct::client::parse_url;
-use crate::network::fetch::direct::{DirectError, DirectResult};
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
+use crate::fetch::direct::client::parse_url;
+use crate::fetch::direct::{DirectError, DirectResult};
+use crate::fetch::pull::FailureKind;
 
 use super::profiles::AwsProfile;
 

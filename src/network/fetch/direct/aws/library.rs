@@ -15,9 +15,9 @@ use sha1::Sha1;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{Request, Response};
 
-use crate::network::fetch::direct::client::ServiceRequest;
-use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::direct::client::ServiceRequest;
+use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
+use crate::fetch::pull::FailureKind;
 
 use super::login::AwsKeys;
 use super::profiles::CONFIG_VARIABLE;
@@ -133,7 +133,7 @@ struct LocalServices;
 
 impl FileRead for LocalServices {
     async fn file_read(&self, path: &str) -> Result<Vec<u8>, Error> {
-        crate::base::files::read(Path::new(path))
+        gantrycd_base::files::read(Path::new(path))
             .map_err(|error| Error::unexpected(error.to_string()))
     }
 }

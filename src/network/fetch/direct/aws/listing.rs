@@ -2,8 +2,9 @@
 
 use std::collections::HashMap;
 
-use crate::inputs::project::DEFAULT_WORKSPACE;
-use crate::network::fetch::targets::FetchTarget;
+use gantrycd_inputs::project::DEFAULT_WORKSPACE;
+
+use crate::fetch::targets::FetchTarget;
 
 /// A page of a list costs about as much as this number of requests for single objects.
 const STATES_PER_PAGE: usize = 12;
@@ -12,10 +13,10 @@ const STATES_PER_PAGE: usize = 12;
 const MAX_VERSION_PAGES: usize = 5;
 
 /// For each bucket of a run: the common start of the keys in `default`, and their number.
-pub(in crate::network::fetch) struct SharedBuckets(HashMap<String, (String, usize)>);
+pub(in crate::fetch) struct SharedBuckets(HashMap<String, (String, usize)>);
 
 impl SharedBuckets {
-    pub(in crate::network::fetch) fn new(targets: &[FetchTarget]) -> Self {
+    pub(in crate::fetch) fn new(targets: &[FetchTarget]) -> Self {
         let defaults = targets
             .iter()
             .filter(|target| *target.workspace == *DEFAULT_WORKSPACE);

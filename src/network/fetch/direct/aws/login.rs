@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use crate::network::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
-use crate::network::fetch::direct::{DirectError, DirectResult};
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
+use crate::fetch::direct::{DirectError, DirectResult};
+use crate::fetch::pull::FailureKind;
 
 use super::endpoints::{AwsEndpoints, SSO, STS, StsServer};
 use super::profiles::{AwsProfile, AwsProfiles};

@@ -12,7 +12,7 @@ mod profiles;
 mod session;
 
 pub(super) use bucket::S3Bucket;
-pub(in crate::network::fetch) use listing::SharedBuckets;
+pub(in crate::fetch) use listing::SharedBuckets;
 
 pub(super) const ARGUMENTS: &[&str] = &[
     "access_key",

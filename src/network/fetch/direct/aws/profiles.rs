@@ -5,12 +5,12 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files;
 use ini::{Ini, ParseOption};
 
-use crate::base::files;
-use crate::network::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
-use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
-use crate::network::fetch::pull::FailureKind;
+use crate::fetch::direct::arguments::{BackendArguments, unsupported_argument, variable};
+use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
+use crate::fetch::pull::FailureKind;
 
 pub(super) const CONFIG_VARIABLE: &str = "AWS_CONFIG_FILE";
 

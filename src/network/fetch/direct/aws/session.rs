@@ -3,19 +3,19 @@
 use std::path::Path;
 
 use futures::future::BoxFuture;
+use gantrycd_base::cache::Digest;
 use reqsign_aws_v4::{
     AssumeRoleCredentialProvider, AssumeRoleWithWebIdentityCredentialProvider,
     SSOCredentialProvider,
 };
 use serde::Deserialize;
 
-use crate::base::cache::Digest;
-use crate::network::fetch::command::ToolCommand;
-use crate::network::fetch::direct::arguments::BackendArguments;
-use crate::network::fetch::direct::client::ServiceRequest;
-use crate::network::fetch::direct::{DirectError, DirectResult, ServiceClient};
-use crate::network::fetch::pull::FailureKind;
-use crate::network::fetch::tool::find_program;
+use crate::fetch::command::ToolCommand;
+use crate::fetch::direct::arguments::BackendArguments;
+use crate::fetch::direct::client::ServiceRequest;
+use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
+use crate::fetch::pull::FailureKind;
+use crate::fetch::tool::find_program;
 
 use super::endpoints::{AwsEndpoints, StsServer};
 use super::library::{LoginTransport, sign, signer};

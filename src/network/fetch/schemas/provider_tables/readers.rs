@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use gantrycd_identity::internals::lacks_reader;
 use serde_json::Value as Json;
-
-use crate::identity::lacks_reader;
 
 use super::{RECORDS, RealSchema, entries, in_repository};
 

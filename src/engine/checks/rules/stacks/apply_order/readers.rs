@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, RelatedLocation, limit_related};
-use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
-use crate::engine::plan::object_noun;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, ConflictSubject, WaitReason};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::object_noun;
+
+use crate::{Finding, RelatedLocation, limit_related};
 
 use super::{CHECK, StackCycles};
 

@@ -1,12 +1,13 @@
 //! A resource must wait until other stacks no longer use its object, or have created it.
 
-use crate::base::text::{join_briefly, with_article};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::checks::rules::stacks::harm_wording::describe_change;
-use crate::engine::claims::{Conflict, ConflictSubject, Victim, WaitReason};
-use crate::engine::plan::Action;
-use crate::identity::overlap::OverlapRole;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, Victim, WaitReason};
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_plan::Action;
+
+use crate::Finding;
+use crate::rules::stacks::harm_wording::describe_change;
 
 use super::{CHECK, StackCycles};
 

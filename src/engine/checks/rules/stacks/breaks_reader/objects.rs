@@ -1,16 +1,15 @@
 //! The next apply removes an object that another stack reads or uses.
 
-use crate::base::text::{join_briefly, name_stacks, with_article};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
-use crate::engine::checks::rules::stacks::harm_wording::{
-    describe_change, describe_removal_remedy,
-};
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
-use crate::engine::plan::Action;
-use crate::identity::stand_in::readable_id;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakUse};
+use gantrycd_identity::stand_in::readable_id;
+use gantrycd_plan::Action;
+
+use crate::finding::Audience;
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
+use crate::{Finding, Severity};
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
@@ -192,14 +191,3 @@ fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
         None => format!("{name} reads it"),
     }
 }
-
-#[cfg(test)]
-mod data_tests;
-#[cfg(test)]
-mod name_tests;
-#[cfg(test)]
-mod new_reader_tests;
-#[cfg(test)]
-mod tests;
-#[cfg(test)]
-mod use_tests;

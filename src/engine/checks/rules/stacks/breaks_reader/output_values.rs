@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
-use crate::base::text::{join_briefly, name_stacks, with_article};
-use crate::engine::analysis::{OutputLoss, Snapshot, find_output_losses};
-use crate::engine::checks::fixes::output_fix::edit_location;
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, MissingOutput, Victim};
+use gantrycd_analysis::{OutputLoss, Snapshot, find_output_losses};
+use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, Victim};
+
+use crate::fixes::output_fix::edit_location;
+use crate::{Finding, Severity};
 
 use super::CHECK;
 

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::{KeyHash, join_briefly, name_stacks};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::output_fix::{edit_location, find_new_name};
-use crate::engine::checks::{Check, Finding};
-use crate::engine::claims::{Conflict, MissingOutput};
-use crate::engine::plan::ShapeChange;
-use crate::engine::plan::causes::find_lost_keys;
-use crate::identity::InstanceKey;
-use crate::language::eval::Location;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{KeyHash, join_briefly, name_stacks};
+use gantrycd_claims::{Conflict, MissingOutput};
+use gantrycd_identity::InstanceKey;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::ShapeChange;
+use gantrycd_plan::causes::find_lost_keys;
+
+use crate::fixes::output_fix::{edit_location, find_new_name};
+use crate::{Check, Finding};
 
 use super::CHECK;
 

@@ -1,9 +1,10 @@
 //! With the next value of a parameter, another stack fails, or destroys an object.
 
-use crate::base::text::{join_briefly, name_stacks, with_article};
-use crate::engine::analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Victim};
+use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
+use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, Victim};
+
+use crate::{Finding, Severity};
 
 use super::CHECK;
 

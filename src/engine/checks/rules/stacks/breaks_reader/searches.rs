@@ -1,14 +1,15 @@
 //! The next apply removes or changes all objects that the search of another stack finds.
 
-use crate::base::text::{join_briefly, name_stacks, with_article};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::keep_fix::keep_fix;
-use crate::engine::checks::rules::stacks::harm_wording::describe_change;
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, Victim};
-use crate::engine::plan::object_noun;
-use crate::identity::Mode;
-use crate::identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_claims::{Conflict, Victim};
+use gantrycd_identity::Mode;
+use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
+use gantrycd_plan::object_noun;
+
+use crate::fixes::keep_fix::keep_fix;
+use crate::rules::stacks::harm_wording::describe_change;
+use crate::{Finding, Severity};
 
 use super::CHECK;
 
@@ -97,6 +98,3 @@ fn describe_property(victim: &Victim) -> String {
         None => format!("`{name}`"),
     }
 }
-
-#[cfg(test)]
-mod tests;

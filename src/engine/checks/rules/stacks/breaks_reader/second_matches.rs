@@ -1,9 +1,10 @@
 //! The next apply gives a second result to a search of another stack that needs exactly one.
 
-use crate::base::text::{join_briefly, name_stacks};
-use crate::engine::analysis::{Snapshot, find_second_matches};
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Link, Victim};
+use gantrycd_analysis::{Snapshot, find_second_matches};
+use gantrycd_base::text::{join_briefly, name_stacks};
+use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
+
+use crate::{Finding, Severity};
 
 use super::CHECK;
 use super::searches::describe_search;

@@ -1,11 +1,12 @@
 //! The finding for a slot or a parent that other stacks know by a name which the next apply ends.
 
-use crate::base::text::{name_stacks, with_article};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::rules::stacks::overlap::{self, OverlapWording};
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::Conflict;
-use crate::identity::overlap::{OverlapEffect, OverlapRelation, OverlapRole};
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{name_stacks, with_article};
+use gantrycd_claims::Conflict;
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation, OverlapRole};
+
+use crate::rules::stacks::overlap::{self, OverlapWording};
+use crate::{Finding, Severity};
 
 use super::CHECK;
 

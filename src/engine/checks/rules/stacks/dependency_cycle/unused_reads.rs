@@ -1,11 +1,10 @@
 //! Finds the `terraform_remote_state` blocks that are all that keeps a cycle closed.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::StackDependency;
+use gantrycd_inputs::config::{BlockRef, Module};
+use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashMap;
-
-use crate::engine::analysis::Snapshot;
-use crate::engine::claims::StackDependency;
-use crate::inputs::config::{BlockRef, Module};
-use crate::inputs::project::StackId;
 
 const DATA_TYPE: &str = "terraform_remote_state";
 
@@ -48,47 +47,4 @@ fn find_block<'a>(
     }
     let node = snapshot.module_node(*snapshot.nodes_of_file(file).first()?);
     Some((&node.module, BlockRef::new(file, block.id)))
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::Fixture;
-
-    fn stack(name: &str, other: &str, rest: &str) -> String {
-        format!(
-            "#- {name}/main.tf\nterraform {{\nbackend \"local\" {{}}\n}}\noutput \"id\" {{ value = 1 }}\n\
-             data \"terraform_remote_state\" \"{other}\" {{\nbackend = \"local\"\n\
-             config = {{ path = \"../{other}/terraform.tfstate\" }}\n}}\n{rest}\n"
-        )
-    }
-
-    #[test]
-    fn each_finding_of_a_cycle_names_the_unused_block() {
-        let first = stack(
-            "a",
-            "b",
-            "output \"b\" { value = data.terraform_remote_state.b.outputs.id }",
-        );
-        let second = "data \"terraform_remote_state\" \"c\" {\nbackend = \"local\"\n\
-                      config = { path = \"../a/terraform.tfstate\" }\n}\n\
-                      output \"c\" { value = data.terraform_remote_state.c.outputs.id }";
-        for (rest, is_unused) in [
-            ("", true),
-            ("# data.terraform_remote_state.a", true),
-            ("locals { a = data.terraform_remote_state.a }", false),
-            (
-                "resource \"terraform_data\" \"x\" { depends_on = [data.terraform_remote_state.a] }",
-                false,
-            ),
-            (second, false),
-        ] {
-            let snapshot = Fixture::new(&(first.clone() + &stack("b", "a", rest))).snapshot();
-            let findings = crate::engine::checks::run(&snapshot, &Default::default());
-            assert!(findings.len() >= 2, "{rest}");
-            for finding in findings {
-                let help = "delete data.terraform_remote_state.a in b, which nothing refers to";
-                assert_eq!(finding.message().contains(help), is_unused, "{rest}");
-            }
-        }
-    }
 }

@@ -1,21 +1,20 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 
-use crate::base::text::{join_briefly, with_article};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::finding::Audience;
-use crate::engine::checks::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
-use crate::engine::checks::rules::stacks::harm_wording::{
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
+use gantrycd_identity::Server;
+use gantrycd_identity::stand_in::readable_id;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun};
+
+use crate::finding::Audience;
+use crate::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
+use crate::rules::stacks::harm_wording::{
     describe_change, describe_collision_remedy, describe_rename_remedy,
 };
-use crate::engine::checks::{Check, Finding, Severity};
-use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
-use crate::engine::plan::{
-    Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
-};
-use crate::identity::Server;
-use crate::identity::stand_in::readable_id;
-use crate::inputs::project::StackId;
-use crate::language::eval::Location;
+use crate::{Check, Finding, Severity};
 
 use super::{DuplicateTexts, describe_object, have_one_identity};
 

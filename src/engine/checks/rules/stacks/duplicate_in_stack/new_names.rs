@@ -1,14 +1,14 @@
 //! Finds the new resources that have the name of another one in their stack, although their ids are
 //! unknown.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{NewName, Stack, object_noun};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::rules::stacks::harm_wording::describe_rename_remedy;
-use crate::engine::checks::{RelatedLocation, StackFindings, limit_related};
-use crate::engine::plan::{NewName, Stack, object_noun};
-use crate::inputs::project::StackId;
+use crate::rules::stacks::harm_wording::describe_rename_remedy;
+use crate::{RelatedLocation, StackFindings, limit_related};
 
 use super::CHECK;
 

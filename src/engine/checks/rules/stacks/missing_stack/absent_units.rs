@@ -1,7 +1,8 @@
 //! A unit reads the outputs of a unit that a stack file does not declare.
 
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
+use gantrycd_analysis::Snapshot;
+
+use crate::Finding;
 
 use super::CHECK;
 

@@ -1,9 +1,10 @@
 //! The finding for a state that a stack of another repository writes too.
 
-use crate::base::text::{count_noun, join_first};
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Conflict;
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_first};
+use gantrycd_claims::Conflict;
+
+use crate::Finding;
 
 use super::{CHECK, describe_backend_files, describe_remedy, locate_address};
 

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::analysis::{Snapshot, declaration_locations};
-use crate::engine::checks::fixes::ignore_fix::{IgnoredArguments, list_entries};
-use crate::engine::checks::{Finding, Fix, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
-use crate::engine::plan::{PendingImport, object_noun};
-use crate::identity::Address;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, declaration_locations};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{PendingImport, object_noun};
+
+use crate::fixes::ignore_fix::{IgnoredArguments, list_entries};
+use crate::{Finding, Fix, Severity};
 
 use super::CHECK;
 use super::import_harm::ImportHarm;

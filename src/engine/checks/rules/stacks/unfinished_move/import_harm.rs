@@ -1,11 +1,12 @@
 //! The words for an import whose apply harms the object, within a move or alone.
 
-use crate::base::text::secrets::is_secret_name;
-use crate::engine::checks::Severity;
-use crate::engine::checks::fixes::ignore_fix::{describe_paths, list_entries};
-use crate::engine::plan::UnreadUse;
-use crate::identity::{Address, ImportEffect};
-use crate::inputs::project::StackId;
+use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_identity::{Address, ImportEffect};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::UnreadUse;
+
+use crate::Severity;
+use crate::fixes::ignore_fix::{describe_paths, list_entries};
 
 #[derive(Clone, Copy)]
 pub(super) enum ImportHarm<'a> {

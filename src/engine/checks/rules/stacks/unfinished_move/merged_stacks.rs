@@ -1,10 +1,11 @@
 //! The blocks of a deleted stack whose state is not known, in the stack that now has them.
 
-use crate::base::text::join_briefly;
-use crate::engine::analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};
-use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
-use crate::engine::plan::object_noun;
+use gantrycd_analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};
+use gantrycd_base::text::join_briefly;
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
+use gantrycd_plan::object_noun;
+
+use crate::{Finding, Severity};
 
 use super::CHECK;
 

@@ -1,14 +1,13 @@
 //! The result of the next applies for one moved object, with its severity and its words.
 
-use crate::engine::analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
-use crate::engine::checks::Severity;
-use crate::engine::claims::{Harm, RowRef};
-use crate::engine::plan::moves::{
-    Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch,
-};
-use crate::engine::plan::{OnConflict, object_noun};
-use crate::identity::ResourceType;
-use crate::inputs::project::StackId;
+use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
+use gantrycd_claims::{Harm, RowRef};
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
+use gantrycd_plan::{OnConflict, object_noun};
+
+use crate::Severity;
 
 use super::import_harm::ImportHarm;
 

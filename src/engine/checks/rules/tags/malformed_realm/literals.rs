@@ -1,16 +1,16 @@
 //! Finds malformed realms in one file alone, for tags that no stack evaluates: those of an unused
 //! module, of a resource with `count = 0`, or for a module that is not installed.
 
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::file_name;
+use gantrycd_identity::{TagScheme, opts_out};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
+use gantrycd_language::eval::constant;
+use gantrycd_language::syntax::{Body, Expression};
+use gantrycd_plan::Stack;
 use memchr::memmem;
 
-use crate::base::files::file_name;
-use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, StackFindings};
-use crate::engine::plan::Stack;
-use crate::identity::{TagScheme, opts_out};
-use crate::inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
-use crate::language::eval::constant;
-use crate::language::syntax::{Body, Expression};
+use crate::{Finding, StackFindings};
 
 use super::{MalformedRealm, RealmUse, finding};
 
@@ -115,63 +115,4 @@ fn check_map(
     let origin = realm.origin.as_ref()?;
     let realm = MalformedRealm::find(snapshot, scheme, realm.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::fixture::check;
-
-    #[test]
-    fn in_tags_that_no_stack_evaluates() {
-        check(
-            r#"
-#- live/main.tf
-terraform {
-  backend "s3" {}
-}
-module "not_installed" {
-  source      = "acme/vpc/aws"
-  subnet_tags = { "gantrycd:resource-identity-realm" = "a/b" }
-                                                        ^^^ malformed-realm: gantrycd does not accept it.
-}
-resource "aws_sqs_queue" "disabled" {
-  count = 0
-  tags  = merge(var.tags, { "gantrycd:resource-identity-realm" = "a/b" })
-                                                                  ^^^ malformed-realm
-}
-#- modules/unused/main.tf
-output "queues" {
-  value = [for it in var.all : merge(it, { "gantrycd:resource-identity-realm" = "a/b" })]
-                                                                                 ^^^ malformed-realm
-}
-"#,
-        );
-    }
-
-    #[test]
-    fn silent_if_the_value_may_not_become_a_realm() {
-        check(
-            r#"
-#- main.tf
-locals {
-  descriptions = { "gantrycd:resource-identity-realm" = "The realm of the resource" }
-  replaceable  = merge(merge({ "gantrycd:resource-identity-realm" = "a/b" }), var.tags)
-  secret_tags  = { "gantrycd:resource-identity-realm" = sensitive("a/b") }
-  ignored_tags = { "gantrycd:resource-identity-realm" = "a/b" }
-  opted_out_tags = {
-    "gantrycd:resource-identity"       = "null"
-    "gantrycd:resource-identity-realm" = "a/b"
-  }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "ignored" {
-  tags = local.ignored_tags
-}
-resource "acme_queue" "unsupported" {
-  count = 0
-  tags  = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-"#,
-        );
-    }
 }

@@ -1,0 +1,10 @@
+//! Limits, text, files and the cache. These modules know nothing about Terraform.
+
+pub mod cache;
+pub mod durations;
+pub mod files;
+pub mod lazy_list;
+pub mod limits;
+pub mod pool;
+pub mod text;
+pub mod work;

@@ -1,0 +1,18 @@
+//! Searches a snapshot for harm between stacks, and counts what these searches could not compare.
+
+pub(crate) mod abandoned_states;
+pub(crate) mod address_arguments;
+mod configuration_digest;
+pub(crate) mod conflicts;
+pub(crate) mod coverage;
+pub(crate) mod data_losses;
+pub(crate) mod elsewhere;
+pub(crate) mod order;
+pub(crate) mod output_values;
+pub(crate) mod outputs;
+pub(crate) mod passed_values;
+pub(crate) mod stack_moves;
+mod state_conflicts;
+pub(crate) mod state_gap;
+pub(crate) mod uses;
+mod workspace_prefixes;

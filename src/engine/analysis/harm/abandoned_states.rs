@@ -1,0 +1,206 @@
+//! Finds the states that stay at their old address while their configuration gets a new one.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeSet, HashSet};
+
+use gantrycd_identity::Mode;
+use gantrycd_inputs::project::{StackId, StackInput, StackState, StateAddress};
+use gantrycd_plan::{Action, LazyStack};
+
+use crate::Snapshot;
+
+/// A state that no stack writes any more.
+#[derive(Clone)]
+pub struct AbandonedState {
+    /// The stack that wrote it.
+    pub former: StackId,
+    /// The old address, for users.
+    pub address: String,
+    /// The number of its managed resources. `None` if only an older revision shows the state.
+    pub resource_count: Option<usize>,
+    /// The stacks that have its configuration now. Never empty. A split gives several.
+    pub heirs: Vec<StackId>,
+    /// Whether it stands for the states of all named workspaces, none of which is stored.
+    pub is_for_workspaces: bool,
+}
+
+impl AbandonedState {
+    /// Whether its stack is still there, and has no backend any more.
+    pub fn has_lost_backend(&self, snapshot: &Snapshot) -> bool {
+        self.heirs == [self.former] && snapshot.stacks.lazy(self.former).backend.is_none()
+    }
+}
+
+/// The content of the state at the present address of a stack.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum StateContent {
+    Resources(usize),
+    /// There is no state, or it has no managed resource.
+    Empty,
+    Unknown,
+}
+
+impl StateContent {
+    pub fn new(stack: &StackInput) -> Self {
+        if let Some(plan) = stack.given_plan() {
+            return Self::from_count(plan.prior_state.managed_rows().count());
+        }
+        let address = stack.stored_address(&stack.workspace).map(|it| it.digest);
+        let is_from_address = |state: &&StackState| match &state.file.address {
+            Some(stored) => Some(&stored.digest) == address.as_ref(),
+            // Only a local state, or a copy of one, is known to be from here without an address.
+            None => address.is_none(),
+        };
+        match stack.local_state().filter(is_from_address) {
+            Some(state) => Self::from_count(state.file.managed_rows().count()),
+            None if stack.is_never_applied() => Self::Empty,
+            None => Self::Unknown,
+        }
+    }
+
+    fn from_count(count: usize) -> Self {
+        match count {
+            0 => Self::Empty,
+            _ => Self::Resources(count),
+        }
+    }
+
+    pub(crate) fn has_resources(self) -> bool {
+        matches!(self, Self::Resources(_))
+    }
+}
+
+/// The abandoned states whose heirs would create their resources again.
+pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
+    let mut states = find_abandoned_copies(snapshot);
+    if let Some(revision) = &snapshot.revision {
+        let stored = BTreeSet::from_iter(states.iter().map(|state| state.former));
+        let older = revision.inherited_states.iter();
+        states.extend(older.filter(|it| !stored.contains(&it.former)).cloned());
+    }
+    // After a split, one heir can get the whole state, and the others are new environments.
+    states.retain(|state| {
+        let mut heirs = state.heirs.iter().map(|id| snapshot.stacks.lazy(*id));
+        // Without its backend, a directory may look like a module. It was a stack before.
+        let is_stack = |heir: &LazyStack| {
+            heir.completeness.is_root_module() || state.has_lost_backend(snapshot)
+        };
+        heirs
+            .clone()
+            .all(|heir| is_stack(heir) && may_lack_state(heir))
+            && heirs.any(|heir| !imports_everything(heir))
+    });
+    states
+}
+
+/// The stored copy of a state that the stack no longer writes.
+pub fn find_abandoned_copy<'a>(
+    snapshot: &Snapshot,
+    stack: &'a StackInput,
+) -> Option<&'a StackState> {
+    if let Some(copy) = stack.foreign_state.as_ref().or(stack.orphaned_copy()) {
+        return Some(copy).filter(|copy| !copy.file.is_absent);
+    }
+    let copy = stack.local_state()?;
+    if copy.file.address.is_none() || replacing_backend_files(snapshot, stack).is_empty() {
+        return None;
+    }
+    Some(copy)
+}
+
+/// The stacks of the backend files beside a stack that has no address without such a file. Only
+/// its stored copy keeps that stack alive.
+pub(crate) fn replacing_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<StackId> {
+    if !stack.has_siblings() || stack.origin.is_backend_file() || stack.address_gap().is_none() {
+        return Vec::new();
+    }
+    let siblings = snapshot.stacks.iter_lazy();
+    let siblings =
+        siblings.filter(|it| it.origin.is_backend_file() && it.directory == stack.directory);
+    siblings.map(|sibling| sibling.id).collect()
+}
+
+/// Whether a stack writes the state, also in another Terraform workspace or repository.
+pub fn is_state_written(snapshot: &Snapshot, address: &StateAddress) -> bool {
+    snapshot.claim_indexes().any(|claims| {
+        let states = &claims.states;
+        !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
+    })
+}
+
+/// The recorded and the predicted ids of the objects that a stack manages.
+pub(crate) fn managed_ids_of(snapshot: &Snapshot, stack: StackId) -> HashSet<&str> {
+    let objects = snapshot.claims.facts(stack).managed_ids();
+    objects.map(|object| object.id).collect()
+}
+
+fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
+    let written = LazyCell::new(|| {
+        let stacks = snapshot.stacks.iter_lazy();
+        let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
+        HashSet::<_>::from_iter(addresses.map(|address| address.digest))
+    });
+    let mut states = Vec::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        let Some(copy) = find_abandoned_copy(snapshot, stack) else {
+            continue;
+        };
+        let Some(address) = &copy.file.address else {
+            continue;
+        };
+        let resource_count = copy.file.managed_rows().count();
+        if resource_count == 0 || written.contains(&address.digest) {
+            continue;
+        }
+        let heirs = find_heirs_of_copy(snapshot, stack);
+        if !heirs.is_empty() {
+            states.push(AbandonedState {
+                former: stack.id,
+                address: address.text.to_string(),
+                resource_count: Some(resource_count),
+                heirs,
+                is_for_workspaces: false,
+            });
+        }
+    }
+    states
+}
+
+/// The stacks that have the configuration of an [abandoned copy](Snapshot::abandoned_copy) now.
+pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackId> {
+    if former.foreign_state.is_some() {
+        return vec![former.id];
+    }
+    if former.orphaned_copy().is_none() {
+        return replacing_backend_files(snapshot, former);
+    }
+    // Without git, only an equal id shows where a directory went. Equal blocks do not, because
+    // all environments of a module have them.
+    let ids = managed_ids_of(snapshot, former.id);
+    let others = snapshot.stacks.iter_lazy();
+    let others = others.filter(|it| it.tree.is_some() && it.local_state().is_none());
+    let heirs = others.filter(|other| {
+        let mut objects = snapshot.claims.facts(other.id).managed_ids();
+        other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
+    });
+    heirs.map(|heir| heir.id).collect()
+}
+
+/// With an unknown address or a placeholder, the stack may still write the old state.
+fn may_lack_state(stack: &StackInput) -> bool {
+    stack.find_state_address().is_some()
+        && !stack.is_template()
+        && !StateContent::new(stack).has_resources()
+}
+
+/// Whether `import` blocks fill the new state.
+fn imports_everything(stack: &LazyStack) -> bool {
+    let stack = stack.force().temporary();
+    let rows = stack.rows.unpack_all().iter_enumerated();
+    let mut managed = rows
+        .filter(|(row, _)| stack.address(*row).mode == Mode::Managed)
+        .peekable();
+    managed.peek().is_some()
+        && managed.all(|(_, row)| row.change.action == Action::Import)
+        && !stack.has_unidentified_resources()
+}

@@ -1,0 +1,203 @@
+//! Tells an unedited copy of a stack from an edited one.
+
+use std::hash::{BuildHasher, Hash};
+use std::sync::Arc;
+
+use gantrycd_base::text::Span;
+use gantrycd_identity::Mode;
+use gantrycd_inputs::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Module};
+use gantrycd_inputs::project::is_local;
+use gantrycd_language::eval::{Value, ValueData, value_to_json};
+use gantrycd_language::syntax::{Body, Expression};
+use gantrycd_plan::{BlockInstances, Evaluation, Repetition, Stack};
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+/// The hashes of the known parts of a configuration, by the hash of their position. Comments, white
+/// space, the order of blocks, and unused locals and variables do not count.
+///
+/// Equal digests prove nothing, because values can be unknown.
+#[derive(Default, PartialEq)]
+pub(crate) struct ConfigurationDigest(FxHashMap<u64, u64>);
+
+impl ConfigurationDigest {
+    pub(crate) fn new(stack: &Stack) -> Self {
+        let mut digest = Self::default();
+        if let Some(unit) = stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
+            // The module is not downloaded, so its source without the version stands for it.
+            if let Some(source) = &unit.source {
+                digest.add("source", source.split('?').next());
+            }
+            for input in unit.inputs.entries() {
+                digest.add_value(hash(("input", &*input.key)), &input.value);
+            }
+        } else if let Some(tree) = &stack.tree {
+            let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+            for (position, node) in tree.current_nodes() {
+                if node.caller.is_none() {
+                    digest.add_inputs(stack, &node.module);
+                }
+                let files = node.module.files.iter();
+                let mut hashes =
+                    Vec::from_iter(files.flat_map(|file| hash_blocks(file, &node.module)));
+                hashes.sort_unstable();
+                digest.add(("blocks", tree.call_path(position)), hashes);
+                for (instance, path) in evaluation.module_instances(position).unwrap_or_default() {
+                    for block in applied_blocks(&node.module) {
+                        let BlockInstances::Known(known) =
+                            evaluation.block_instances(instance, block)
+                        else {
+                            continue;
+                        };
+                        digest.add_instances(hash(&path), block, &known.all, &|it, argument| {
+                            evaluation.evaluate(instance, it, argument)
+                        });
+                    }
+                }
+            }
+        }
+        digest
+    }
+
+    /// Compares only what both know: one copy may lack the installed modules.
+    pub(crate) fn differs_from(&self, other: &Self) -> bool {
+        let mut parts = self.0.iter();
+        parts.any(|(position, own)| other.0.get(position).is_some_and(|it| it != own))
+    }
+
+    fn add(&mut self, position: impl Hash, content: impl Hash) {
+        self.0.insert(hash(position), hash(content));
+    }
+
+    /// Adds a known value, or else its known parts.
+    fn add_value(&mut self, position: u64, value: &Value) {
+        if let Some(json) = value_to_json(value) {
+            return self.add(position, json.to_string());
+        }
+        for entry in value.entries() {
+            self.add_value(hash((position, &*entry.key)), &entry.value);
+        }
+        if let ValueData::Tuple(_) | ValueData::List(..) = value.data {
+            for (index, element) in value.elements().iter().enumerate() {
+                self.add_value(hash((position, index)), element);
+            }
+        }
+    }
+
+    fn add_inputs(&mut self, stack: &Stack, root: &Module) {
+        let inputs = &stack.input_variables;
+        for name in root.variables.names().filter(|it| root.uses("var", it)) {
+            let position = hash(("input", name));
+            match inputs.values.get(name) {
+                Some(value) => self.add_value(position, value),
+                None if inputs.is_complete => self.add(position, "default"),
+                None => {}
+            }
+        }
+    }
+
+    /// Adds the keys and the arguments of a block. The same text can give other values in another
+    /// directory, through a data file or `path.module`.
+    fn add_instances(
+        &mut self,
+        module: u64,
+        block: &MergedBlock,
+        instances: &[Repetition],
+        evaluate: &dyn Fn(&Repetition, Argument) -> Value,
+    ) {
+        let (header, file) = (block.base().block(), &block.base().file);
+        let labels = Vec::from_iter(header.labels.iter().map(|label| label.text));
+        let alias = block
+            .attribute("alias")
+            .filter(|_| header.keyword == "provider");
+        let alias = alias.as_ref().and_then(|it| Some(it.value.literal()?.0));
+        let position = hash((module, header.keyword, labels, alias));
+        self.add(
+            position,
+            Vec::from_iter(instances.iter().map(Repetition::key)),
+        );
+        // The keys stand for `for_each`, which is too large to evaluate for each of them.
+        let mut body = Body::clone(&block.base().body());
+        body.attributes.retain(|it| *it.name.text != *"for_each");
+        for instance in instances {
+            let position = hash((position, instance.key()));
+            self.add_body(position, &body, &|value| {
+                evaluate(instance, Argument { file, value })
+            });
+        }
+    }
+
+    fn add_body(
+        &mut self,
+        position: u64,
+        body: &Body,
+        evaluate: &dyn Fn(Arc<Expression>) -> Value,
+    ) {
+        for attribute in &body.attributes {
+            let name = attribute.name.text.as_str();
+            self.add_value(hash((position, name)), &evaluate(attribute.value.clone()));
+        }
+        for (index, block) in body.blocks.iter().enumerate() {
+            self.add_body(hash((position, index)), &block.body, evaluate);
+        }
+    }
+}
+
+fn hash(value: impl Hash) -> u64 {
+    FxBuildHasher.hash_one(value)
+}
+
+/// The managed resources, the providers, and the calls of modules that may not be installed.
+fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
+    let resources = module.resources().iter();
+    let managed = resources.filter(|it| matches!(it.base().resource(), Some((Mode::Managed, ..))));
+    let is_remote = |name: &str| module.call_source(name).is_none_or(|it| !is_local(it));
+    let calls = module.calls.iter();
+    let remote = calls.filter_map(move |(name, call)| is_remote(name).then_some(call));
+    managed.chain(module.providers()).chain(remote)
+}
+
+/// The hashes of the texts that decide the resources. They show differences in unknown values.
+fn hash_blocks(file: &ConfigFile, module: &Module) -> Vec<u64> {
+    let mut code = file.code().into_bytes();
+    for source in file.blocks().filter_map(|it| local_source(file, &it)) {
+        code[source.range()].fill(b' ');
+    }
+    let mut hashes = Vec::new();
+    let mut add = |name: &str, span: Span| {
+        let mut text = code[span.range()].to_vec();
+        text.retain(|byte| !byte.is_ascii_whitespace());
+        hashes.push(hash((name, text)));
+    };
+    for block in file.blocks() {
+        let (label, body) = (block.label().unwrap_or_default(), file.body(block.id));
+        match block.keyword {
+            // An empty `provider` block changes nothing.
+            "provider" if is_empty(&body) => {}
+            "resource" | "data" | "module" | "provider" => add(label, block.span),
+            "variable" if module.uses("var", label) => {
+                if let Some(default) = body.attribute("default") {
+                    add(label, default.span);
+                }
+            }
+            "locals" => {
+                let locals = body.attributes.iter();
+                for local in locals.filter(|it| module.uses("local", &it.name.text)) {
+                    add(&local.name.text, local.value.span);
+                }
+            }
+            _ => {}
+        }
+    }
+    hashes
+}
+
+fn is_empty(body: &Body) -> bool {
+    body.attributes.is_empty() && body.blocks.is_empty()
+}
+
+/// The `source` of a call of a local module. A copy at another depth needs another path.
+fn local_source(file: &ConfigFile, block: &BlockHeader) -> Option<Span> {
+    let body = (block.keyword == "module").then(|| file.parse_body_uncached(block.id))?;
+    let (source, span) = body.attribute("source")?.literal()?;
+    is_local(source).then_some(span)
+}

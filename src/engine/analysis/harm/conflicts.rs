@@ -1,0 +1,101 @@
+//! Runs all searches for conflicts, and locates their victims.
+
+use gantrycd_claims::{
+    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,
+};
+
+use super::outputs::add_failing_readers;
+use super::state_conflicts::find_state_conflicts;
+use super::uses::find_harmed_users;
+use crate::Snapshot;
+
+/// All conflicts about an object, a key or a state: within the workspace, and with other
+/// repositories.
+pub fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
+    let indexes = || snapshot.claim_indexes();
+    let mut conflicts = Vec::new();
+    match key {
+        SharedKey::Object(key) => {
+            let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
+            conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
+        }
+        SharedKey::LostIds(_) => {}
+        SharedKey::Overlap(key) => {
+            conflicts.extend(indexes().flat_map(|claims| claims.reported_overlaps(*key)));
+        }
+        SharedKey::State(address) => {
+            conflicts.extend(indexes().flat_map(|claims| claims.missing_outputs(address)));
+            conflicts.extend(find_state_conflicts(snapshot, address));
+        }
+    }
+    for owner in snapshot.claims.losing_rows(key) {
+        conflicts.extend(find_harmed_users(snapshot, owner));
+    }
+    locate_victims(snapshot, &mut conflicts);
+    if let SharedKey::State(state) = key {
+        add_failing_readers(snapshot, state, &mut conflicts);
+    }
+    conflicts
+}
+
+fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
+    let mut with_blocks = Vec::new();
+    for conflict in conflicts {
+        match &conflict.subject {
+            // Each of these victims has a finding of its own.
+            ConflictSubject::Duplicate(_)
+            | ConflictSubject::State
+            | ConflictSubject::UnfitOutputs
+            | ConflictSubject::SecondMatch
+            | ConflictSubject::PassedValue
+            | ConflictSubject::OutputValue(_)
+            | ConflictSubject::ReplacedImport
+            | ConflictSubject::MissingImport
+            | ConflictSubject::Move { .. }
+            | ConflictSubject::Order(_) => {}
+            ConflictSubject::Overlap(_)
+            | ConflictSubject::ReadObject(_)
+            | ConflictSubject::UsedObject
+            | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),
+            ConflictSubject::Output(output) => {
+                let state = IndexSubject::state(&output.state);
+                if let Some(row) = state.and_then(|it| snapshot.use_elsewhere(output.owner, &it)) {
+                    conflict.causes = [row.into()].into();
+                }
+                for victim in conflict.victims.to_mut() {
+                    locate_read(snapshot, output, victim);
+                }
+            }
+        }
+    }
+    Victims::update_all(with_blocks.into_iter(), |victim| {
+        if victim.location.is_none() {
+            victim.location = match snapshot.claims.find_new_read(victim) {
+                Some(read) => snapshot.read_location(victim.party.stack, read),
+                None => snapshot.target_location(victim.party),
+            };
+        }
+    });
+}
+
+/// Finds the first read of an output. In another repository, that is a published row.
+fn locate_read(snapshot: &Snapshot, output: &MissingOutput, victim: &mut Victim) {
+    if let Some(reader) = snapshot.stacks.get(victim.party.stack) {
+        let reads = reader.reads_of_output(&output.state, &output.name);
+        let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
+        let read = reads.min_by_key(|read| !read.is_required);
+        let location = read.map(|read| &read.location).or_else(|| {
+            let mut reads = reader.possible_reads.iter();
+            Some(
+                &reads
+                    .find(|(read, _)| read.may_read(&output.state, &output.name))?
+                    .1,
+            )
+        });
+        victim.location = location.map(|location| snapshot.written_location(location.clone()));
+    } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
+        && let Some(row) = snapshot.use_elsewhere(victim.party.stack, &subject)
+    {
+        victim.party = row.into();
+    }
+}

@@ -1,0 +1,304 @@
+//! Counts the compared resources of a workspace, and gives a reason for the others. This is the
+//! only source of these numbers. It plans only the stacks that change an output, or have new blocks
+//! while an object is removed.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::SystemTime;
+
+use gantrycd_claims::RowRef;
+use gantrycd_identity::overlap::RuleId;
+use gantrycd_inputs::project::{LikelyRole, StackId, UnreadContent};
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_inputs::state::InventoryFact;
+use gantrycd_plan::{GapExtent, GapReason, LazyStack};
+
+use super::outputs::find_unknown_reads;
+use super::state_gap::find_state_gap;
+use super::uses::{find_unknown_uses, is_needed_by_others};
+use crate::{ChangeReach, Snapshot, StateGap};
+
+/// Each managed resource is compared, or belongs to one gap.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub struct Coverage {
+    pub compared: usize,
+    /// The gap with the most resources comes first.
+    pub gaps: Vec<Gap>,
+}
+
+/// Everything that is not compared for one reason. It can hide resources that are not counted.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Gap {
+    pub reason: GapReason,
+    pub extent: GapExtent,
+    /// Sorted by name.
+    pub stacks: Vec<StackId>,
+    /// The same stacks. The one with the most resources in the gap comes first.
+    pub main_stacks: Vec<StackId>,
+    /// The causes, by the resources of their stacks. Empty if most resources have no known cause.
+    pub main_causes: Vec<Box<str>>,
+}
+
+impl Gap {
+    fn new(
+        snapshot: &Snapshot,
+        reason: GapReason,
+        extent: GapExtent,
+        stacks: Vec<StackId>,
+    ) -> Self {
+        let find_part = |id: &StackId| snapshot.stacks.lazy(*id).outline.coverage.gaps.get(&reason);
+        let (mut weights, mut without_cause) = (BTreeMap::<&str, usize>::new(), 0);
+        for part in stacks.iter().filter_map(find_part) {
+            if part.causes.is_empty() {
+                without_cause += part.resources;
+            }
+            for cause in &part.causes {
+                *weights.entry(cause).or_default() += part.resources;
+            }
+        }
+        let mut main_causes = Vec::new();
+        if 2 * without_cause <= extent.resources {
+            main_causes.extend(extent.causes.iter().cloned());
+            main_causes.sort_by_key(|cause| Reverse(weights.get(&**cause).copied()));
+        }
+        let mut main_stacks = stacks.clone();
+        main_stacks.sort_by_cached_key(|id| Reverse(find_part(id).map(|part| part.resources)));
+        Self {
+            reason,
+            extent,
+            stacks,
+            main_stacks,
+            main_causes,
+        }
+    }
+}
+
+impl Coverage {
+    pub fn total(&self) -> usize {
+        self.compared
+            + self
+                .gaps
+                .iter()
+                .map(|it| it.extent.resources)
+                .sum::<usize>()
+    }
+}
+
+pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
+    count_reviewed_coverage(snapshot, snapshot, None, settings, now)
+}
+
+/// `review` has the same stacks after the comparison with a revision. Its assumed states count
+/// for nothing, but it knows more removals and edits, and so more uses that are in doubt. With a
+/// `change`, only the gaps count that can hide one of its effects.
+pub fn count_reviewed_coverage(
+    snapshot: &Snapshot,
+    review: &Snapshot,
+    change: Option<&ChangeReach>,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Coverage {
+    let mut sum = CoverageSum {
+        change,
+        ..CoverageSum::default()
+    };
+    for stack in snapshot.stacks.iter_lazy() {
+        sum.add_stack(
+            snapshot,
+            stack,
+            state_gap_reason(snapshot, stack, settings, now),
+        );
+        sum.add_unknown_reads(review, stack.id);
+    }
+    sum.add_unread_parts(snapshot);
+    for deleted in review
+        .revision
+        .iter()
+        .flat_map(|it| &it.deleted_without_ids)
+    {
+        sum.gap(GapReason::DeletedStack, None)
+            .add_cause(deleted.name());
+    }
+    sum.finish(snapshot)
+}
+
+pub fn count_stack_coverage(
+    snapshot: &Snapshot,
+    stack: StackId,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Coverage {
+    let (mut sum, stack) = (CoverageSum::default(), snapshot.stacks.lazy(stack));
+    sum.add_stack(
+        snapshot,
+        stack,
+        state_gap_reason(snapshot, stack, settings, now),
+    );
+    sum.add_unknown_reads(snapshot, stack.id);
+    sum.finish(snapshot)
+}
+
+fn state_gap_reason(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> Option<GapReason> {
+    Some(match find_state_gap(snapshot, stack, settings, now)? {
+        StateGap::Missing | StateGap::Unreadable | StateGap::OtherAddress(_) => GapReason::NoState,
+        StateGap::UnfittingPlan(_) if stack.state.is_none() => GapReason::NoState,
+        _ => GapReason::OldState,
+    })
+}
+
+#[derive(Default)]
+struct CoverageSum<'a> {
+    change: Option<&'a ChangeReach>,
+    /// Takes the gaps that do not concern the change.
+    unrelated: GapExtent,
+    compared: usize,
+    gaps: BTreeMap<GapReason, (GapExtent, Vec<StackId>)>,
+    removed_parents: Option<Vec<(StackId, RuleId)>>,
+}
+
+impl CoverageSum<'_> {
+    fn add_stack(&mut self, snapshot: &Snapshot, stack: &LazyStack, state_gap: Option<GapReason>) {
+        if state_gap.is_none() && stack.state.is_none() && !stack.is_never_applied() {
+            // The stack stands for a Terraform workspace that does not exist.
+            return;
+        }
+        if state_gap.is_none() && stack.is_unused_default_workspace() {
+            // Nobody plans to create its resources.
+            return;
+        }
+        let coverage = &stack.outline.coverage;
+        for (reason, extent) in &coverage.gaps {
+            let sum = self.gap(*reason, Some(stack.id));
+            sum.resources += extent.resources;
+            sum.modules += extent.modules;
+            extent.causes.iter().for_each(|cause| sum.add_cause(cause));
+        }
+        // The resources still count as compared, because only one kind of harm is hidden.
+        let state = stack.state.as_ref().filter(|_| state_gap.is_none());
+        let lacks = |fact| state.is_some_and(|it| it.file.lacks(fact));
+        if lacks(InventoryFact::Mentions) || lacks(InventoryFact::PlainNames) {
+            self.gap(GapReason::UnknownUses, Some(stack.id));
+        }
+        if lacks(InventoryFact::Arguments)
+            && !lacks(InventoryFact::Mentions)
+            && stack.tree.is_some()
+            && stack.plan.is_none()
+        {
+            self.gap(GapReason::UnknownReplacements, Some(stack.id));
+        }
+        // An outdated state proves nothing. Without any state, the planned identities are compared.
+        match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
+            Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,
+            _ => {
+                self.compared += coverage.compared;
+                self.add_possible_replacements(snapshot, stack);
+                self.add_hidden_parents(snapshot, stack);
+            }
+        }
+    }
+
+    fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
+        for (row, address) in &stack.outline.coverage.doubtful_rows {
+            let (stack, row) = (stack.id, *row);
+            if is_needed_by_others(snapshot, RowRef { stack, row }) {
+                self.compared -= 1;
+                let gap = self.gap(GapReason::MayReplace, Some(stack));
+                gap.resources += 1;
+                gap.add_cause(&format!("{address} of {stack}"));
+            }
+        }
+    }
+
+    fn add_hidden_parents(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
+        for (content, address) in &stack.outline.coverage.hidden_parents {
+            let removed =
+                (self.removed_parents).get_or_insert_with(|| snapshot.claims.removed_parents());
+            let may_contain = |(owner, parent): &(StackId, RuleId)| {
+                *owner != stack.id && parent.rule().may_meet(content.rule())
+            };
+            if removed.iter().any(may_contain) {
+                let gap = self.gap(GapReason::HiddenParent, Some(stack.id));
+                gap.add_cause(&format!("{address} of {}", stack.id));
+            }
+        }
+    }
+
+    fn add_unknown_reads(&mut self, snapshot: &Snapshot, reader: StackId) {
+        for output in find_unknown_reads(snapshot, reader) {
+            self.gap(GapReason::UnknownRead, Some(reader))
+                .add_cause(&output);
+        }
+        for argument in find_unknown_uses(snapshot, reader) {
+            self.gap(GapReason::UnknownId, Some(reader))
+                .add_cause(argument);
+        }
+    }
+
+    /// Adds the parts of the workspace that can hide whole stacks.
+    fn add_unread_parts(&mut self, snapshot: &Snapshot) {
+        let mut add = |reason, path: &Path| {
+            self.gap(reason, None).add_cause(&snapshot.relative(path));
+        };
+        let missing = &snapshot.missing_content;
+        for (path, unread) in snapshot.unread_paths.iter() {
+            match unread.content {
+                UnreadContent::Values => add(GapReason::UnreadableValues, path),
+                _ => add(GapReason::UnreadableFile, path),
+            }
+        }
+        for path in &missing.encrypted_files {
+            add(GapReason::EncryptedFile, path);
+        }
+        for location in snapshot.unread_stack_files() {
+            add(GapReason::UnreadUnits, &location.path);
+        }
+        for path in &missing.empty_submodules {
+            add(GapReason::EmptySubmodule, path);
+        }
+        for name in &missing.unread_formats {
+            self.gap(GapReason::UnreadFormat, None).add_cause(name);
+        }
+        if missing.is_sparse {
+            self.gap(GapReason::SparseCheckout, None);
+        }
+        for unused in snapshot.unused_directories.iter() {
+            let gap = match unused.role() {
+                LikelyRole::Stack => self.gap(GapReason::UnnamedStack, None),
+                LikelyRole::Unclear => self.gap(GapReason::StackOrModule, None),
+                LikelyRole::Module => continue,
+            };
+            gap.resources += unused.count_resources();
+            gap.add_cause(&snapshot.relative(&unused.module.directory));
+        }
+    }
+
+    fn gap(&mut self, reason: GapReason, stack: Option<StackId>) -> &mut GapExtent {
+        if self
+            .change
+            .is_some_and(|change| !change.is_hidden_by(reason, stack))
+        {
+            return &mut self.unrelated;
+        }
+        let (extent, stacks) = self.gaps.entry(reason).or_default();
+        stacks.extend(stack.filter(|stack| stacks.last() != Some(stack)));
+        extent
+    }
+
+    fn finish(self, snapshot: &Snapshot) -> Coverage {
+        let gaps = self.gaps.into_iter();
+        let mut gaps = Vec::from_iter(
+            gaps.map(|(reason, (extent, stacks))| Gap::new(snapshot, reason, extent, stacks)),
+        );
+        gaps.sort_by_key(|gap| Reverse(gap.extent.resources));
+        Coverage {
+            compared: self.compared,
+            gaps,
+        }
+    }
+}

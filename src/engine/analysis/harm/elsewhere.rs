@@ -1,0 +1,198 @@
+//! Compares the stacks of the workspace with those of other repositories.
+//!
+//! A second [`ClaimIndex`] has the facts of both. So the findings within the workspace never depend
+//! on the organization index.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use gantrycd_claims::{
+    ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
+};
+use gantrycd_identity::Mention;
+use gantrycd_inputs::project::{RowId, StackId, StateAddress};
+use gantrycd_inputs::published::{IndexRow, IndexUsage};
+use gantrycd_plan::object_noun;
+use gantrycd_plan::uses::FutureUse;
+
+use crate::{Snapshot, SnapshotDiff};
+
+/// The stacks of other repositories, and their relations to those of the workspace.
+pub(crate) struct Elsewhere {
+    pub(crate) others: Arc<OtherStacks>,
+    claims: ClaimIndex,
+}
+
+impl Snapshot {
+    /// Follows the changes in `diff` and in `others`, and adds the results to `diff`.
+    pub(crate) fn update_elsewhere(&mut self, others: &Arc<OtherStacks>, diff: &mut SnapshotDiff) {
+        let previous = self.elsewhere.take();
+        if others.stacks.is_empty() {
+            diff.dependencies_changed |= previous.is_some();
+            let keys = previous.iter().flat_map(|it| it.claims.shared_keys());
+            return diff.shared.extend(keys);
+        }
+        let mut facts = BTreeMap::new();
+        let mut claims = match &previous {
+            Some(previous) => {
+                let changed = diff.stacks.iter();
+                facts.extend(changed.map(|id| (*id, self.claims.shared_facts(*id))));
+                previous.claims.clone()
+            }
+            None => self.claims.for_other_repositories(),
+        };
+        let old = previous.as_ref().map(|previous| &previous.others);
+        if old.is_none_or(|old| !Arc::ptr_eq(old, others)) {
+            let removed = old.iter().flat_map(|old| old.stacks.keys());
+            facts.extend(removed.map(|id| (*id, None)));
+            let added = others.stacks.iter();
+            facts.extend(added.map(|(id, stack)| (*id, Some(stack.facts.clone()))));
+            let written = old
+                .into_iter()
+                .chain([others])
+                .flat_map(|it| it.writers.keys());
+            diff.shared.extend(written.cloned().map(SharedKey::State));
+            diff.dependencies_changed = true;
+        }
+        let mut changes = claims.update(facts.into_iter().collect());
+        diff.shared.append(&mut changes.shared);
+        diff.dependencies_changed |= changes.dependencies_changed;
+        let others = others.clone();
+        self.elsewhere = Some(Arc::new(Elsewhere { others, claims }));
+    }
+
+    /// The index that compares the workspace with other repositories. `None` if they share nothing.
+    pub fn claims_elsewhere(&self) -> Option<&ClaimIndex> {
+        Some(&self.elsewhere.as_ref()?.claims)
+    }
+
+    /// The index of the workspace, then that for other repositories.
+    pub fn claim_indexes(&self) -> impl Iterator<Item = &ClaimIndex> {
+        [&self.claims].into_iter().chain(self.claims_elsewhere())
+    }
+
+    /// The index that a conflict comes from.
+    pub fn claims_of(&self, conflict: &Conflict) -> &ClaimIndex {
+        let is_between = |_: &_| conflict.parties().any(|party| party.stack.is_elsewhere());
+        let elsewhere = self.claims_elsewhere().filter(is_between);
+        elsewhere.unwrap_or(&self.claims)
+    }
+
+    /// `None` for a row of the workspace.
+    pub fn row_elsewhere(&self, row: RowRef) -> Option<&Arc<IndexRow>> {
+        let stack = self.elsewhere.as_ref()?.others.stacks.get(&row.stack)?;
+        Some(&stack.uses[row.row.index()].row)
+    }
+
+    /// `None` for a stack of the workspace.
+    pub fn first_row_elsewhere(&self, stack: StackId) -> Option<&IndexRow> {
+        self.row_elsewhere(RowRef {
+            stack,
+            row: RowId::new(0),
+        })
+        .map(|row| &**row)
+    }
+
+    /// The address of a row, also in another repository. `None` if that repository is hidden.
+    pub fn address_text(&self, row: RowRef) -> Option<String> {
+        match self.row_elsewhere(row) {
+            Some(published) => published.shown_address().map(String::from),
+            None => Some(self.address(row).to_string()),
+        }
+    }
+
+    /// The first use of a subject by a stack of another repository.
+    pub fn use_elsewhere(&self, stack: StackId, subject: &IndexSubject) -> Option<RowRef> {
+        let mut uses = self
+            .elsewhere
+            .as_ref()?
+            .others
+            .stacks
+            .get(&stack)?
+            .uses
+            .iter();
+        let row = uses
+            .position(|used| used.subject == *subject)
+            .map(RowId::new)?;
+        Some(RowRef { stack, row })
+    }
+
+    /// The stacks of other repositories that write a state, each with its published rows.
+    pub(crate) fn writers_elsewhere(
+        &self,
+        address: &StateAddress,
+    ) -> impl Iterator<Item = (StackId, &[OtherUse])> {
+        self.elsewhere
+            .as_deref()
+            .into_iter()
+            .flat_map(move |Elsewhere { others, .. }| {
+                let writers = others.writers.get(address).into_iter().flatten();
+                writers.map(|id| (*id, &*others.stacks[id].uses))
+            })
+    }
+
+    /// The [`FutureUse`] of a mention in another repository, whose next apply is unknown.
+    pub(crate) fn published_use(&self, row: RowRef, mention: &Mention) -> FutureUse {
+        let stack = self
+            .elsewhere
+            .as_ref()
+            .and_then(|it| it.others.stacks.get(&row.stack));
+        let address = self.row_elsewhere(row).and_then(|it| it.resource_address());
+        // A hidden mention is a resource of its own, so it is the first of these rows.
+        let mut rows = stack.into_iter().flat_map(|it| &it.uses[row.row.index()..]);
+        let is_ignored = rows.find_map(|OtherUse { row, .. }| match row.details.usage {
+            IndexUsage::MentionsId { id, is_ignored, .. }
+            | IndexUsage::MentionsName { id, is_ignored, .. } => {
+                let has_attribute = row.attribute().is_none_or(|it| it == mention.attribute);
+                (id == mention.id && row.resource_address() == address && has_attribute)
+                    .then_some(is_ignored)
+            }
+            _ => None,
+        });
+        if is_ignored == Some(true) {
+            FutureUse::Ignored
+        } else {
+            FutureUse::Stays
+        }
+    }
+
+    /// The row itself, or for a whole stack of another repository the row of its backend.
+    pub fn published_target(&self, target: RowOrStack) -> Option<RowRef> {
+        target.row().or_else(|| {
+            let address = self
+                .claims_elsewhere()?
+                .facts(target.stack)
+                .state
+                .address
+                .as_ref();
+            self.use_elsewhere(target.stack, &IndexSubject::state(address?)?)
+        })
+    }
+
+    /// The age of the last answer in words, while the organization index does not answer.
+    pub fn index_outdated_by(&self) -> Option<&str> {
+        self.elsewhere.as_ref()?.others.outdated_by.as_deref()
+    }
+
+    /// The word for the object of a row, also for a row of another repository.
+    pub fn noun(&self, row: RowRef) -> &str {
+        let address = if row.stack.is_elsewhere() {
+            self.claims_elsewhere().and_then(|it| it.address(row))
+        } else {
+            Some(self.address(row))
+        };
+        address.map_or("resource", |it| object_noun(&it.resource_type))
+    }
+
+    /// `aws_s3_bucket.logs of live/web`, also for a row of another repository. A stack has its name.
+    pub fn describe_party(&self, party: impl Into<RowOrStack>) -> String {
+        let party = party.into();
+        let Some(row) = party.row() else {
+            return party.stack.to_string();
+        };
+        match self.row_elsewhere(row) {
+            Some(published) => published.describe(),
+            None => format!("{} of {}", self.address(row), row.stack),
+        }
+    }
+}

@@ -1,0 +1,158 @@
+//! Runs all searches for applies that must wait for other applies.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{Conflict, ConflictSubject, WaitReason};
+use gantrycd_identity::naming::id_segments;
+use gantrycd_identity::{IdHash, find_ids};
+use gantrycd_plan::argument_values;
+use gantrycd_plan::uses::bound_ids;
+use petgraph::algo::has_path_connecting;
+use petgraph::graphmap::DiGraphMap;
+
+use super::uses::find_harmed_users;
+use crate::Snapshot;
+
+/// The conflicts whose only cause must be applied after the victims. All parties are in the
+/// workspace, because nothing is known about the next applies of other repositories.
+pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
+    let mut conflicts = snapshot.claims.waiting_resources();
+    let removals = waiting_for_users(snapshot);
+    let switches = Vec::from_iter(
+        removals
+            .iter()
+            .flat_map(|it| waiting_for_new_ids(snapshot, it)),
+    );
+    conflicts.extend(removals.into_iter().chain(switches));
+    for stack in snapshot.stacks.iter_lazy() {
+        let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
+        conflicts.extend(
+            snapshot
+                .claims
+                .waiting_for_outputs(stack.id, is_never_applied),
+        );
+        conflicts.extend(snapshot.claims.waiting_for_objects(stack.id));
+    }
+    conflicts.retain(|conflict| is_wait_proven(snapshot, conflict));
+    remove_repeated_rows(&mut conflicts);
+    add_waits_for_imports(snapshot, &mut conflicts);
+    conflicts
+}
+
+/// A stack forgets an object only after its import, so that the object is always in a state.
+fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
+    let mut waits =
+        DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
+    for found in snapshot.stack_moves() {
+        let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
+        // The other order destroys nothing. So it wins if the new stack needs it, for example for
+        // a new output.
+        // A deleted stack has no apply that could wait.
+        if found.is_merge || has_path_connecting(&waits, to, from, None) {
+            continue;
+        }
+        let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
+            !object.is_destroyed && (object.has_import() || found.is_credible(object))
+        }));
+        forgotten.sort_by_key(|object| !object.is_irreplaceable());
+        if let Some(first) = forgotten.first() {
+            let reason = WaitReason::Import {
+                count: forgotten.len(),
+                is_pending: snapshot.knows_all_rows(to),
+            };
+            conflicts.extend(Conflict::waiting(
+                reason,
+                found.old_row(first).into(),
+                vec![to.into()],
+            ));
+            waits.add_edge(from, to, ());
+        }
+    }
+}
+
+/// The rows that lose an id which other stacks mention only until their own next apply.
+fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
+    // Only a recorded use can end, so the other losses need no search.
+    let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
+        let mut users = lost
+            .ids_and_names()
+            .flat_map(|id| snapshot.claims.rows_mentioning(id));
+        users.any(|(user, _)| user.stack != owner.stack)
+    });
+    let mut conflicts =
+        Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));
+    conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
+    conflicts
+}
+
+/// The users that leave a removed object for one that does not exist yet. Applying them first
+/// would only trade one missing object for another.
+///
+/// An argument counts if it is the id, or if it is bound to the object. Other parts of a document,
+/// such as a permission, can name a future object.
+fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator<Item = Conflict> {
+    removal.victims.iter().filter_map(|victim| {
+        let (user, argument) = (victim.party.row()?, victim.part.as_ref()?);
+        let (stack, address) = (snapshot.stack(user), snapshot.planned_address(user));
+        let value = argument_values(stack, [address], argument).next()??;
+        let owner = removal.causing_row()?;
+        let hashes = bound_ids(&value, address, argument);
+        let ids = snapshot
+            .claims
+            .facts(owner.stack)
+            .managed_ids()
+            .map(|it| it.id);
+        let bound_ids = ids.filter(|id| !hashes.is_empty() && has_hash(id, &hashes));
+        let removed_type = &snapshot.address(owner).resource_type;
+        let creator = (value.as_text().into_iter().chain(bound_ids))
+            .find_map(|id| snapshot.claims.find_creator(user.stack, id, removed_type))?;
+        Conflict::waiting(WaitReason::NewId, user.into(), vec![creator.into()])
+    })
+}
+
+/// Whether the states prove that the cause must wait. Without a whole state, each resource looks
+/// new. Equal ids in two realms are two objects.
+fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    let (cause, victim) = (
+        conflict.causes[0].stack,
+        conflict.victims.first().party.stack,
+    );
+    let realms = |stack| &snapshot.stacks.lazy(stack).outline.realms;
+    match &conflict.subject {
+        ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
+        ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
+            let mut moves = snapshot.stack_moves().iter();
+            snapshot.knows_all_rows(cause)
+                || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
+        }
+        ConflictSubject::Order(WaitReason::NewObject(read)) => {
+            let (own, other) = (realms(cause), realms(victim));
+            snapshot.knows_all_rows(victim)
+                && (read.previous.is_some() || own == other || !own.is_disjoint(other))
+        }
+        ConflictSubject::Order(WaitReason::NewId) => snapshot.knows_all_rows(victim),
+        _ => true,
+    }
+}
+
+/// Whether an id has one of some hashes. The id of a service account ends with its address.
+fn has_hash(id: &str, hashes: &[IdHash]) -> bool {
+    let mut is_found = false;
+    for text in [id].into_iter().chain(id_segments(id).next_back()) {
+        find_ids(text, &mut |hash, _| is_found |= hashes.contains(&hash));
+    }
+    is_found
+}
+
+/// Keeps the first reason for which one row waits for another.
+fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
+    let mut pairs = BTreeSet::new();
+    conflicts.retain_mut(|conflict| {
+        if let Some(cause) = conflict.causing_row() {
+            let victims = conflict.victims.iter();
+            let new = victims.filter(|victim| pairs.insert((cause, victim.party)));
+            conflict.victims = new.cloned().collect();
+        }
+        !conflict.victims.is_empty()
+    });
+}

@@ -1,0 +1,313 @@
+//! Finds the effects of a stack's next apply on the stacks that evaluate its outputs.
+//!
+//! A reader is planned with the recorded outputs. The owner's prediction counts only here, so an edit
+//! of the owner plans no reader again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dashmap::DashMap;
+use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
+use gantrycd_inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
+use gantrycd_plan::{
+    NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
+};
+
+use crate::{Snapshot, SnapshotDiff};
+
+/// The outputs that the stacks of a snapshot read from each other.
+#[derive(Clone, Default)]
+pub(crate) struct SharedOutputs {
+    pub(crate) states: ReadableStates,
+    pub(crate) cache: Option<Arc<Cache>>,
+    /// With an older revision: the readers of each state, if they or its owner are edited.
+    pub(crate) reviewed: Arc<ReviewedReads>,
+    /// The results so far. They are valid for one snapshot.
+    pub(crate) unstable_rows: Arc<DashMap<StackId, Arc<UnstableRows>>>,
+    /// The same for the rehearsal of each reader. The check of each state that it reads needs it.
+    pub(crate) verdicts: Arc<DashMap<StackId, Arc<ReadVerdicts>>>,
+}
+
+pub(crate) type ReviewedReads = BTreeMap<StateAddress, BTreeSet<StackId>>;
+
+/// The rows of a stack whose plan needs a part of an output that an apply may change.
+#[derive(Default)]
+pub(crate) struct UnstableRows {
+    rows: BTreeSet<RowId>,
+    /// The stacks whose outputs may change.
+    owners: BTreeSet<StackId>,
+}
+
+/// Adds the readers that fail in a rehearsal because of a changed output of a state.
+pub(crate) fn add_failing_readers(
+    snapshot: &Snapshot,
+    state: &StateAddress,
+    conflicts: &mut Vec<Conflict>,
+) {
+    let readers = snapshot.claims.states.readers(state);
+    if readers.is_empty() {
+        return;
+    }
+    let Some(owner) = find_applied_owner(snapshot, state) else {
+        return;
+    };
+    let (mut victims, mut misfits) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    let has_changes = !find_output_changes(snapshot, owner).changed.is_empty();
+    for &reader in readers
+        .iter()
+        .filter(|reader| has_changes || is_reviewed(snapshot, state, **reader))
+    {
+        let verdicts = rehearse(snapshot, reader);
+        for (name, verdict) in verdicts.changes_of(state) {
+            if let Some(victim) = to_victim(snapshot, reader, verdict.clone()) {
+                victims.entry(name.clone()).or_default().push(victim);
+            }
+        }
+        let misfit = verdicts.misfits.get(state).cloned();
+        misfits.extend(misfit.and_then(|verdict| to_victim(snapshot, reader, verdict)));
+    }
+    let new = victims.into_iter().filter_map(|(name, readers)| {
+        let output = MissingOutput {
+            state: Arc::new(state.clone()),
+            shape_change: find_output_changes(snapshot, owner).changed[&name].shape,
+            name,
+            owner,
+            is_recorded: true,
+        };
+        snapshot.claims.changed_output(output, readers)
+    });
+    for new in new {
+        let mut known = conflicts.iter_mut().filter(|it| it.subject == new.subject);
+        match known.find(|it| std::ptr::eq(snapshot.claims_of(it), &snapshot.claims)) {
+            Some(known) => known.add_users(new.victims.iter().cloned().collect()),
+            None => conflicts.push(new),
+        }
+    }
+    // A conflict that names the output says more.
+    let named = conflicts
+        .iter()
+        .filter(|conflict| conflict.missing_output().is_some());
+    let named = BTreeSet::from_iter(named.flat_map(Conflict::victim_stacks));
+    misfits.retain(|victim| !named.contains(&victim.party.stack));
+    conflicts.extend(snapshot.claims.unfit_outputs(owner, misfits));
+}
+
+fn to_victim(snapshot: &Snapshot, reader: StackId, verdict: ReadVerdict) -> Option<Victim> {
+    let ReadVerdict::Fails(mut location, doubt) = verdict else {
+        return None;
+    };
+    if let Some(source) = snapshot.source(&location.path) {
+        location.span = source.first_line(location.span);
+    }
+    Some(Victim {
+        doubt: doubt.map(HarmDoubt::Use),
+        location: Some(snapshot.written_location(location)),
+        ..Victim::new(reader, false)
+    })
+}
+
+/// The changed outputs that may or may not make a stack fail, as `vpc of live/net`.
+pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
+    if !snapshot.claims.has_stack(reader) {
+        return Vec::new();
+    }
+    let (facts, verdicts) = (snapshot.claims.facts(reader), rehearse(snapshot, reader));
+    let mut unknown = Vec::new();
+    for state in BTreeSet::from_iter(facts.read_states()) {
+        let Some(owner) = find_output_owner(snapshot, state) else {
+            continue;
+        };
+        let changes = verdicts
+            .changes_of(state)
+            .filter(|(_, verdict)| **verdict == ReadVerdict::Unknown);
+        // The owner's next apply can pass on the change of a third stack.
+        let mut names = rehearse(snapshot, owner).reshaped.clone();
+        names.retain(|name| facts.needs_rehearsal(snapshot.claims.facts(owner), state, name));
+        names.extend(changes.map(|(name, _)| name.clone()));
+        if names.is_empty() && verdicts.misfits.get(state) == Some(&ReadVerdict::Unknown) {
+            names.insert("outputs".into());
+        }
+        unknown.extend(names.iter().map(|name| format!("{name} of {owner}")));
+    }
+    unknown
+}
+
+fn rehearse(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
+    let known = &snapshot.outputs.verdicts;
+    if let Some(verdicts) = known.get(&reader) {
+        return verdicts.clone();
+    }
+    let verdicts = Arc::new(find_verdicts(snapshot, reader));
+    known.insert(reader, verdicts.clone());
+    verdicts
+}
+
+fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
+    if !snapshot.claims.has_stack(reader) {
+        return ReadVerdicts::default();
+    }
+    let (facts, mut changed) = (snapshot.claims.facts(reader), BTreeMap::new());
+    let mut edited = BTreeSet::new();
+    for state in facts.read_states() {
+        let Some(owner) = find_applied_owner(snapshot, state) else {
+            continue;
+        };
+        let (changes, owner) = (
+            find_output_changes(snapshot, owner),
+            snapshot.claims.facts(owner),
+        );
+        let mut names = BTreeSet::from_iter(changes.changed.keys());
+        names.retain(|name| facts.needs_rehearsal(owner, state, name));
+        let is_reviewed = is_reviewed(snapshot, state, reader);
+        let is_concerned = !names.is_empty()
+            || changes.are_pending() && facts.uses_unrecorded_output(owner, state);
+        if (is_reviewed || is_concerned) && !facts.state.is_same(&owner.state) {
+            changed.insert(state, names);
+            if is_reviewed || changes.are_pending() {
+                edited.insert(state.clone());
+            }
+        }
+    }
+    if changed.is_empty() {
+        return ReadVerdicts::default();
+    }
+    let states = BTreeSet::from_iter(facts.read_states())
+        .into_iter()
+        .filter_map(|state| {
+            let (owner, names) = (
+                find_output_owner(snapshot, state)?,
+                changed.remove(state).unwrap_or_default(),
+            );
+            Some((
+                state.clone(),
+                NextOutputs::new(
+                    &snapshot.stacks[owner],
+                    find_output_changes(snapshot, owner),
+                    &names,
+                ),
+            ))
+        });
+    let rehearsal = Rehearsal {
+        states: states.collect(),
+        edited,
+        has_readers: facts
+            .state
+            .addresses()
+            .any(|it| !snapshot.claims.states.readers(it).is_empty()),
+    };
+    let reader = snapshot.stacks.lazy(reader);
+    rehearsal.perform(reader, &reader.answers)
+}
+
+/// An edited owner may be applied already, and an edited reader needs no change of its owner to
+/// fail. So these reads get a rehearsal even if no output changes.
+pub(crate) fn find_reviewed_reads(
+    snapshot: &Snapshot,
+    edited: impl Iterator<Item = StackId>,
+) -> ReviewedReads {
+    let mut reads = ReviewedReads::new();
+    for stack in edited.filter(|stack| snapshot.claims.has_stack(*stack)) {
+        let facts = snapshot.claims.facts(stack);
+        for state in facts.read_states() {
+            reads.entry(state.clone()).or_default().insert(stack);
+        }
+        for state in facts.state.addresses() {
+            reads
+                .entry(state.clone())
+                .or_default()
+                .extend(snapshot.claims.states.readers(state));
+        }
+    }
+    reads.retain(|state, readers| {
+        !readers.is_empty() && find_applied_owner(snapshot, state).is_some()
+    });
+    reads
+}
+
+pub(crate) fn review_reads(
+    snapshot: &mut Snapshot,
+    reads: Arc<ReviewedReads>,
+    diff: &mut SnapshotDiff,
+) {
+    diff.shared
+        .extend(reads.keys().cloned().map(SharedKey::State));
+    snapshot.outputs.reviewed = reads;
+    snapshot.outputs.verdicts = Arc::default();
+}
+
+fn is_reviewed(snapshot: &Snapshot, state: &StateAddress, reader: StackId) -> bool {
+    snapshot
+        .outputs
+        .reviewed
+        .get(state)
+        .is_some_and(|readers| readers.contains(&reader))
+}
+
+/// `None` also if several stacks write the state, because the last apply then decides.
+fn find_output_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
+    match snapshot.claims.states.owners(state) {
+        [only] => Some(*only),
+        _ => Some(snapshot.outputs.states.get(state)?.owner),
+    }
+}
+
+/// The owner of a state, if its recorded outputs are known.
+pub(crate) fn find_applied_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
+    find_output_owner(snapshot, state).filter(|&owner| {
+        let outputs = &snapshot.claims.facts(owner).outputs;
+        outputs.are_recorded || snapshot.stacks.lazy(owner).plan.is_some()
+    })
+}
+
+/// The stacks whose next apply may change an output from which a row has its planned id or key.
+pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<StackId> {
+    let known = snapshot.outputs.unstable_rows.get(&row.stack);
+    let unstable = known.map(|rows| Arc::clone(&rows)).unwrap_or_else(|| {
+        let rows = Arc::new(find_unstable_rows(snapshot, row.stack).unwrap_or_default());
+        snapshot
+            .outputs
+            .unstable_rows
+            .insert(row.stack, rows.clone());
+        rows
+    });
+    let owners = unstable.owners.iter().copied();
+    owners
+        .filter(|_| unstable.rows.contains(&row.row))
+        .collect()
+}
+
+fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRows> {
+    // A real plan has read the recorded outputs too.
+    let stack = snapshot.stacks.get_lazy(stack)?;
+    let (mut states, mut owners) = (stack.readable_states.clone(), BTreeSet::new());
+    for (address, state) in stack.readable_states.iter() {
+        if let Some(lasting) = &find_output_changes(snapshot, state.owner).lasting {
+            states.replace_outputs(
+                address,
+                state.owner,
+                ReadableOutputs::Shapes(lasting.clone()),
+            );
+            owners.insert(state.owner);
+        }
+    }
+    (!owners.is_empty()).then(|| UnstableRows {
+        rows: (stack.force()).find_rows_that_need_outputs(states, &snapshot.registry),
+        owners,
+    })
+}
+
+pub(crate) fn find_output_changes(snapshot: &Snapshot, owner: StackId) -> &OutputChanges {
+    let stack = snapshot.stacks.lazy(owner);
+    let compute = || predict_output_changes(stack.force());
+    stack
+        .answers
+        .get_or_init(|| snapshot.query("outputs", stack, compute))
+}
+
+/// The digest of the stacks whose outputs a stack reads. `None` if one of them cannot be cached.
+pub fn output_owners_digest(snapshot: &Snapshot, stack: StackId) -> Option<Digest> {
+    let states = snapshot.stacks.lazy(stack).readable_states.iter();
+    let digests = states.map(|(_, state)| snapshot.stacks.lazy(state.owner).digest);
+    digests.collect::<Option<BTreeSet<_>>>().map(Digest::new)
+}

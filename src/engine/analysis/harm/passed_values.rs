@@ -1,0 +1,207 @@
+//! Finds the readers that fail, or destroy an object, with the next value of another stack's parameter.
+//!
+//! No state keeps such a value here, so only a second evaluation of the reader shows that.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use gantrycd_base::cache::Digest;
+use gantrycd_claims::{RowRef, Timing};
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::{RowId, StackId, StackInput};
+use gantrycd_language::eval::{Location, Value};
+use gantrycd_plan::{LazyStack, PassedValues, find_value_failure, plan_stack};
+use parking_lot::Mutex;
+use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::output_values::{is_great_loss, list_further_removals, may_lose_much};
+use crate::Snapshot;
+
+/// The harm that the value of `owner` does to a reader.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ValueHarm {
+    pub owner: RowRef,
+    pub effect: ValueEffect,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ValueEffect {
+    Fails(StackId, Location),
+    Removes(RowRef),
+}
+
+/// A data source, and the resource whose value it returns.
+#[derive(Clone, Copy, PartialEq)]
+struct ValueRead {
+    reader: RowRef,
+    owner: RowRef,
+}
+
+/// The rows of an owner whose value is known, each with whether a reader can take that value apart.
+#[derive(Serialize, Deserialize)]
+struct KnownValues(BTreeMap<RowId, bool>);
+
+/// Most edits of an owner leave its values as they are.
+type LastTrial = Mutex<Option<(Vec<(ValueRead, Value)>, Vec<ValueHarm>)>>;
+
+/// Sorted.
+pub fn find_value_harms(snapshot: &Snapshot) -> Vec<ValueHarm> {
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let mut harms: Vec<_> = stacks
+        .flat_map_iter(|stack| find_in_reader(snapshot, stack))
+        .collect();
+    harms.retain(|harm| match harm.effect {
+        ValueEffect::Fails(..) => true,
+        ValueEffect::Removes(row) => is_great_loss(snapshot, row),
+    });
+    harms.sort_unstable();
+    harms
+}
+
+fn find_in_reader(snapshot: &Snapshot, stack: &LazyStack) -> Vec<ValueHarm> {
+    let reads = list_reads(snapshot, stack);
+    let may_fail = reads.iter().any(|(_, has_parts)| *has_parts);
+    if reads.is_empty() || !may_fail && !may_lose_much(snapshot, stack) {
+        return Vec::new();
+    }
+    let reads = Vec::from_iter(reads.into_iter().map(|(read, _)| read));
+    let owners = BTreeSet::from_iter(reads.iter().map(|read| read.owner.stack));
+    let digests = owners
+        .into_iter()
+        .map(|owner| snapshot.stacks.lazy(owner).cacheable_digest());
+    let find = || try_values(snapshot, stack, &reads, may_fail);
+    match digests.collect::<Option<Vec<_>>>() {
+        Some(digests) => snapshot.query(("value harms", Digest::new(digests)), stack, find),
+        None => find(),
+    }
+}
+
+/// The reads of known values. The flag is that of [`KnownValues`].
+fn list_reads(snapshot: &Snapshot, stack: &LazyStack) -> Vec<(ValueRead, bool)> {
+    let mut reads = Vec::new();
+    // A real plan has read the old values.
+    let dependencies = snapshot
+        .dependencies_of(stack.id)
+        .iter()
+        .take_while(|_| stack.plan.is_none());
+    for dependency in dependencies.filter(|it| it.timing == Timing::Always) {
+        let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
+            continue;
+        };
+        let mut keys = snapshot.claims.object_keys(owner);
+        if keys.all(|key| {
+            ResourceType::find(&key.resource_type)
+                .passed_values
+                .is_empty()
+        }) {
+            continue;
+        }
+        if let Some(has_parts) = find_known_values(snapshot, snapshot.stacks.lazy(owner.stack))
+            .0
+            .get(&owner.row)
+        {
+            reads.push((ValueRead { reader, owner }, *has_parts));
+        }
+    }
+    reads
+}
+
+fn find_known_values<'a>(snapshot: &Snapshot, owner: &'a LazyStack) -> &'a KnownValues {
+    let has_parts = |value: &Value| {
+        value
+            .as_text()
+            .is_some_and(|it| it.contains([',', '{', '[', '\n']))
+    };
+    let find = || {
+        KnownValues(
+            list_values(owner)
+                .0
+                .iter()
+                .map(|(row, value)| (*row, has_parts(value)))
+                .collect(),
+        )
+    };
+    owner
+        .answers
+        .get_or_init(|| snapshot.query("known values", owner, find))
+}
+
+fn list_values(owner: &LazyStack) -> &PassedValues {
+    owner
+        .answers
+        .get_or_init(|| PassedValues::find(owner.force()))
+}
+
+fn try_values(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    reads: &[ValueRead],
+    may_fail: bool,
+) -> Vec<ValueHarm> {
+    let find_value = |owner: RowRef| {
+        list_values(snapshot.stacks.lazy(owner.stack))
+            .0
+            .get(&owner.row)
+            .cloned()
+    };
+    let values = Vec::from_iter(
+        reads
+            .iter()
+            .filter_map(|read| Some((*read, find_value(read.owner)?))),
+    );
+    let last = stack.answers.get_or_init(LastTrial::default);
+    if let Some((question, harms)) = &*last.lock()
+        && *question == values
+    {
+        return harms.clone();
+    }
+    let effects = find_effects(snapshot, stack, &values, may_fail);
+    let mut harms = Vec::new();
+    for effect in effects {
+        // The first value that does it alone is to blame, or else the first of all.
+        let mut alone = values.iter().filter(|value| {
+            values.len() == 1
+                || find_effects(snapshot, stack, std::slice::from_ref(value), may_fail)
+                    .contains(&effect)
+        });
+        if let Some((read, _)) = alone.next().or(values.first()) {
+            harms.push(ValueHarm {
+                owner: read.owner,
+                effect,
+            });
+        }
+    }
+    *last.lock() = Some((values, harms.clone()));
+    harms
+}
+
+fn find_effects(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    values: &[(ValueRead, Value)],
+    may_fail: bool,
+) -> Vec<ValueEffect> {
+    let usual = stack.force();
+    let by_address = values
+        .iter()
+        .map(|(read, value)| (snapshot.planned_address(read.reader).clone(), value.clone()));
+    let input = StackInput {
+        read_values: Some(Arc::new(by_address.collect())),
+        ..usual.input.clone()
+    };
+    if may_fail && let Some(location) = find_value_failure(&input) {
+        return vec![ValueEffect::Fails(
+            stack.id,
+            snapshot.written_location(location),
+        )];
+    }
+    let later = plan_stack(input, &snapshot.registry, None);
+    let removed = list_further_removals(usual, &later).into_iter();
+    Vec::from_iter(removed.map(|row| {
+        ValueEffect::Removes(RowRef {
+            stack: stack.id,
+            row,
+        })
+    }))
+}

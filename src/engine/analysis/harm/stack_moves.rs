@@ -1,0 +1,379 @@
+//! Finds the objects that move from one stack to another.
+//!
+//! Common [signs](MoveSign) choose the pairs of stacks, and the planner pairs their resources. If an
+//! object fits several stacks, the best evidence wins.
+
+mod stack_move;
+
+use std::collections::BTreeMap;
+use std::hash::Hash;
+
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::moves::{
+    Arrival, BlockLikeness, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
+    PlacementMatch, moved_objects, new_addresses,
+};
+use rustc_hash::FxHashMap;
+
+use super::abandoned_states::find_abandoned_copy;
+use crate::Snapshot;
+
+pub use stack_move::StackMove;
+
+/// The code of the finding, which a comment in the new stack can allow.
+pub const UNFINISHED_MOVE: &str = "unfinished-move";
+
+/// An address or a name that leaves more stacks than this at once does not show where an object goes.
+pub(crate) const MAX_STACKS_PER_SIGN: usize = 64;
+
+/// A common type alone makes the planner compare at most this many pairs of stacks.
+const MAX_PAIRS_PER_TYPE: usize = 256;
+
+/// Sorted by the old and then by the new stack.
+pub(crate) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
+    let mut moves = find_move_candidates(snapshot, |_| true);
+    keep_best(
+        &mut moves,
+        |it, object| (it.from, object.old_row),
+        |it| it.to,
+    );
+    keep_best(
+        &mut moves,
+        |it, object| (it.to, object.new_address.clone()),
+        |it| it.from,
+    );
+    moves.retain(|found| found.best_evidence() > MoveEvidence::Company);
+    for StackMove {
+        to,
+        objects,
+        accepted,
+        ..
+    } in &mut moves
+    {
+        accepted.extend(objects.extract_if(.., |object| {
+            object.arrival != Arrival::Imported
+                && allows_new_object(snapshot, *to, &object.new_address)
+        }));
+    }
+    moves
+}
+
+/// The moves between some pairs of stacks, with the objects that fit another pair better.
+pub fn find_move_candidates(
+    snapshot: &Snapshot,
+    is_wanted: impl Fn([StackId; 2]) -> bool,
+) -> Vec<StackMove> {
+    let mut pairs = find_common_signs(snapshot);
+    pairs.retain(|&(from, to), _| is_wanted([from, to]));
+    let compare = |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs);
+    Vec::from_iter(pairs.into_iter().filter_map(compare))
+}
+
+/// By the old and the new stack.
+fn find_common_signs(snapshot: &Snapshot) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
+    let mut leaving = FxHashMap::<_, Vec<_>>::default();
+    let stacks = snapshot.stacks.iter_lazy();
+    for stack in stacks.filter(|it| !it.has_only_state() || is_deleted(snapshot, it)) {
+        for sign in &stack.outline.move_signs.leaving {
+            leaving.entry(sign).or_default().push(stack.id);
+        }
+    }
+    leaving.retain(|_, stacks| stacks.len() <= MAX_STACKS_PER_SIGN);
+    let mut common = BTreeMap::<_, Vec<_>>::new();
+    if leaving.is_empty() {
+        return common;
+    }
+    let mut arriving = BTreeMap::<_, Vec<_>>::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        let signs = stack.outline.move_signs.arriving.iter();
+        for sign in signs.filter(|sign| leaving.contains_key(sign)) {
+            arriving.entry(sign).or_default().push(stack.id);
+        }
+    }
+    for (sign, targets) in arriving {
+        let sources = &leaving[sign];
+        if sign.is_type() && sources.len() * targets.len() > MAX_PAIRS_PER_TYPE {
+            continue;
+        }
+        for from in sources {
+            for to in &targets {
+                common.entry((*from, *to)).or_default().push(*sign);
+            }
+        }
+    }
+    for &(from, to) in snapshot.revision.iter().flat_map(|it| it.pasted.keys()) {
+        // A deleted stack without a state is no longer in the workspace.
+        if snapshot.stacks.get_lazy(from).is_some() {
+            common.entry((from, to)).or_default();
+        }
+    }
+    common
+}
+
+fn compare_stacks(
+    snapshot: &Snapshot,
+    from: StackId,
+    to: StackId,
+    signs: &[MoveSign],
+) -> Option<StackMove> {
+    let (old, new) = (snapshot.stacks.lazy(from), snapshot.stacks.lazy(to));
+    let is_merge = is_merged_into(snapshot, old, new);
+    // A whole stack that moves needs its state, and no imports.
+    if may_be_one_stack(snapshot, from, to)
+        || !is_merge && (old.has_only_state() || find_abandoned_copy(snapshot, old).is_some())
+    {
+        return None;
+    }
+    let revision = snapshot.revision.as_deref();
+    let pasted = revision.and_then(|it| it.pasted.get(&(from, to)));
+    let pasted = pasted.map_or(&[][..], Vec::as_slice);
+    // Without a state, each resource looks new. A stack that was split off consists mostly of the
+    // blocks that leave the old one, but an example or another environment does not.
+    let count_blocks = |signs: &[MoveSign]| signs.iter().filter(|it| it.is_block()).count();
+    let is_split_off = 2 * count_blocks(signs) > count_blocks(&new.outline.move_signs.arriving);
+    let is_unapplied = !new.completeness.is_deployed();
+    let is_pasted = pasted
+        .iter()
+        .any(|it| it.likeness >= BlockLikeness::Imported);
+    let is_added = is_pasted
+        || revision.is_some_and(|revision| signs.iter().any(|sign| revision.adds(to, sign)));
+    // A directory without a provider may be a module. The old stack loses a pasted block anyway.
+    if !new.completeness.is_root_module() && !is_added {
+        return None;
+    }
+    let is_new = snapshot.knows_all_rows(to) || is_added || is_unapplied && is_split_off;
+    let has_id = signs
+        .iter()
+        .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
+    let needed = if is_merge && !is_pasted {
+        // The copy of a state can outlive its objects by months.
+        MoveEvidence::Name
+    } else if is_new || is_split_off {
+        MoveEvidence::Address
+    } else if has_id || is_unapplied {
+        MoveEvidence::Name
+    } else {
+        return None;
+    };
+    let had_blocks = revision.is_some() && !is_added && !snapshot.knows_all_rows(to);
+    let objects = find_moved_objects(snapshot, old, new, pasted, is_new && !had_blocks);
+    let found = StackMove {
+        from,
+        to,
+        objects,
+        accepted: Vec::new(),
+        is_new,
+        lacks_state_file: [old, new].map(|it| has_state_file(it)) == [Some(true), Some(false)],
+        is_split_off,
+        had_blocks,
+        is_merge,
+        rival: None,
+    };
+    (found.best_evidence() >= needed).then_some(found)
+}
+
+/// Whether a stack is deleted, and the other one has a state of its own.
+fn is_merged_into(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
+    let revision = snapshot.revision.as_ref();
+    let is_older_stack = revision.is_some_and(|it| it.edited.contains_key(&new.id));
+    old.has_only_state()
+        && is_deleted(snapshot, old)
+        && (new.local_state().is_some() || is_older_stack)
+}
+
+/// Without a revision, a state beside no configuration may belong to another tool or checkout.
+fn is_deleted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    match &snapshot.revision {
+        Some(revision) if revision.successor(stack.id).is_none() => true,
+        _ => stack.orphaned_copy().is_some() && !snapshot.missing_content.is_sparse,
+    }
+}
+
+fn find_moved_objects(
+    snapshot: &Snapshot,
+    old: &LazyStack,
+    new: &LazyStack,
+    pasted: &[PastedBlock],
+    are_blocks_new: bool,
+) -> Vec<MovedObject> {
+    let mut objects = pair_objects(snapshot, old, new, pasted);
+    // The further steps would plan both stacks.
+    if objects.is_empty() {
+        return objects;
+    }
+    let renamed = new_addresses(old.force());
+    objects.retain(|it| !matches!(renamed.get(&it.old_row), Some(NewAddress::Evident(_))));
+    objects.retain(|it| {
+        !stays_in_third_stack(
+            snapshot,
+            RowRef {
+                stack: old.id,
+                row: it.old_row,
+            },
+            new.id,
+        )
+    });
+    if objects.iter().any(MovedObject::is_certain) {
+        // The proven object shows that both stacks use one account.
+        for object in objects
+            .iter_mut()
+            .filter(|it| it.placement == PlacementMatch::Unknown)
+        {
+            object.placement = PlacementMatch::Same;
+        }
+    }
+    // Another profile or role mostly means another account. That is too weak to hide a loss.
+    let loses_data = |it: &MovedObject| it.is_destroyed && it.is_irreplaceable();
+    if are_blocks_new && objects.iter().any(loses_data) {
+        return objects;
+    }
+    let logins = new.logins();
+    let has_other_login = !logins.is_empty()
+        && logins
+            .iter()
+            .all(|it| !new.has_same_login(&it.key, old, None));
+    if has_other_login
+        && objects
+            .iter()
+            .all(|it| !it.is_certain() && it.placement != PlacementMatch::Same)
+    {
+        objects.clear();
+    }
+    objects
+}
+
+/// One new bucket is compared with each stack that loses a bucket. So the cache remembers the pairs
+/// without a common object.
+fn pair_objects(
+    snapshot: &Snapshot,
+    old: &LazyStack,
+    new: &LazyStack,
+    pasted: &[PastedBlock],
+) -> Vec<MovedObject> {
+    let find = || moved_objects(old.force(), new.force(), pasted, &snapshot.registry);
+    let Some(digest) = new.cacheable_digest().filter(|_| pasted.is_empty()) else {
+        return find();
+    };
+    let mut found = None;
+    let are_unrelated = || found.insert(find()).is_empty();
+    if snapshot.query(("unrelated stack", digest), old, are_unrelated) {
+        return Vec::new();
+    }
+    found.unwrap_or_else(find)
+}
+
+/// An import would then only add to a duplicate.
+fn stays_in_third_stack(snapshot: &Snapshot, old: RowRef, new: StackId) -> bool {
+    snapshot
+        .claims
+        .duplicates_of_row(old)
+        .any(|(duplicate, _)| {
+            let mut owners = duplicate.recorded.rows.iter();
+            owners
+                .any(|row| row.stack != new && *row != old && duplicate.planned.rows.contains(row))
+        })
+}
+
+fn may_be_one_stack(snapshot: &Snapshot, from: StackId, to: StackId) -> bool {
+    let [old, new] = [from, to].map(|stack| &snapshot.claims.facts(stack).state);
+    let claim = OtherClaim {
+        has_same_address: true,
+        is_recorded: true,
+        is_declared: false,
+    };
+    new.is_same(old) || new.may_repeat(old, claim)
+}
+
+/// Whether a comment accepts that a resource gets a new object in place of the old one.
+pub(crate) fn allows_new_object(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
+    let locations = declaration_locations(snapshot, stack, address);
+    locations.iter().any(|Location { path, span }| {
+        snapshot
+            .file(path)
+            .is_some_and(|file| file.allows(UNFINISHED_MOVE, span.start))
+    })
+}
+
+/// The written text that declares an address: the source of a unit, the calls from the root module
+/// down, and the block. It leaves out installed modules.
+pub fn declaration_locations(
+    snapshot: &Snapshot,
+    stack: StackId,
+    address: &Address,
+) -> Vec<Location> {
+    let stack = snapshot.stacks.lazy(stack);
+    let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
+    let mut locations = Vec::from_iter(unit.map(|unit| unit.location.clone()));
+    let Some(tree) = &stack.tree else {
+        return locations;
+    };
+    let (mut blocks, mut node) = (Vec::new(), Some(NodeId::ROOT));
+    for (call, _) in address.module.steps() {
+        let Some(caller) = node else { break };
+        blocks.extend(stack.node_module(caller).calls.get(call));
+        node = tree.child(caller, call);
+    }
+    if let Some(node) = node {
+        blocks.extend(stack.node_module(node).resource(
+            address.mode,
+            &address.resource_type,
+            &address.name,
+        ));
+    }
+    locations.extend(
+        blocks
+            .iter()
+            .map(|it| snapshot.written_location(it.base().header_location())),
+    );
+    locations.retain(|location| is_editable(&location.path));
+    locations
+}
+
+/// `None` for a remote state.
+pub(crate) fn has_state_file(stack: &LazyStack) -> Option<bool> {
+    let is_local = matches!(stack.find_state_address()?, StateAddress::File(_));
+    is_local.then(|| stack.local_state().is_some())
+}
+
+/// Of the objects with one key, keeps those with the best evidence. If several are left, their moves
+/// get the `other_end` of each other as a rival.
+fn keep_best<Key: Eq + Hash>(
+    moves: &mut [StackMove],
+    key: fn(&StackMove, &MovedObject) -> Key,
+    other_end: fn(&StackMove) -> StackId,
+) {
+    // Two environments have the same addresses. An object goes where its neighbours go.
+    let ranks = Vec::from_iter(moves.iter().map(|it| {
+        (
+            it.best_evidence(),
+            it.objects.len(),
+            it.keeps_environment() == Some(true),
+        )
+    }));
+    let mut candidates = FxHashMap::<_, Vec<_>>::default();
+    for (found, rank) in moves.iter().zip(&ranks) {
+        for object in &found.objects {
+            let candidate = ((object.is_certain(), rank), other_end(found));
+            candidates
+                .entry(key(found, object))
+                .or_default()
+                .push(candidate);
+        }
+    }
+    for (found, rank) in moves.iter_mut().zip(&ranks) {
+        for object in std::mem::take(&mut found.objects) {
+            let others = candidates[&key(found, &object)].iter();
+            let own = (object.is_certain(), rank);
+            match others.filter(|(_, stack)| *stack != other_end(found)).max() {
+                Some((best, _)) if *best > own => continue,
+                Some((best, stack)) if *best == own => found.rival = Some(*stack),
+                _ => {}
+            }
+            found.objects.push(object);
+        }
+    }
+}

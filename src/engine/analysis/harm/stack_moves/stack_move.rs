@@ -1,0 +1,93 @@
+//! One move between two stacks, and how much is known about it.
+
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
+
+/// All objects that go from one stack to another.
+#[derive(Debug)]
+pub struct StackMove {
+    pub from: StackId,
+    pub to: StackId,
+    /// Sorted by their old row.
+    pub objects: Vec<MovedObject>,
+    /// Further objects, for which an `allow` comment accepts that the move stays unfinished.
+    pub accepted: Vec<MovedObject>,
+    /// Whether the resources of `to` count as not applied yet. Otherwise its state is unknown.
+    pub is_new: bool,
+    /// Whether both stacks keep their state in a file, and only `from` has that file.
+    pub(super) lacks_state_file: bool,
+    /// Whether most new blocks of `to` leave `from`.
+    pub(super) is_split_off: bool,
+    /// Whether a revision shows that `to` had its blocks before, so that they are probably applied.
+    pub(super) had_blocks: bool,
+    /// Whether `from` is deleted. It then needs no `removed` blocks, and has no next apply.
+    pub is_merge: bool,
+    /// A third stack that fits one of the objects equally well.
+    pub rival: Option<StackId>,
+}
+
+impl StackMove {
+    pub fn old_row(&self, object: &MovedObject) -> RowRef {
+        RowRef {
+            stack: self.from,
+            row: object.old_row,
+        }
+    }
+
+    /// Whether the old stack forgets each object, and the new one imports it.
+    pub fn is_finished(&self) -> bool {
+        (self.objects.iter()).all(|it| !it.is_destroyed && it.arrival == Arrival::Imported)
+    }
+
+    /// Like [`Self::is_new`], but only certain enough for a warning.
+    pub fn seems_new(&self) -> bool {
+        self.is_new || self.lacks_state_file
+    }
+
+    /// Whether enough is known about the move of an object to stop a pipeline.
+    pub fn is_credible(&self, object: &MovedObject) -> bool {
+        let is_same_place = object.placement == PlacementMatch::Same;
+        // The old stack destroys the data, whatever is unknown about the new one.
+        let is_lost = object.is_destroyed
+            && object.is_irreplaceable()
+            && object.placement <= PlacementMatch::Unknown
+            && !self.had_blocks;
+        match object.evidence {
+            MoveEvidence::Id => true,
+            MoveEvidence::Name => is_lost || self.is_new || self.is_split_off || is_same_place,
+            MoveEvidence::Import | MoveEvidence::Arguments => is_lost || self.is_new,
+            MoveEvidence::Address | MoveEvidence::Company => {
+                is_lost || self.is_new && is_same_place
+            }
+        }
+    }
+
+    /// The objects that one of the applies destroys, in each order.
+    pub fn lost_objects(&self) -> impl Iterator<Item = &MovedObject> {
+        self.objects.iter().filter(|object| {
+            let is_replaced = match object.arrival {
+                Arrival::Replaced(_) => true,
+                Arrival::ImportedInPart => object.risks.unread[0].is_certain,
+                Arrival::Created(_) | Arrival::Imported => false,
+            };
+            (object.is_destroyed || is_replaced) && self.is_credible(object)
+        })
+    }
+
+    /// Whether only addresses suggest a move such as from `shop@prod` to `orders@dev`.
+    pub fn may_mix_environments(&self) -> bool {
+        self.keeps_environment() == Some(false) && self.best_evidence() < MoveEvidence::Name
+    }
+
+    /// `None` unless the names of both stacks show their environment.
+    pub(super) fn keeps_environment(&self) -> Option<bool> {
+        let [old, new] = [self.from, self.to].map(|it| it.name().rsplit_once('@'));
+        Some(old?.1 == new?.1)
+    }
+
+    pub(super) fn best_evidence(&self) -> MoveEvidence {
+        let all = self.objects.iter().map(|object| object.evidence);
+        all.max().unwrap_or(MoveEvidence::Company)
+    }
+}

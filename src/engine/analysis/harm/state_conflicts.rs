@@ -1,0 +1,324 @@
+//! Finds different configurations that write one state, and what the apply of each destroys.
+
+use std::cell::OnceCell;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use gantrycd_claims::{
+    Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim,
+    Victims, harm,
+};
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::project::{
+    CheckoutPosition, RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress,
+    WrittenStates,
+};
+use gantrycd_inputs::published::IndexUsage;
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_plan::{Action, Stack, plan_stack};
+use rustc_hash::FxHashSet;
+
+use super::configuration_digest::ConfigurationDigest;
+use super::workspace_prefixes::CopiedPrefixes;
+use crate::Snapshot;
+
+/// Once this many stacks conflict with all later ones, every stack has a finding. The remaining
+/// pairs are not compared, because that would take quadratic time.
+const MAX_CONFLICTING_WRITERS: usize = 8;
+
+/// The stacks whose state one stack writes, each with the resources that it keeps and loses.
+type Losses = BTreeMap<StackId, Vec<Address>>;
+
+/// A stack that may write the state at its address.
+struct StateWriter<'a> {
+    stack: &'a Arc<Stack>,
+    written: WrittenStates,
+    checkout: CheckoutPosition<'a>,
+    digest: OnceCell<ConfigurationDigest>,
+}
+
+/// The conflicts between the writers of a state: within the workspace, then with other
+/// repositories.
+pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
+    let mut conflicts = compare_owners(snapshot, address);
+    for (other, published) in snapshot.writers_elsewhere(address) {
+        let owners = snapshot.claims.states.owners(address).iter();
+        let owners = owners.map(|id| &snapshot.stacks[*id]).filter(|stack| {
+            is_applied_as_written(snapshot, stack)
+                && !stack.may_have_partial_backend()
+                && StateWriter::new(stack).writes(address)
+        });
+        conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it, other, published)));
+    }
+    conflicts
+}
+
+/// Sorted by cause, and then the worst first.
+fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
+    let owners = snapshot.claims.states.owners(address);
+    if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
+        return Vec::new();
+    }
+    let stacks = owners.iter().map(|id| &snapshot.stacks[*id]);
+    let writers = stacks.filter(|stack| is_applied_as_written(snapshot, stack));
+    let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
+    if writers.len() > MAX_CONFLICTING_WRITERS {
+        // The newest copies of the state prove the most harm.
+        writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
+    }
+    let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
+    let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
+    let mut conflicting = 0;
+    let mut end_of_twins = 0;
+    for (position, first) in writers.iter().enumerate() {
+        if position == end_of_twins {
+            let later = writers[position + 1..].iter();
+            end_of_twins += 1 + later
+                .take_while(|it| are_twins(snapshot, first, it))
+                .count();
+        }
+        let mut conflicts_with_all = end_of_twins == position + 1;
+        for second in &writers[end_of_twins..] {
+            let Some([by_first, by_second]) =
+                compare_writers(snapshot, address, &prefixes, first, second)
+            else {
+                conflicts_with_all = false;
+                continue;
+            };
+            let (a, b) = (first.stack.id, second.stack.id);
+            losses.entry(a).or_default().insert(b, by_first);
+            losses.entry(b).or_default().insert(a, by_second);
+        }
+        conflicting += usize::from(conflicts_with_all);
+        if conflicting == MAX_CONFLICTING_WRITERS {
+            break;
+        }
+    }
+    let conflicts = losses
+        .iter()
+        .flat_map(|(stack, it)| conflicts_of(*stack, it));
+    conflicts.collect()
+}
+
+/// Twins have no conflict, so their pairs need no comparison. A template with an unfinished backend
+/// can have thousands of copies.
+fn are_twins(snapshot: &Snapshot, first: &StateWriter, second: &StateWriter) -> bool {
+    let removes = |it: &StateWriter| snapshot.stacks.lazy(it.stack.id).outline.removes_objects;
+    state_version(first.stack) == state_version(second.stack)
+        && !removes(first)
+        && !removes(second)
+        && first.digest() == second.digest()
+}
+
+/// Whether a stack is more than a template, a folder of shared files or a called module.
+fn is_applied_as_written(snapshot: &Snapshot, stack: &Stack) -> bool {
+    if let Some(unit) = &stack.unit {
+        // The address of a remote module stands for its blocks.
+        let is_known = matches!(
+            unit.gap,
+            None | Some(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
+        );
+        return is_known && !unit.is_excluded && !stack.is_template();
+    }
+    stack.module().is_some_and(|module| {
+        let mut nodes = snapshot.nodes_of_directory(&module.directory).iter();
+        RootEvidence::new(module).has_resources
+            && !stack.completeness.files.is_partial()
+            && !stack.is_template()
+            && nodes.all(|node| snapshot.module_node(*node).caller.is_none())
+    })
+}
+
+/// The resources of the other stack that each destroys. `None` if the two have no conflict.
+fn compare_writers(
+    snapshot: &Snapshot,
+    address: &StateAddress,
+    prefixes: &CopiedPrefixes,
+    first: &StateWriter,
+    second: &StateWriter,
+) -> Option<[Vec<Address>; 2]> {
+    let stacks = [first.stack, second.stack];
+    let [own, other] = stacks.map(|stack| &snapshot.claims.facts(stack.id).state);
+    let is_one_state = matches!(
+        own.compare(other),
+        SameState::Same | SameState::MayBeSame(SameStateReason::Address)
+    );
+    if !is_one_state || first.stack.directory == second.stack.directory {
+        return None;
+    }
+    let mut shared = first.addresses(second).to_vec();
+    shared.retain(|it| second.addresses(first).contains(it));
+    // Workflows that select different workspaces for both keep the states apart.
+    let may_meet = [first, second]
+        .iter()
+        .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
+    let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
+    if shared.is_empty() && !has_copied_prefix || first.checkout.is_version_of(&second.checkout) {
+        return None;
+    }
+    // The known states belong to `address`, not to another selected workspace.
+    let newest = stacks.into_iter().max_by_key(|it| state_version(it));
+    let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
+    let planned = newest.map(|newest| stacks.map(|it| plan_with_state_of(snapshot, it, newest)));
+    let destroyed = planned.map(|[a, b]| [find_destroyed(&a, &b), find_destroyed(&b, &a)]);
+    let destroyed = destroyed.unwrap_or_default();
+    let destroys = destroyed.iter().any(|it| !it.is_empty());
+    (destroys || first.digest().differs_from(second.digest())).then_some(destroyed)
+}
+
+/// The stack after it has loaded the shared state.
+fn plan_with_state_of(snapshot: &Snapshot, stack: &Arc<Stack>, newest: &Stack) -> Arc<Stack> {
+    if state_version(stack) == state_version(newest) {
+        return stack.clone();
+    }
+    let mut input = stack.input.clone();
+    Arc::make_mut(&mut input.definition)
+        .state
+        .clone_from(&newest.state);
+    Arc::new(plan_stack(input, &snapshot.registry, None))
+}
+
+impl<'a> StateWriter<'a> {
+    fn new(stack: &'a Arc<Stack>) -> Self {
+        Self {
+            stack,
+            written: stack.written_states(),
+            checkout: CheckoutPosition::find(&stack.directory),
+            digest: OnceCell::new(),
+        }
+    }
+
+    fn digest(&self) -> &ConfigurationDigest {
+        self.digest
+            .get_or_init(|| ConfigurationDigest::new(self.stack))
+    }
+
+    /// The states that it writes. If either stack was applied in `default`, assume that both use it.
+    fn addresses(&self, other: &Self) -> &[StateAddress] {
+        match &self.written {
+            WrittenStates::Selected(addresses) => addresses,
+            WrittenStates::AnyWorkspace
+                if !self.disproves_workspaces() && !other.disproves_workspaces() =>
+            {
+                &[]
+            }
+            WrittenStates::AnyWorkspace | WrittenStates::Own => self.stack.state_address.as_slice(),
+        }
+    }
+
+    fn writes(&self, address: &StateAddress) -> bool {
+        self.addresses(self).contains(address)
+    }
+
+    /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
+    fn disproves_workspaces(&self) -> bool {
+        matches!(self.written, WrittenStates::AnyWorkspace)
+            && kept_resources(self.stack).next().is_some()
+    }
+}
+
+/// A stack overwrites the state of all other writers, and may destroy resources of some.
+fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflict> + use<> {
+    let destroyed = losses.iter().flat_map(|(other, addresses)| {
+        addresses.iter().map(|address| Victim {
+            part: Some(address.to_string().into()),
+            ..Victim::new(*other, false)
+        })
+    });
+    let overwritten = losses.keys().map(|other| Victim::new(*other, false));
+    let by_harm: [(Harm, Victims); 2] = [
+        (Harm::Destroys, destroyed.collect()),
+        (Harm::Overwrites, overwritten.collect()),
+    ];
+    let by_harm = by_harm.into_iter().filter(|(_, it)| !it.is_empty());
+    by_harm.map(move |(harm, victims)| Conflict {
+        subject: ConflictSubject::State,
+        causes: [stack.into()].into(),
+        harm: Some(harm),
+        victims,
+        timing: Timing::Always,
+    })
+}
+
+/// The index has no configuration, so only a planned change shows that the two stacks differ.
+fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> Option<Conflict> {
+    let managed =
+        published
+            .iter()
+            .filter_map(|used| match (&used.subject, &used.row.details.usage) {
+                (IndexSubject::Object(object), IndexUsage::Manages { .. }) => Some(&object.id),
+                _ => None,
+            });
+    let managed: FxHashSet<_> = managed.collect();
+    let is_loss = |action| matches!(action, Action::Destroy | Action::Replace);
+    let lost = stack
+        .records()
+        .zip(stack.rows.unpack_all())
+        .filter(|(record, row)| {
+            record.row.address.mode == Mode::Managed
+                && record.row.deposed.is_none()
+                && !record.row.is_tainted
+                && is_loss(row.change.action)
+        });
+    let lost = Vec::from_iter(lost);
+    // The first published row is the backend.
+    let victim = Victim::new(
+        RowRef {
+            stack: other,
+            row: RowId::new(0),
+        },
+        false,
+    );
+    let destroyed = lost.iter().filter(|(_, row)| {
+        row.recorded_claim()
+            .is_some_and(|it| managed.contains(&it.id))
+    });
+    let destroyed = Vec::from_iter(destroyed.map(|(record, _)| Victim {
+        part: Some(record.row.address.to_string().into()),
+        ..victim.clone()
+    }));
+    let mut new = stack.rows.unpack_all().iter().skip(stack.record_count());
+    let (harm, victims) = if !destroyed.is_empty() {
+        (Harm::Destroys, destroyed)
+    } else if !lost.is_empty() || new.any(|row| row.planned_claim().is_some()) {
+        (Harm::Overwrites, vec![victim])
+    } else {
+        return None;
+    };
+    Some(Conflict {
+        subject: ConflictSubject::State,
+        causes: [stack.id.into()].into(),
+        harm: Some(harm),
+        victims: victims.into(),
+        timing: Timing::Always,
+    })
+}
+
+/// Orders the copies of one state. The state in a real plan has no serial, but is current.
+fn state_version(stack: &Stack) -> Option<(bool, Option<u64>)> {
+    Some((stack.plan.is_some(), stack.state.as_ref()?.file.serial))
+}
+
+fn kept_resources(stack: &Stack) -> impl Iterator<Item = &Address> {
+    let rows = stack.records().zip(stack.rows.unpack_all());
+    let kept =
+        rows.filter(|(record, row)| record.row.address.mode == Mode::Managed && row.keeps_object());
+    kept.map(|(record, _)| &record.row.address)
+}
+
+fn find_destroyed(stack: &Stack, other: &Stack) -> Vec<Address> {
+    let kept: FxHashSet<_> = kept_resources(other).collect();
+    let usage = Usage::Manages { on_conflict: None };
+    let destroyed = stack
+        .records()
+        .zip(stack.rows.unpack_all())
+        .filter(|(record, row)| {
+            harm(row.change.action, usage) == Some(Harm::Destroys)
+                && record.row.deposed.is_none()
+                && kept.contains(&record.row.address)
+        });
+    destroyed
+        .map(|(record, _)| record.row.address.clone())
+        .collect()
+}

@@ -1,0 +1,20 @@
+//! Who needs an object, and who is harmed if an apply takes it away?
+
+pub(crate) mod configured_ids;
+mod harm;
+mod id_users;
+mod needed_rows;
+mod searches;
+mod second_matches;
+
+pub(crate) use configured_ids::{argument_ids, find_unknown_uses, restore_argument_ids};
+pub use configured_ids::{
+    configured_uses, find_configured_losses, has_new_configured_uses, known_configured_losses,
+    prepare_users,
+};
+pub(crate) use harm::find_harmed_users;
+pub(crate) use id_users::IdUsers;
+pub(crate) use needed_rows::users_of;
+pub use needed_rows::{find_holder, is_needed_by_others, row_coverage};
+pub(crate) use searches::update_searched_stacks;
+pub use second_matches::find_second_matches;

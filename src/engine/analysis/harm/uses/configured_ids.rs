@@ -1,0 +1,149 @@
+//! Lists the ids in the arguments of all stacks.
+//!
+//! That needs all arguments of a stack. So the first analysis finds them while the blocks are parsed,
+//! and the cache keeps them. After an edit, they are found only if an apply may take an object away.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{ConfiguredUses, SharedKey, User};
+use gantrycd_identity::IdHash;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::uses::{ArgumentIds, find_argument_ids};
+use rayon::prelude::*;
+
+use crate::harm::stack_moves::has_state_file;
+use crate::{MAX_ACTIVE_STACKS, Snapshot};
+
+/// Up to this number of losses, each is checked again after any edit.
+const FEW_LOSSES: usize = 16;
+
+/// The name of the answers in the cache.
+const QUERY: &str = "argument ids";
+
+/// The first call waits for other threads, so the caller must hold no lock.
+pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
+    let known = &snapshot.overview.configured_uses;
+    if let Some(uses) = known.get() {
+        return uses;
+    }
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
+    let uses = ConfiguredUses::new(found.collect::<Vec<_>>());
+    known.get_or_init(|| uses)
+}
+
+/// Call this before you search some keys side by side. Otherwise each thread would list all uses.
+pub fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
+    if keys
+        .iter()
+        .any(|key| !snapshot.claims.losing_rows(key).is_empty())
+    {
+        configured_uses(snapshot);
+    }
+}
+
+/// The keys of the losses whose ids these stacks may have in an argument.
+pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+    if stacks.is_empty() {
+        return Vec::new();
+    }
+    // Checking all losses again is then faster than evaluating these stacks one by one.
+    if snapshot.claims.losses().nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
+        let losses = snapshot.claims.losses();
+        return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
+    }
+    let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
+    let ids = stacks.flat_map(|stack| argument_ids(snapshot, stack).hashes());
+    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
+}
+
+/// The part of [`find_configured_losses`] that a search has found already. A finding can name
+/// an argument of these stacks only under these keys.
+pub fn known_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+    let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
+    let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
+    let ids = answers.flat_map(ArgumentIds::hashes);
+    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
+}
+
+pub(crate) fn argument_ids<'a>(snapshot: &Snapshot, stack: &'a LazyStack) -> &'a ArgumentIds {
+    let find = || find_argument_ids(stack.force());
+    stack
+        .answers
+        .get_or_init(|| snapshot.query(QUERY, stack, find))
+}
+
+/// Whether an edit of a stack has changed the ids and names that only its configuration has. If no query
+/// has needed the older ones, no result depends on them.
+pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool {
+    fn list_uses(ids: &ArgumentIds) -> impl Iterator<Item = (IdHash, &str)> {
+        let mentioned = ids
+            .known
+            .iter()
+            .map(|it| (it.mention.id, &*it.block.address));
+        mentioned.chain(
+            ids.declared
+                .iter()
+                .map(|it| (it.name.id, &*it.block.address)),
+        )
+    }
+    before.answers.get::<ArgumentIds>().is_some_and(|old| {
+        let new = argument_ids(snapshot, snapshot.stacks.lazy(before.id));
+        !list_uses(old).eq(list_uses(new))
+    })
+}
+
+/// Takes the ids of a stack from the cache. It would drop them if runs without a removal never did.
+pub(crate) fn restore_argument_ids(snapshot: &Snapshot, stack: &LazyStack) {
+    if let Some(ids) = snapshot.cached_answer::<ArgumentIds>(QUERY, stack) {
+        stack.answers.get_or_init(|| ids);
+    }
+}
+
+/// The unknown arguments by which a stack may use an object that another stack removes.
+pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
+    let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
+    // Without its remote state, each block looks new. That stack has a gap already, and so
+    // has a directory that may be only a module.
+    if claims.losses().next().is_none()
+        || !stack.completeness.is_root_module()
+        || !claims.has_stack(user)
+        || !snapshot.knows_all_rows(user) && has_state_file(stack).is_none()
+    {
+        return Vec::new();
+    }
+    let (ids, mut found) = (argument_ids(snapshot, stack), Vec::new());
+    let is_loss =
+        |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
+    for argument in ids.known.iter() {
+        let id = argument.mention.id;
+        let is_meant = |owner| {
+            let users = claims.users_of(&claims.object_of(owner), configured_uses(snapshot));
+            users.iter().any(|user| {
+                matches!(user, User::Argument(_, it, grade) if std::ptr::eq(*it, argument) && !grade.is_possible())
+            })
+        };
+        if let Some(name) = &argument.gap
+            && claims
+                .rows_losing(id)
+                .any(|owner| is_loss(owner, id) && is_meant(owner))
+        {
+            found.push(name.as_str());
+        }
+    }
+    if ids.unknown.is_empty() {
+        return found;
+    }
+    let mut losses = Vec::from_iter(claims.losses());
+    losses.retain(|(owner, lost)| lost.ids.iter().any(|id| is_loss(*owner, *id)));
+    for unknown in &ids.unknown {
+        if losses
+            .iter()
+            .any(|(owner, lost)| unknown.may_be(&snapshot.address(*owner).resource_type, lost))
+        {
+            found.push(&unknown.argument);
+        }
+    }
+    found
+}

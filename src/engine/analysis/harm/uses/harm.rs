@@ -1,0 +1,187 @@
+//! Finds the users that an apply harms, because it takes away their object, its id or its tags.
+//!
+//! One conflict has the readers, the ids and the searches together, so that one finding names all
+//! stacks.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{
+    ClaimIndex, ConfiguredUses, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User,
+    Victim, WeakUse,
+};
+use gantrycd_identity::{IdHash, Mention, ResourceType};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{Action, Doubt};
+
+use crate::Snapshot;
+use crate::harm::outputs::unstable_output_owners;
+
+use super::configured_ids::configured_uses;
+use super::id_users::IdUsers;
+use super::searches::add_broken_searches;
+
+/// The conflicts between a row and its users: within the workspace, and with other repositories.
+pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Conflict> {
+    let indexes = snapshot
+        .claim_indexes()
+        .filter(|it| it.has_stack(owner.stack));
+    Vec::from_iter(indexes.flat_map(|claims| find_in_index(snapshot, claims, owner)))
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
+    let object = claims
+        .object_of(owner)
+        .with_key(claims.removed_object(owner));
+    let configured = configured_uses(snapshot);
+    let users = claims.users_of(&object, configured);
+    // Most objects have none, and their row then stays packed.
+    if users.is_empty() {
+        return Vec::new();
+    }
+    let [lost, emptied] = list_lost_hashes(claims, configured, owner);
+    // A new resource has put no data into the old object.
+    let is_lost = |mention: &Mention, is_new: bool| {
+        lost.contains(&mention.id) || !is_new && emptied.contains(&mention.id)
+    };
+    let full_id = claims.lost_ids(owner).and_then(|it| it.full_id.as_deref());
+    let resource_type = &snapshot.address(owner).resource_type;
+    let mut ids = IdUsers::new(
+        snapshot,
+        Some(owner),
+        resource_type,
+        full_id.unwrap_or_default(),
+    );
+    let (mut readers, mut searches) = (Vec::new(), BTreeSet::new());
+    let (mut mentions, mut arguments) = (Vec::new(), Vec::new());
+    for user in users {
+        match user {
+            User::Reader(reader) => readers.push(reader),
+            User::Search(row) => _ = searches.insert(row),
+            User::Mention(row, used, grade)
+                if is_lost(&used.mention, used.action == Action::Create) =>
+            {
+                mentions.push((row, used, grade))
+            }
+            User::Argument(party, it, grade) if is_lost(&it.mention, it.is_new && !it.is_read) => {
+                arguments.push((party, it, grade))
+            }
+            // The object keeps this id, or an equal new object gets it.
+            User::Mention(..) | User::Argument(..) => {}
+            // A duplicate and an overlap are conflicts of their own.
+            User::Manager(_) | User::Content(..) => {}
+        }
+    }
+    // A rule knows more about a data source than its arguments show.
+    let by_rule = list_reader_addresses(snapshot, &readers);
+    for (row, used, grade) in mentions {
+        let address = || (row.stack, snapshot.address_text(row).unwrap_or_default());
+        if !used.is_read || !by_rule.contains(&address()) {
+            ids.add_mention(row, used, grade);
+        }
+    }
+    for (party, argument, grade) in arguments {
+        if !argument.is_read
+            || !by_rule.contains(&(party.stack, argument.block.address.to_string()))
+        {
+            ids.add_argument(party, argument, grade);
+        }
+    }
+    let mut conflicts = Vec::from_iter(claims.broken_readers(owner, &readers));
+    for conflict in &mut conflicts {
+        doubt_names_from_outputs(snapshot, conflict);
+    }
+    let [staying, leaving] = find_harmed_ids(snapshot, claims, owner, ids);
+    match conflicts.first_mut() {
+        Some(with_readers) => with_readers.add_users(staying),
+        None => conflicts.extend(Conflict::with_users(owner, staying)),
+    }
+    if !leaving.is_empty() {
+        conflicts.push(Conflict {
+            subject: ConflictSubject::UsedObject,
+            causes: [owner.into()].into(),
+            harm: None,
+            victims: leaving.into(),
+            timing: Timing::UntilApply,
+        });
+    }
+    add_broken_searches(
+        snapshot,
+        owner,
+        claims.endangered_searches(owner, searches),
+        &mut conflicts,
+    );
+    conflicts
+}
+
+/// The ids and names that no longer serve the users of a row's object after its apply. The second list
+/// has the names that a new object gets, but without the data.
+fn list_lost_hashes(
+    claims: &ClaimIndex,
+    configured: &ConfiguredUses,
+    owner: RowRef,
+) -> [Vec<IdHash>; 2] {
+    let Some(lost) = claims.lost_ids(owner) else {
+        return Default::default();
+    };
+    let (mut gone, mut emptied) = (lost.ids.to_vec(), Vec::new());
+    let is_emptied = claims.empties_object(owner);
+    for name in claims.facts(owner.stack).ids.names_of_row(owner.row) {
+        let mut new = configured.names_with(name.id);
+        let is_passed_on =
+            new.any(|(stack, new)| stack == owner.stack && name.is_served_by(&new.name));
+        if lost.names.contains(&name.id) && !is_passed_on {
+            gone.push(name.id);
+        } else if is_emptied {
+            emptied.push(name.id);
+        }
+    }
+    [gone, emptied]
+}
+
+/// The stack and the address of each reader that asks for the object by its name or id.
+fn list_reader_addresses(snapshot: &Snapshot, readers: &[Reader]) -> BTreeSet<(StackId, String)> {
+    let mut addresses = BTreeSet::new();
+    for reader in readers.iter().filter(|reader| reader.name.is_some()) {
+        let address = match reader.party.row() {
+            Some(row) => snapshot.address_text(row),
+            None => reader.new_read.map(ToString::to_string),
+        };
+        addresses.extend(address.map(|address| (reader.party.stack, address)));
+    }
+    addresses
+}
+
+/// The users that keep a lost id, and those whose apply must come first.
+fn find_harmed_ids(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    owner: RowRef,
+    ids: IdUsers,
+) -> [Vec<Victim>; 2] {
+    let [mut staying, mut leaving] = ids.finish().map(|users| claims.harmed_users(owner, users));
+    if ResourceType::find(&snapshot.address(owner).resource_type).users_survive {
+        for user in staying.iter_mut().filter(|user| !user.grade.is_possible()) {
+            user.doubt = Some(HarmDoubt::Weak(WeakUse::Survives));
+        }
+        leaving.clear();
+    }
+    // No order of applies helps while the same stack keeps a use.
+    let harmed = staying.iter().filter(|user| user.is_harmed());
+    let harmed = BTreeSet::from_iter(harmed.map(|user| user.party.stack));
+    leaving.retain(|user| !harmed.contains(&user.party.stack));
+    [staying, leaving]
+}
+
+/// A data source that takes its name from an output of the owner may follow it to a new object.
+fn doubt_names_from_outputs(snapshot: &Snapshot, conflict: &mut Conflict) {
+    let owner = conflict.causes[0].stack;
+    for victim in conflict.victims.to_mut() {
+        if let (Some(row), None) = (victim.party.row(), &victim.doubt)
+            && unstable_output_owners(snapshot, row).contains(&owner)
+        {
+            let address = snapshot.planned_address(row).to_string();
+            victim.doubt = Some(HarmDoubt::Use(Doubt::UnknownName(address.into())));
+        }
+    }
+}

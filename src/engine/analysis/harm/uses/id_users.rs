@@ -1,0 +1,220 @@
+//! Decides whether the users of an object's id still have it after their own next apply.
+
+use std::collections::BTreeMap;
+
+use arcstr::ArcStr;
+use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, User, Victim, WeakUse};
+use gantrycd_identity::stand_in::last_name;
+use gantrycd_identity::{MentionKind, is_echo};
+use gantrycd_plan::uses::{
+    FutureUse, IdArgument, Question, RowMention, future_use, may_select_entry,
+};
+use gantrycd_plan::{Action, Doubt};
+
+use crate::Snapshot;
+
+use super::configured_ids::configured_uses;
+
+/// The users of the ids of one object.
+pub(crate) struct IdUsers<'a> {
+    snapshot: &'a Snapshot,
+    /// `None` if its stack was deleted.
+    owner: Option<RowRef>,
+    resource_type: &'a str,
+    /// Empty if the owner has no full id.
+    full_id: &'a str,
+    /// The users that keep the use, by party and attribute.
+    staying: BTreeMap<(RowOrStack, Option<ArcStr>), Victim>,
+    /// The users whose own next apply ends the use.
+    leaving: Vec<Victim>,
+}
+
+impl<'a> IdUsers<'a> {
+    pub(crate) fn new(
+        snapshot: &'a Snapshot,
+        owner: Option<RowRef>,
+        resource_type: &'a str,
+        full_id: &'a str,
+    ) -> Self {
+        Self {
+            snapshot,
+            owner,
+            resource_type,
+            full_id,
+            staying: BTreeMap::new(),
+            leaving: Vec::new(),
+        }
+    }
+
+    pub(crate) fn add_mention(&mut self, row: RowRef, used: &RowMention, grade: Grade) {
+        let snapshot = self.snapshot;
+        let mut user = Victim {
+            part: Some(used.mention.attribute.clone()),
+            grade,
+            ..Victim::new(row, used.action == Action::Create)
+        };
+        let is_gone = (snapshot.stacks.get_lazy(row.stack))
+            .is_some_and(|stack| stack.orphaned_copy().is_some());
+        let is_permission = used.mention.kind == MentionKind::Permission;
+        let (mut future, mut is_edited) = (find_future_use(snapshot, row, used, &mut user), false);
+        if let FutureUse::DependsOnObject(content) = &future {
+            is_edited = find_older_use(snapshot, row, used)
+                .is_some_and(|before| content.has_lost_source(&before));
+            future = content.decide(self.resource_type, self.full_id);
+        }
+        user.doubt = match future {
+            FutureUse::Echo => return,
+            FutureUse::MayStay(_) if self.is_attached_by_owner(row, used) => return,
+            FutureUse::Found(question) if self.finds_other_object(used, &question) => return,
+            // A permission stays valid without its object, and an edited data source reads another
+            // one. So these need no order of applies.
+            FutureUse::Ends if is_permission || used.is_read || grade.is_possible() => return,
+            FutureUse::Ends => return self.leaving.push(user),
+            _ if grade.is_possible() => to_doubt(grade),
+            FutureUse::Found(_) if self.is_unselected_entry(row, used) => {
+                Some(HarmDoubt::Weak(WeakUse::InList))
+            }
+            _ if is_gone => Some(HarmDoubt::Weak(WeakUse::NoDirectory)),
+            _ if is_permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
+            FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
+            FutureUse::MayStay(_) if is_edited => Some(HarmDoubt::Weak(WeakUse::Edited)),
+            FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
+            FutureUse::Stays | FutureUse::Found(_) | FutureUse::DependsOnObject(_) => None,
+        };
+        self.add_staying(user);
+    }
+
+    /// Whether an attribute of an unread block repeats a resource of the owner, which links both objects.
+    fn is_attached_by_owner(&self, row: RowRef, used: &RowMention) -> bool {
+        let (claims, Some(owner)) = (&self.snapshot.claims, self.owner) else {
+            return false;
+        };
+        if row.stack.is_elsewhere()
+            || !is_echo(
+                &self.snapshot.address(row).resource_type,
+                &used.mention.attribute,
+            )
+        {
+            return false;
+        }
+        let users = claims.users_of(&claims.object_of(row), configured_uses(self.snapshot));
+        self.snapshot.row(row).has_unread_block()
+            && users.iter().any(|user| {
+                let User::Mention(attachment, ..) = user else {
+                    return false;
+                };
+                let record = self.snapshot.stack(*attachment).record(attachment.row);
+                let mut mentions = record
+                    .into_iter()
+                    .flat_map(|it| &it.row.attributes.mentions);
+                attachment.stack == owner.stack && mentions.any(|it| it.id == used.mention.id)
+            })
+    }
+
+    fn finds_other_object(&self, used: &RowMention, question: &Question) -> bool {
+        !is_list(used)
+            && self
+                .owner
+                .is_some_and(|it| question.finds_other_object(self.snapshot.stack(it), it.row))
+    }
+
+    /// Whether a list keeps some entries, and nothing shows that its reader needs the lost one.
+    fn is_unselected_entry(&self, row: RowRef, used: &RowMention) -> bool {
+        if !is_list(used) {
+            return false;
+        }
+        let claims = &self.snapshot.claims;
+        let mut entries = claims.facts(row.stack).ids.mentions_of_row(row.row).iter();
+        entries.any(|it| {
+            it.mention.attribute == used.mention.attribute
+                && claims.rows_losing(it.mention.id).next().is_none()
+        }) && !may_select_entry(self.snapshot.stack(row), last_name(self.full_id))
+    }
+
+    pub(crate) fn add_argument(&mut self, party: RowOrStack, argument: &IdArgument, grade: Grade) {
+        // `find_unknown_uses` names it in the coverage.
+        if argument.gap.is_some() {
+            return;
+        }
+        let location = argument.location.clone();
+        self.add_staying(Victim {
+            part: Some(argument.part()),
+            grade,
+            is_read: argument.is_read,
+            doubt: match argument.mention.kind {
+                _ if grade.is_possible() => to_doubt(grade),
+                MentionKind::Permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
+                MentionKind::Use | MentionKind::Binding => {
+                    argument.doubt.clone().map(HarmDoubt::Use)
+                }
+            },
+            location: location.map(|location| self.snapshot.written_location(location)),
+            ..Victim::new(party, argument.is_new)
+        });
+    }
+
+    /// Keeps the worse harm, if an attribute has the id twice.
+    pub(crate) fn add_staying(&mut self, user: Victim) {
+        let key = (user.party, user.part.clone());
+        let known = self.staying.get(&key);
+        let rank = |it: &Victim| (!it.is_harmed(), it.doubt.is_some(), it.grade);
+        if known.is_none_or(|known| rank(&user) < rank(known)) {
+            self.staying.insert(key, user);
+        }
+    }
+
+    /// The users that keep the id, and those that give it up. Both lists are sorted.
+    pub(crate) fn finish(mut self) -> [Vec<Victim>; 2] {
+        self.leaving
+            .sort_by_key(|user| (user.party, user.part.clone()));
+        self.leaving.dedup();
+        [self.staying.into_values().collect(), self.leaving]
+    }
+}
+
+fn to_doubt(grade: Grade) -> Option<HarmDoubt> {
+    match grade {
+        Grade::Possible(reason) => Some(HarmDoubt::Weak(WeakUse::Possible(reason))),
+        Grade::Proven | Grade::Named => None,
+    }
+}
+
+/// Whether it is an entry of the list that a data source has found, such as `arns`.
+fn is_list(used: &RowMention) -> bool {
+    used.mention.attribute.ends_with('s')
+}
+
+/// The future of a mention in the older revision. `None` if a real plan decides instead.
+fn find_older_use(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<FutureUse> {
+    let (old, new) = (
+        snapshot.revision.as_ref()?.edited.get(&row.stack)?,
+        snapshot.stacks.lazy(row.stack),
+    );
+    if new.plan.is_some() || !old.has_same_state(new) {
+        return None;
+    }
+    let (future, _) = future_use(old.force(), used)?;
+    Some(future.clone())
+}
+
+/// Also locates the argument of the user.
+fn find_future_use(
+    snapshot: &Snapshot,
+    row: RowRef,
+    used: &RowMention,
+    user: &mut Victim,
+) -> FutureUse {
+    let Some(stack) = snapshot.stacks.get(row.stack) else {
+        return snapshot.published_use(row, &used.mention);
+    };
+    let (future, location) = future_use(stack, used).cloned().unzip();
+    user.location = location.flatten().map(|it| snapshot.written_location(it));
+    match (used.action, future) {
+        (Action::Create, _) => FutureUse::Stays,
+        (Action::Destroy, Some(FutureUse::Echo)) => FutureUse::Echo,
+        (Action::Destroy, _) => FutureUse::Ends,
+        (_, Some(future)) => future,
+        (_, None) if stack.plan.is_some() => FutureUse::Stays,
+        (_, None) => FutureUse::MayStay(Doubt::NoConfiguration),
+    }
+}

@@ -1,0 +1,211 @@
+//! Finds the data sources whose search no longer finds anything after another stack's apply.
+//!
+//! The index knows the objects that a search has found. The criteria are evaluated only if an apply
+//! changes all of these objects. They are then compared with the objects after the apply.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
+use gantrycd_identity::Mode;
+use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::uses::{
+    Criterion, ObjectProperties, SearchScope, SearchableObject, find_search, recorded_scope,
+    searchable_objects,
+};
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+
+use crate::Snapshot;
+
+/// The objects that a search has found, and its criteria.
+#[derive(PartialEq, Eq, Hash)]
+struct SearchQuestion {
+    owners: Vec<RowRef>,
+    object_type: &'static str,
+    criteria: Vec<Criterion>,
+}
+
+/// Gives the index the changed rows of each stack in which a search has found an object. Returns
+/// the keys of their findings.
+pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
+    let stacks = snapshot.claims.unexamined_searched_stacks().into_par_iter();
+    let rows = stacks.map(|stack| (stack, find_rows_leaving_searches(snapshot, stack)));
+    snapshot.claims.examine_searched_stacks(rows.collect())
+}
+
+/// Plans a cached stack only if the cache lacks the result.
+fn find_rows_leaving_searches(snapshot: &Snapshot, stack: StackId) -> Arc<[RowId]> {
+    let stack = snapshot.stacks.lazy(stack);
+    snapshot.query("searched resources", stack, || {
+        let objects = searchable_objects(stack.force());
+        objects.changed_rows.clone()
+    })
+}
+
+/// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.
+pub(super) fn add_broken_searches(
+    snapshot: &Snapshot,
+    owner: RowRef,
+    endangered: Vec<(RowRef, Vec<RowRef>)>,
+    conflicts: &mut Vec<Conflict>,
+) {
+    // Many stacks ask the same question.
+    let mut answers = FxHashMap::default();
+    let mut victims: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (reader, owners) in endangered {
+        let Some(search_type) = SearchType::find(&snapshot.address(reader).resource_type) else {
+            continue;
+        };
+        let is_removed = snapshot.row(owner).change.action.removes_object();
+        // These are among the readers of a removed object.
+        if is_removed
+            && (search_type.has_further_arguments
+                || snapshot.row(reader).extras.lookup_name.is_some())
+        {
+            continue;
+        }
+        let Some(search) = find_search(snapshot.stack(reader), reader.row) else {
+            continue;
+        };
+        let question = SearchQuestion {
+            owners: owners.clone(),
+            object_type: search_type.finds,
+            criteria: search.criteria,
+        };
+        let answer = answers.entry(question);
+        let Some(lost) = answer.or_insert_with_key(|it| find_lost_part(snapshot, it)) else {
+            continue;
+        };
+        let facts = snapshot.claims.facts(reader.stack);
+        let joins_users = is_removed && !search_type.is_list;
+        victims
+            .entry((joins_users, owners))
+            .or_default()
+            .push(Victim {
+                part: Some(lost.clone()),
+                doubt: facts.reader_doubt(search.doubt.as_ref()),
+                ..Victim::new(reader, false)
+            });
+    }
+    for ((joins_users, owners), victims) in victims {
+        let has_users = |conflict: &&mut Conflict| {
+            matches!(
+                conflict.subject,
+                ConflictSubject::ReadObject(_) | ConflictSubject::UsedObject
+            ) && conflict.timing == Timing::AfterApply
+        };
+        match conflicts.iter_mut().find(has_users).filter(|_| joins_users) {
+            Some(conflict) => conflict.add_users(victims),
+            None => conflicts.extend(Conflict::with_searches(&owners, victims)),
+        }
+    }
+}
+
+/// The reason why a search no longer finds an object.
+#[derive(Clone, Copy)]
+enum SearchLoss<'a> {
+    Removed,
+    /// The object stays, but no longer meets this criterion.
+    Mismatch(&'a Criterion),
+}
+
+/// The part of the search that its first object no longer meets. `None` if it may still find an
+/// object.
+fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcStr> {
+    let losses = question.owners.iter();
+    let mut losses = losses.map(|owner| find_loss(snapshot, *owner, &question.criteria));
+    let first = losses.next()??;
+    if losses.any(|loss| loss.is_none()) || finds_other_object(snapshot, question) {
+        return None;
+    }
+    let label = match first {
+        SearchLoss::Removed => None,
+        SearchLoss::Mismatch(criterion) => criterion.label.as_deref(),
+    };
+    Some(label.unwrap_or(FILTER_BLOCK).into())
+}
+
+/// `None` if the object may still match, or did not match before.
+fn find_loss<'a>(
+    snapshot: &Snapshot,
+    owner: RowRef,
+    criteria: &'a [Criterion],
+) -> Option<SearchLoss<'a>> {
+    let stack = snapshot.stack(owner);
+    let before = ObjectProperties::recorded(&stack.record(owner.row)?.row);
+    if criteria.iter().any(|it| it.is_contradicted_by(&before)) {
+        return None;
+    }
+    let objects = &searchable_objects(stack).all;
+    let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
+        return Some(SearchLoss::Removed);
+    };
+    let is_lost = |criterion: &&Criterion| criterion.is_lost(&before, &after.properties);
+    criteria.iter().find(is_lost).map(SearchLoss::Mismatch)
+}
+
+/// Whether the search finds another object. An object of an owner counts if it may match. An
+/// object of another stack must certainly match in the same account and region, because
+/// environments repeat their tags.
+fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
+    let first = question.owners[0];
+    let record = snapshot.stack(first).record(first.row);
+    let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
+    let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
+        let mut objects = searchable_objects(stack.force()).all.iter();
+        objects.any(|object| object.object_type == question.object_type && is_found(object))
+    };
+    let criteria = || question.criteria.iter();
+    let may_match = |object: &SearchableObject| {
+        (object.row.is_none() || !differs_in_scope(&object.scope, &scope))
+            && criteria().all(|it| it.matches(&object.properties) != Some(false))
+    };
+    let matches = |object: &SearchableObject| {
+        object.scope == scope && criteria().all(|it| it.matches(&object.properties) == Some(true))
+    };
+    let owners = BTreeSet::from_iter(question.owners.iter().map(|owner| owner.stack));
+    let is_exact = criteria().len() > 0
+        && criteria().all(|criterion| criterion.values.is_some())
+        && scope.iter().all(Option::is_some);
+    let mut others = snapshot.stacks.iter_lazy().filter(|stack| {
+        !snapshot.is_same_state(stack.id, first.stack)
+            && may_have_objects(stack, question.object_type, &scope)
+    });
+    (owners.iter()).any(|owner| any_object(snapshot.stacks.lazy(*owner), &may_match))
+        || is_exact && others.any(|stack| any_object(stack, &matches))
+}
+
+pub(super) fn differs_in_scope(one: &SearchScope, other: &SearchScope) -> bool {
+    let mut parts = one.iter().zip(other);
+    parts.any(|(one, other)| one.is_some() && other.is_some() && one != other)
+}
+
+/// Decides without a plan whether a stack may have objects of a type in a scope.
+fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -> bool {
+    let records = stack.temporary_records();
+    let rows = || records.unpack_all().iter().map(|record| &record.row);
+    let has_type = has_blocks_of_type(stack, object_type)
+        || rows().any(|row| {
+            row.address.mode == Mode::Managed
+                && is_found_as(&row.address.resource_type, object_type)
+        });
+    has_type
+        && (rows().next().is_none()
+            || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
+}
+
+/// A real plan can have resources whose blocks were not read.
+pub(super) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut blocks = nodes.flat_map(|node| node.module.resources());
+    stack.plan.is_some()
+        || blocks.any(|it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_found_as(name, object_type)))
+}
+
+fn is_found_as(resource_type: &str, object_type: &str) -> bool {
+    SearchType::find(resource_type).is_some_and(|it| it.finds == object_type)
+}

@@ -1,0 +1,118 @@
+//! Finds the searches that need exactly one object, and find two after another stack's apply.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{Grade, Link, LinkEnd, RowRef, Timing};
+use gantrycd_identity::MentionKind;
+use gantrycd_identity::search::FILTER_BLOCK;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::uses::{
+    ExactSearch, GainedObject, list_exact_searches, list_gained_objects, searchable_objects,
+};
+use rayon::prelude::*;
+
+use crate::Snapshot;
+
+use super::searches::{differs_in_scope, has_blocks_of_type};
+
+/// One link from each such search to each object that starts to meet it. Sorted by that object.
+pub fn find_second_matches(snapshot: &Snapshot) -> Vec<Link> {
+    let (readers, types): (BTreeSet<_>, BTreeSet<_>) = snapshot.claims.single_searches().unzip();
+    let gained = list_gains(snapshot, &types);
+    // Most runs end here, before any search is evaluated.
+    if gained.is_empty() {
+        return Vec::new();
+    }
+    let by_reader = readers.into_par_iter().flat_map_iter(|reader| {
+        let stack = snapshot.stacks.lazy(reader);
+        let find = || {
+            snapshot.query("exact searches", stack, || {
+                list_exact_searches(stack.force())
+            })
+        };
+        let searches: &Vec<ExactSearch> = stack.answers.get_or_init(find);
+        searches
+            .iter()
+            .flat_map(|search| link_search(snapshot, stack.id, search, &gained))
+    });
+    let mut links: Vec<Link> = by_reader.collect();
+    links.sort_by(|a, b| (&a.owner, &a.user).cmp(&(&b.owner, &b.user)));
+    links
+}
+
+fn list_gains<'a>(
+    snapshot: &'a Snapshot,
+    types: &BTreeSet<&str>,
+) -> Vec<(StackId, &'a GainedObject)> {
+    let may_gain = |stack: &&LazyStack| {
+        types.iter().any(|it| has_blocks_of_type(stack, it)) && snapshot.knows_all_rows(stack.id)
+    };
+    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+    let gained = stacks
+        .map(|stack| &**stack)
+        .filter(may_gain)
+        .flat_map_iter(|stack| {
+            let find = || {
+                snapshot.query("gained objects", stack, || {
+                    list_gained_objects(stack.force())
+                })
+            };
+            let objects: &Vec<GainedObject> = stack.answers.get_or_init(find);
+            objects.iter().map(|object| (stack.id, object))
+        });
+    gained
+        .filter(|(_, object)| types.contains(&*object.object_type))
+        .collect()
+}
+
+fn link_search(
+    snapshot: &Snapshot,
+    stack: StackId,
+    search: &ExactSearch,
+    gained: &[(StackId, &GainedObject)],
+) -> Vec<Link> {
+    let reader = RowRef {
+        stack,
+        row: search.row,
+    };
+    let owners = snapshot.claims.owners_found_by(reader);
+    let mut found = Vec::new();
+    for &(creator, object) in gained {
+        // Environments repeat their tags, so only the stack of the first result may lack a scope.
+        let is_in_scope = if owners.iter().any(|owner| owner.stack == creator) {
+            !differs_in_scope(&object.scope, &search.scope)
+        } else {
+            object.scope == search.scope && search.scope.iter().all(Option::is_some)
+        };
+        if object.object_type == search.object_type
+            && is_in_scope
+            && search.gains(object)
+            && snapshot.claims.may_share_objects(creator, stack)
+        {
+            found.push(Link {
+                user: reader.into(),
+                attribute: FILTER_BLOCK.into(),
+                owner: LinkEnd::new(creator.into(), Some(&object.block)),
+                grade: Grade::Proven,
+                kind: MentionKind::Use,
+                timing: Timing::AfterApply,
+                is_read: true,
+                is_declared: true,
+            });
+        }
+    }
+    // One new object may only take the place of the old one.
+    if found.len() == 1 && !keeps_result(snapshot, search, &owners) {
+        found.clear();
+    }
+    found
+}
+
+/// An object without a known owner stays as it is.
+fn keeps_result(snapshot: &Snapshot, search: &ExactSearch, owners: &BTreeSet<RowRef>) -> bool {
+    owners.iter().all(|owner| {
+        let mut objects = searchable_objects(snapshot.stack(*owner)).all.iter();
+        objects.any(|object| object.row == Some(owner.row) && search.matches(&object.properties))
+    })
+}

@@ -1,0 +1,37 @@
+//! Finds the directories that have copied the `workspace_key_prefix` of another.
+//!
+//! Directories with one key can keep their states apart by their prefixes, or by the names of their
+//! Terraform workspaces. Only in the first case is an equal prefix a shared state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use gantrycd_base::files::file_name;
+use gantrycd_plan::Stack;
+
+/// The prefixes that several directories have, although each is meant for one.
+pub(crate) struct CopiedPrefixes<'a>(BTreeSet<&'a str>);
+
+impl<'a> CopiedPrefixes<'a> {
+    /// `stacks` have one address in the `default` workspace.
+    pub(crate) fn find(stacks: impl Iterator<Item = &'a Stack>) -> Self {
+        let mut users: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
+        for stack in stacks {
+            if let Some(prefix) = stack.workspace_key_prefix() {
+                users.entry(prefix).or_default().insert(&stack.directory);
+            }
+        }
+        let unique = users.values().filter(|it| it.len() == 1).count();
+        let copied = users.into_iter().filter(|(prefix, directories)| {
+            let (copies, name) = (directories.len() - 1, prefix.rsplit('/').next());
+            let named = directories.iter().filter(|it| Some(file_name(it)) == name);
+            copies > 0 && (copies <= unique || named.count() == 1)
+        });
+        Self(copied.map(|(prefix, _)| prefix).collect())
+    }
+
+    pub(crate) fn is_shared_by(&self, first: &Stack, second: &Stack) -> bool {
+        let prefix = first.workspace_key_prefix();
+        prefix.is_some_and(|it| self.0.contains(it)) && prefix == second.workspace_key_prefix()
+    }
+}

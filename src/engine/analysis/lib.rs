@@ -1,0 +1,46 @@
+//! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
+//! edit, and the difference between two of them.
+
+mod harm;
+mod revision;
+mod snapshot;
+
+pub use harm::abandoned_states::{
+    AbandonedState, StateContent, find_abandoned_copy, find_abandoned_states, find_heirs_of_copy,
+    is_state_written,
+};
+pub use harm::address_arguments::locate_new_address;
+pub use harm::conflicts::find_conflicts;
+pub use harm::coverage::{
+    Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
+};
+pub use harm::data_losses::{find_data_losses, list_named_moves};
+pub use harm::order::find_order_conflicts;
+pub use harm::output_values::{OutputLoss, find_output_losses};
+pub use harm::outputs::{output_owners_digest, unstable_output_owners};
+pub use harm::passed_values::{ValueEffect, ValueHarm, find_value_harms};
+pub use harm::stack_moves::{
+    StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
+};
+pub use harm::state_gap::{StateGap, find_state_gap};
+pub use harm::uses::{
+    configured_uses, find_configured_losses, find_holder, find_second_matches,
+    has_new_configured_uses, is_needed_by_others, known_configured_losses, prepare_users,
+    row_coverage,
+};
+pub use revision::touched::{ChangeReach, TouchedObject};
+pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks, locate_deletion, locate_edit};
+pub use snapshot::diff::SnapshotDiff;
+pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
+pub use snapshot::preview::{Preview, build_preview, is_widely_shared};
+pub use snapshot::skipped_files::is_skipped;
+pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};
+pub use snapshot::update::{Analyzer, EditedFiles, MAX_ACTIVE_STACKS, analyze};
+pub use snapshot::{ModuleNodeRef, Snapshot};
+
+/// Items that only `tests/unit` uses.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::harm::outputs::find_unknown_reads;
+    pub use crate::harm::uses::configured_ids::find_unknown_uses;
+}

@@ -1,0 +1,359 @@
+//! Finds the objects and outputs that a change edits, and that other stacks use.
+//!
+//! No rule can say whether a narrower firewall rule hurts. The reviewer can, and needs the users for
+//! that. The change is that since a revision, or that of the real plans.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_claims::{RowRef, User};
+use gantrycd_identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
+use gantrycd_identity::{Address, TagScheme};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::causes::{ResourceEdit, StackEdits, find_output_resources};
+use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
+use rayon::prelude::*;
+
+use crate::Snapshot;
+use crate::harm::uses::{configured_uses, row_coverage, users_of};
+
+/// Everything that a change may affect.
+#[derive(Default)]
+pub struct ChangeReach {
+    /// The object with the most users comes first.
+    pub touched: Vec<TouchedObject>,
+    /// Whether it may edit or remove an object or an output. Otherwise no stack can lose one.
+    changes_objects: bool,
+    stacks: BTreeSet<StackId>,
+    /// The gaps that have one of its resources.
+    own_gaps: BTreeSet<(StackId, GapReason)>,
+}
+
+pub struct TouchedObject {
+    pub stack: StackId,
+    /// That of an output starts with `output.`.
+    pub address: String,
+    /// `Unknown` for an update that may be a replacement.
+    pub action: Action,
+    /// The edited arguments, and the addresses of its edited parts, such as the rules of a group.
+    pub edits: Vec<String>,
+    /// Sorted, and never empty.
+    pub users: Vec<StackId>,
+    pub location: Option<Location>,
+}
+
+impl ChangeReach {
+    /// `None` without a revision and without a plan.
+    pub fn find(snapshot: &Snapshot) -> Option<Self> {
+        let revision = snapshot.revision.as_deref();
+        let stacks = snapshot.stacks.iter_lazy();
+        let changed =
+            stacks.filter(|it| it.plan.is_some() || revision.is_some_and(|all| all.edits(it.id)));
+        let changed = Vec::from_iter(changed);
+        if changed.is_empty() && revision.is_none() {
+            return None;
+        }
+        let parts: Vec<_> = changed
+            .par_iter()
+            .map(|it| Self::for_stack(snapshot, it))
+            .collect();
+        let mut reach = Self {
+            changes_objects: revision.is_some_and(|it| it.deleted_stacks().next().is_some()),
+            ..Self::default()
+        };
+        for part in parts {
+            reach.touched.extend(part.touched);
+            reach.changes_objects |= part.changes_objects;
+            reach.stacks.extend(part.stacks);
+            reach.own_gaps.extend(part.own_gaps);
+        }
+        reach
+            .touched
+            .sort_by_key(|object| Reverse(object.users.len()));
+        Some(reach)
+    }
+
+    fn for_stack(snapshot: &Snapshot, lazy: &LazyStack) -> Self {
+        let old = snapshot
+            .revision
+            .as_ref()
+            .and_then(|it| it.edited.get(&lazy.id));
+        let snapshot = &snapshot.with_temporary(lazy.id);
+        let stack = &snapshot.stacks[lazy.id];
+        let edits = match (stack.saved_plan(), old) {
+            (Some(plan), _) => StackEdits::from_plan(stack, plan),
+            (None, Some(old)) => StackEdits::between(&old.force().temporary(), stack),
+            // A new stack only adds objects.
+            (None, None) => StackEdits::default(),
+        };
+        let gaps = &lazy.outline.coverage.gaps;
+        let is_new_gap = |reason: &&GapReason| {
+            old.is_none_or(|old| old.outline.coverage.gaps.get(reason) != gaps.get(reason))
+        };
+        let mut reasons = Vec::from_iter(gaps.keys().filter(is_new_gap).copied());
+        for edit in &edits.resources {
+            reasons.extend(match (edit.row, edit.block) {
+                (Some(row), _) => row_coverage(
+                    snapshot,
+                    RowRef {
+                        stack: stack.id,
+                        row,
+                    },
+                )
+                .gap(),
+                (None, Some(block)) => stack.block_coverage(block, &snapshot.registry).gap(),
+                (None, None) => None,
+            });
+        }
+        let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
+        Self {
+            changes_objects: has_unread_code
+                || !edits.outputs.is_empty()
+                || edits
+                    .resources
+                    .iter()
+                    .any(|edit| edit.action != Action::Create),
+            touched: UserSearch::new(snapshot, stack).find_touched(&edits),
+            stacks: BTreeSet::from([stack.id]),
+            own_gaps: reasons
+                .into_iter()
+                .map(|reason| (stack.id, reason))
+                .collect(),
+        }
+    }
+
+    /// Whether a gap can hide an effect of the change. `stack` is `None` for a gap of the workspace,
+    /// which can hide the edit itself.
+    pub(crate) fn is_hidden_by(&self, reason: GapReason, stack: Option<StackId>) -> bool {
+        let Some(stack) = stack else {
+            return true;
+        };
+        match reason {
+            GapReason::UnknownReplacements => self.changes_objects && self.stacks.contains(&stack),
+            GapReason::UnknownUses
+            | GapReason::UnknownRead
+            | GapReason::UnknownId
+            | GapReason::HiddenParent => self.changes_objects,
+            _ if reason.hides_code()
+                || matches!(reason, GapReason::NoState | GapReason::OldState) =>
+            {
+                self.changes_objects || self.stacks.contains(&stack)
+            }
+            _ => self.own_gaps.contains(&(stack, reason)),
+        }
+    }
+}
+
+/// Finds the users of the objects of one stack.
+struct UserSearch<'a> {
+    snapshot: &'a Snapshot,
+    stack: &'a Stack,
+    /// The readers of each output.
+    readers: BTreeMap<&'a str, BTreeSet<StackId>>,
+    /// The users that no row shows, by the address of the object.
+    without_row: BTreeMap<String, BTreeSet<StackId>>,
+}
+
+impl<'a> UserSearch<'a> {
+    fn new(snapshot: &'a Snapshot, stack: &'a Stack) -> Self {
+        let claims = &snapshot.claims;
+        let mut search = Self {
+            snapshot,
+            stack,
+            readers: BTreeMap::new(),
+            without_row: BTreeMap::new(),
+        };
+        for state in claims.facts(stack.id).state.addresses() {
+            for (name, stacks) in snapshot
+                .claim_indexes()
+                .flat_map(|it| it.output_readers(state))
+            {
+                search.readers.entry(name).or_default().extend(stacks);
+            }
+        }
+        for link in claims.links_to_blocks(stack.id, configured_uses(snapshot), |_| true) {
+            if let Some(block) = link
+                .owner
+                .block
+                .as_ref()
+                .filter(|_| !link.grade.is_possible())
+            {
+                let users = search
+                    .without_row
+                    .entry(block.address.to_string())
+                    .or_default();
+                users.insert(link.user.stack());
+            }
+        }
+        // Two states show which part of an output its reader takes. Otherwise each part counts.
+        let has_state = |id: StackId| {
+            let stack = snapshot.stacks.get_lazy(id);
+            stack.is_none_or(|it| it.state.is_some() && it.assumed.is_none())
+        };
+        for (name, readers) in &search.readers {
+            let unproven = Vec::from_iter(
+                readers
+                    .iter()
+                    .filter(|it| !has_state(**it) || !has_state(stack.id)),
+            );
+            if !unproven.is_empty() {
+                for address in find_output_resources(stack, name) {
+                    let users = search.without_row.entry(address.to_string()).or_default();
+                    users.extend(unproven.iter().copied());
+                }
+            }
+        }
+        search
+    }
+
+    fn find_touched(&self, edits: &StackEdits) -> Vec<TouchedObject> {
+        let mut objects = BTreeMap::new();
+        for edit in edits
+            .resources
+            .iter()
+            .filter(|it| !matches!(it.action, Action::Create | Action::Import | Action::Keep))
+        {
+            let mut object = self.new_object(&edit.address, edit.row, is_only_tagged(edit));
+            object.action = edit.action;
+            object.edits = edit.arguments.iter().map(|name| name.to_string()).collect();
+            if object.location.is_none()
+                && let Some(block) = edit.block
+            {
+                object.location = self.snapshot.resource_location(self.stack, block);
+            }
+            objects.insert(&edit.address, object);
+        }
+        let parents = self.index_parents();
+        let created = edits
+            .resources
+            .iter()
+            .filter(|edit| edit.action == Action::Create);
+        let created = BTreeSet::from_iter(created.filter_map(|edit| edit.row));
+        for edit in edits.resources.iter().filter(|edit| !is_only_tagged(edit)) {
+            let uses = edit.row.map_or(&[][..], |row| {
+                overlap_uses_of_row(&self.stack.overlap_uses, row)
+            });
+            // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete with it.
+            let parts = uses.iter().filter(|it| {
+                it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes
+            });
+            let parents = parts.filter_map(|used| parents.get(&used.key));
+            for parent in BTreeSet::from_iter(parents.filter(|row| !created.contains(row))) {
+                let address = self.stack.rows[*parent].planned_address();
+                let object = objects
+                    .entry(address)
+                    .or_insert_with(|| self.new_object(address, Some(*parent), false));
+                if object.action == Action::Update {
+                    object.users = self.find_users(address, Some(*parent), false);
+                    object.edits.push(edit.address.to_string());
+                }
+            }
+        }
+        let outputs = edits.outputs.iter().map(|(name, action)| {
+            let block = self.stack.module().and_then(|root| root.outputs.get(name));
+            TouchedObject {
+                stack: self.stack.id,
+                address: format!("output.{name}"),
+                action: *action,
+                edits: Vec::new(),
+                users: self.find_readers(name),
+                location: block
+                    .map(|it| self.snapshot.written_location(it.base().header_location())),
+            }
+        });
+        objects
+            .into_values()
+            .chain(outputs)
+            .filter(|it| !it.users.is_empty())
+            .collect()
+    }
+
+    /// A stack that passes on all outputs as one value reads each of them.
+    fn find_readers(&self, name: &str) -> Vec<StackId> {
+        let claims = &self.snapshot.claims;
+        let mut stacks = self.readers.get(name).cloned().unwrap_or_default();
+        for state in claims.facts(self.stack.id).state.addresses() {
+            let readers = claims.states.readers(state).iter();
+            stacks.extend(readers.filter(|it| claims.facts(**it).may_use_output(state, name)));
+        }
+        self.others(stacks)
+    }
+
+    fn index_parents(&self) -> BTreeMap<OverlapKey, RowId> {
+        let parents = self
+            .stack
+            .overlap_uses
+            .iter()
+            .filter(|used| used.role() == OverlapRole::Parent);
+        parents.map(|used| (used.key, used.row)).collect()
+    }
+
+    fn new_object(
+        &self,
+        address: &Address,
+        row: Option<RowId>,
+        is_only_tagged: bool,
+    ) -> TouchedObject {
+        let stack = self.stack.id;
+        TouchedObject {
+            stack,
+            address: address.to_string(),
+            action: Action::Update,
+            edits: Vec::new(),
+            users: self.find_users(address, row, is_only_tagged),
+            location: row.and_then(|row| self.snapshot.location(RowRef { stack, row })),
+        }
+    }
+
+    /// New tags concern only a stack that searches for the object.
+    #[deny(clippy::wildcard_enum_match_arm)]
+    fn find_users(
+        &self,
+        address: &Address,
+        row: Option<RowId>,
+        is_only_tagged: bool,
+    ) -> Vec<StackId> {
+        let mut stacks = BTreeSet::new();
+        let owner = row.map(|row| RowRef {
+            stack: self.stack.id,
+            row,
+        });
+        for user in owner
+            .into_iter()
+            .flat_map(|owner| users_of(self.snapshot, owner))
+        {
+            stacks.extend(match user {
+                User::Search(row) => Some(row.stack),
+                _ if is_only_tagged || user.is_only_possible() => None,
+                User::Manager(row) | User::Mention(row, ..) | User::Content(row, _) => {
+                    Some(row.stack)
+                }
+                User::Reader(reader) => Some(reader.party.stack),
+                User::Argument(party, ..) => Some(party.stack),
+            });
+        }
+        if !is_only_tagged {
+            stacks.extend(
+                self.without_row
+                    .get(&address.to_string())
+                    .into_iter()
+                    .flatten(),
+            );
+        }
+        self.others(stacks)
+    }
+
+    fn others(&self, mut stacks: BTreeSet<StackId>) -> Vec<StackId> {
+        stacks.remove(&self.stack.id);
+        Vec::from_iter(stacks)
+    }
+}
+
+fn is_only_tagged(edit: &ResourceEdit) -> bool {
+    let scheme = TagScheme::for_type(&edit.address.resource_type);
+    let is_tag = |name: &str| name == scheme.own || scheme.all == Some(name);
+    edit.action == Action::Update
+        && !edit.arguments.is_empty()
+        && edit.arguments.iter().all(|name| is_tag(name))
+}

@@ -1,0 +1,39 @@
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_claims::SharedKey;
+use gantrycd_inputs::project::StackId;
+
+/// The differences between two successive snapshots.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct SnapshotDiff {
+    /// Stacks were added or removed.
+    pub stack_list_changed: bool,
+    /// Stacks that were added, planned again or removed.
+    pub stacks: BTreeSet<StackId>,
+    /// Configuration and data files that were added, changed or removed.
+    pub files: BTreeSet<Arc<Path>>,
+    /// Objects and states whose uses changed, or one of whose stacks was planned again.
+    pub shared: BTreeSet<SharedKey>,
+    pub dependencies_changed: bool,
+}
+
+impl SnapshotDiff {
+    /// Whether anything changed except the text of files.
+    pub fn affects_stacks(&self) -> bool {
+        self.stack_list_changed
+            || self.dependencies_changed
+            || !self.stacks.is_empty()
+            || !self.shared.is_empty()
+    }
+
+    /// Adds a later diff to this one.
+    pub fn merge(&mut self, later: SnapshotDiff) {
+        self.stack_list_changed |= later.stack_list_changed;
+        self.stacks.extend(later.stacks);
+        self.files.extend(later.files);
+        self.shared.extend(later.shared);
+        self.dependencies_changed |= later.dependencies_changed;
+    }
+}

@@ -1,0 +1,57 @@
+//! Updates the indexes over all stacks after some stacks were planned again.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use gantrycd_claims::StackFacts;
+use gantrycd_plan::Stacks;
+
+use super::module_nodes::{index_module_nodes, update_module_nodes};
+use crate::harm::uses::update_searched_stacks;
+use crate::{Snapshot, SnapshotDiff};
+
+impl Snapshot {
+    /// Updates the indexes, which still describe the `previous` stacks. `facts` are those of the
+    /// stacks that were added or planned again. Returns the differences.
+    pub(crate) fn update_indexes(
+        &mut self,
+        previous: &Stacks,
+        facts: Vec<Arc<StackFacts>>,
+    ) -> SnapshotDiff {
+        let stack_list_changed = !previous.has_same_ids(&self.stacks);
+        let removed = previous
+            .ids()
+            .take_while(|_| stack_list_changed)
+            .filter(|id| self.stacks.get_lazy(*id).is_none());
+        let facts = facts.into_iter().map(|facts| (facts.id, Some(facts)));
+        let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
+        let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
+        if stack_list_changed {
+            self.module_nodes = index_module_nodes(&self.stacks);
+        } else {
+            for &id in &changed {
+                let (before, after) = (previous.lazy(id), self.stacks.lazy(id));
+                update_module_nodes(&mut self.module_nodes, id, before, after);
+            }
+        }
+        let mut claims = self.claims.update(facts);
+        let resolved = self.claims.resolve_short_ids(|id| &self.stacks[id]);
+        if !resolved.is_empty() {
+            let further = self.claims.update(resolved);
+            claims.shared.extend(further.shared);
+            claims.dependencies_changed |= further.dependencies_changed;
+        }
+        claims.shared.extend(update_searched_stacks(self));
+        claims.shared.extend(self.claims.keys_of_readers(&changed));
+        self.outputs.unstable_rows = Arc::default();
+        self.outputs.verdicts = Arc::default();
+        self.overview = Arc::default();
+        SnapshotDiff {
+            stack_list_changed,
+            stacks: changed,
+            shared: claims.shared,
+            dependencies_changed: claims.dependencies_changed,
+            files: BTreeSet::new(),
+        }
+    }
+}

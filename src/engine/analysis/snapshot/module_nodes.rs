@@ -1,0 +1,81 @@
+//! An index of module nodes by the directory of their module.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_inputs::project::{NodeId, StackId, StackInput};
+use gantrycd_plan::Stacks;
+use rustc_hash::FxHashMap;
+
+use crate::snapshot::{ModuleNodeRef, PathMap};
+
+/// The directories of a stack's modules, with their node.
+fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
+    let in_stack = |node| ModuleNodeRef {
+        stack: stack.id,
+        node,
+    };
+    let nodes = stack
+        .tree
+        .iter()
+        .flat_map(|it| it.nodes().iter_enumerated());
+    let directories = nodes.map(|(node, it)| (it.module.directory.clone(), in_stack(node)));
+    let mut directories: Vec<_> = directories.collect();
+    // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
+    for file in stack.unit.iter().flat_map(|unit| &unit.module.files) {
+        if let Some(directory) = file.path.parent()
+            && !directories
+                .iter()
+                .any(|(known, at)| at.node == NodeId::ROOT && **known == *directory)
+        {
+            directories.insert(0, (directory.into(), in_stack(NodeId::ROOT)));
+        }
+    }
+    directories
+}
+
+/// Builds the index from all stacks. The nodes of a module are sorted by stack.
+pub(crate) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
+    // The nodes of a module share its path. A pointer is much faster to hash.
+    let mut by_pointer = FxHashMap::default();
+    for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
+        let entry = by_pointer.entry(Arc::as_ptr(&directory));
+        entry.or_insert((directory, Vec::new())).1.push(node);
+    }
+    let mut by_path: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
+    for (directory, nodes) in by_pointer.into_values() {
+        by_path.entry(directory).or_default().extend(nodes);
+    }
+    let sorted = by_path.into_iter().map(|(directory, mut nodes)| {
+        nodes.sort_unstable();
+        (directory, nodes.into())
+    });
+    sorted.collect()
+}
+
+/// Updates the index after the stack at position `at` changed.
+pub(crate) fn update_module_nodes(
+    module_nodes: &mut PathMap<Arc<[ModuleNodeRef]>>,
+    at: StackId,
+    before: &StackInput,
+    after: &StackInput,
+) {
+    let (before, after) = (nodes_by_directory(before), nodes_by_directory(after));
+    if before == after {
+        return;
+    }
+    let touched = BTreeSet::from_iter(before.iter().chain(&after).map(|(path, _)| path));
+    for directory in touched {
+        let others = module_nodes.get(directory).into_iter().flat_map(|it| &**it);
+        let mut all: Vec<_> = others.filter(|node| node.stack != at).copied().collect();
+        let here = after.iter().filter(|(path, _)| path == directory);
+        all.extend(here.map(|(_, node)| *node));
+        all.sort_unstable();
+        if all.is_empty() {
+            module_nodes.remove(directory);
+        } else {
+            module_nodes.insert(directory.clone(), all.into());
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! Keeps the files that a cached stack has read, because they could change before its plan.
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dashmap::DashMap;
+use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_base::files::{self, FileStamp, FileVersion, ReadLog, normalize};
+use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Source;
+use gantrycd_inputs::project::StackInput;
+use gantrycd_plan::PinnedFiles;
+
+/// Many stacks can read one file, so it keeps each content once.
+pub(crate) struct FilePinner<'a> {
+    cache: &'a Cache,
+    contents: DashMap<Digest, Arc<[u8]>>,
+    sources: DashMap<Arc<[u8]>, Source>,
+}
+
+impl<'a> FilePinner<'a> {
+    pub(crate) fn new(cache: &'a Cache) -> Self {
+        Self {
+            cache,
+            contents: DashMap::new(),
+            sources: DashMap::new(),
+        }
+    }
+
+    /// `None` if the stack has listed a directory, or if a file has changed already.
+    pub(crate) fn pin(
+        &self,
+        stack: &StackInput,
+        files: &ReadLog,
+        data_paths: &[PathBuf],
+    ) -> Option<PinnedFiles> {
+        let mut pinned = PinnedFiles::default();
+        let mut contents = BTreeMap::new();
+        let boundary = LazyCell::new(|| stack.file_boundary());
+        for (path, stamp) in files.stamps() {
+            let version = match stamp {
+                _ if !boundary.contains(&path, &stack.overlay) => continue,
+                Some(stamp) => FileVersion::Content(self.read_content(&path, stamp)?),
+                None => FileVersion::Missing,
+            };
+            contents.insert(normalize(&path), version);
+        }
+        for path in data_paths {
+            let of_unit = stack
+                .unit
+                .as_ref()
+                .and_then(|it| it.data_files.get(&**path));
+            let source = match (of_unit, contents.get(path)) {
+                (Some(source), _) => source.clone(),
+                (None, Some(FileVersion::Content(bytes))) => self.decode(bytes)?,
+                (None, _) => return None,
+            };
+            pinned.data_files.insert(path.as_path().into(), source);
+        }
+        if !contents.is_empty() {
+            pinned.overlay = Some(stack.overlay.with_versions(contents));
+        }
+        Some(pinned)
+    }
+
+    /// The bytes that the digest of the file stands for.
+    fn read_content(&self, path: &Path, stamp: FileStamp) -> Option<Arc<[u8]>> {
+        let digest = self.cache.content_digest(path, stamp)?;
+        if let Some(known) = self.contents.get(&digest) {
+            return Some(known.clone());
+        }
+        if !Limit::FileSize.allows(usize::try_from(stamp.length).ok()?) {
+            return None;
+        }
+        let bytes = files::read(path)
+            .ok()
+            .filter(|it| Digest::new(it) == digest)?;
+        Some(self.contents.entry(digest).or_insert(bytes.into()).clone())
+    }
+
+    fn decode(&self, bytes: &Arc<[u8]>) -> Option<Source> {
+        let text = str::from_utf8(bytes).ok()?;
+        let source = self
+            .sources
+            .entry(bytes.clone())
+            .or_insert_with(|| Source::new(text));
+        Some(source.clone())
+    }
+}

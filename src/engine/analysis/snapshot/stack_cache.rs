@@ -1,0 +1,136 @@
+//! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_claims::StackFacts;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::{ReadableStates, StackInput, StateAddress, Workspace};
+use gantrycd_plan::{LazyStack, Stack, StackOutline};
+use rayon::prelude::*;
+
+use super::file_entries::{FileEntries, Lookup};
+use super::pinned_files::FilePinner;
+use crate::Snapshot;
+
+/// A stack with new inputs.
+pub(crate) struct AnalysedStack {
+    pub(crate) stack: LazyStack,
+    pub(crate) facts: StackFacts,
+}
+
+impl AnalysedStack {
+    pub(crate) fn new(stack: Stack, registry: &IdentityRegistry, digest: Option<Digest>) -> Self {
+        Self {
+            facts: StackFacts::new(&stack),
+            stack: LazyStack::planned(stack, registry, digest),
+        }
+    }
+}
+
+pub(crate) struct StackCache<'a> {
+    cache: &'a Cache,
+    settings: Digest,
+    registry: &'a Arc<IdentityRegistry>,
+    files: FilePinner<'a>,
+}
+
+/// The outline and the facts, and the files in which findings can be located.
+type CachedStack = (StackOutline, StackFacts, Vec<PathBuf>);
+
+/// Only a plan shows which states a stack reads. So one entry lists them, and the key of the results
+/// includes them.
+struct StateList {
+    key: Digest,
+    listed: Box<[StateAddress]>,
+    readable: ReadableStates,
+}
+
+impl StateList {
+    fn result_key(&self, read: &[StateAddress]) -> Option<Digest> {
+        Some(Digest::new((self.key, self.readable.digest(read)?)))
+    }
+}
+
+impl<'a> StackCache<'a> {
+    /// `None` if no stack can be cached.
+    pub(crate) fn new(workspace: &'a Workspace, snapshot: &'a Snapshot) -> Option<Self> {
+        let cache = workspace.cache.as_deref()?;
+        let files = Vec::from_iter(snapshot.files.values());
+        files
+            .into_par_iter()
+            .for_each(|file| file.restore_syntax_errors(cache));
+        Some(Self {
+            cache,
+            settings: workspace.settings_digest(),
+            registry: &snapshot.registry,
+            files: FilePinner::new(cache),
+        })
+    }
+
+    /// Calls `plan` only if the cache does not have the stack.
+    pub(crate) fn analyse(
+        &self,
+        mut input: StackInput,
+        plan: impl FnOnce(StackInput) -> Stack,
+    ) -> AnalysedStack {
+        let Some(inputs) = input.digest(self.cache) else {
+            return AnalysedStack::new(plan(input), self.registry, None);
+        };
+        let toolchain = input.read_toolchain();
+        let list_key = Digest::new(("stack", self.settings, inputs, &toolchain));
+        let states = StateList {
+            key: list_key,
+            listed: self.cache.get(list_key).unwrap_or_default(),
+            readable: input.readable_states.clone(),
+        };
+        let key = states.result_key(&states.listed);
+        let lookup = key.map(|key| self.entries(&input).look_up::<CachedStack>(key));
+        let (result, key, files) = match lookup {
+            Some(Lookup::Found { result, key, files }) => (result, key, files),
+            Some(Lookup::Missing(key)) => return self.store(plan(input), &states, Some(key)),
+            Some(Lookup::Uncacheable) | None => return self.store(plan(input), &states, None),
+        };
+        let (outline, facts, data_paths) = result;
+        let Some(pinned) = self.files.pin(&input, &files, &data_paths) else {
+            // Its plan cannot wait, but the digest still finds its findings.
+            let stack = plan(input);
+            return AnalysedStack::new(stack, self.registry, files.is_unchanged().then_some(key));
+        };
+        input.readable_states = states.readable.select(&states.listed);
+        input.read_log.extend(&files);
+        let stack = LazyStack::deferred(input, (outline, key), self.registry, toolchain, pinned);
+        AnalysedStack { stack, facts }
+    }
+
+    /// `free_key` is the key for a stack that has read the listed states.
+    fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalysedStack {
+        let read = stack.read_states();
+        let key = if read == states.listed {
+            free_key
+        } else {
+            states.result_key(&read)
+        };
+        let Some(key) = key else {
+            return AnalysedStack::new(stack, self.registry, None);
+        };
+        if states.listed.is_empty() && !read.is_empty() {
+            self.cache.insert(states.key, &read);
+        }
+        let mut analysed = AnalysedStack::new(stack, self.registry, None);
+        let AnalysedStack { stack, facts } = &mut analysed;
+        let data_files = stack.data_files().into_iter().flatten();
+        let data_paths = Vec::from_iter(data_files.map(|(path, _)| &**path));
+        let entry = (&stack.outline, facts, data_paths);
+        stack.digest = self.entries(stack).insert(key, &entry);
+        analysed
+    }
+
+    fn entries<'s>(&'s self, stack: &'s StackInput) -> FileEntries<'s> {
+        FileEntries {
+            cache: self.cache,
+            stack,
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! The files of Terragrunt units that are not configuration files of the workspace.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use gantrycd_base::files::file_name;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, Workspace};
+use gantrycd_inputs::terragrunt::{
+    BrokenFile, GeneratedFile, STACK_DIRECTORY, Unit, UnitAnswer, UnitFiles, UnitQuestion,
+    may_be_terragrunt_file,
+};
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{LazyStack, Stacks};
+use rustc_hash::FxHashMap;
+
+use crate::Snapshot;
+use crate::snapshot::PathMap;
+
+type UnitsByPath = FxHashMap<Arc<Path>, Vec<StackId>>;
+
+/// Facts about all units. Empty if the workspace does not use Terragrunt.
+#[derive(Clone, Default)]
+pub(crate) struct UnitIndex {
+    generated: PathMap<Arc<GeneratedFile>>,
+    unread_stacks: Vec<Location>,
+    broken_files: BTreeMap<Arc<Path>, BrokenFile>,
+    files: Arc<UnitFiles>,
+    /// The sorted units that have looked at each path. Set when it is first needed.
+    readers: Arc<OnceLock<UnitsByPath>>,
+}
+
+impl UnitIndex {
+    pub(crate) fn new(workspace: &Workspace, stacks: &Stacks) -> Self {
+        let generated = stacks.iter_lazy().flat_map(|stack| generated_files(stack));
+        Self::with_generated_files(workspace, generated.collect())
+    }
+
+    /// The index after some stacks got new versions. `None` if one of them generates other paths.
+    pub(crate) fn updated(
+        &self,
+        workspace: &Workspace,
+        versions: [&Stacks; 2],
+        changed: impl Iterator<Item = StackId>,
+    ) -> Option<Self> {
+        let (mut generated, mut readers) = (self.generated.clone(), self.readers.clone());
+        for stack in changed {
+            let [old, new] =
+                versions.map(|it| generated_files(it.lazy(stack)).map(|(path, _)| path));
+            old.eq(new).then_some(())?;
+            let [old, new] = versions.map(|it| BTreeSet::from_iter(read_paths(it.lazy(stack))));
+            if old != new {
+                readers = Arc::default();
+            }
+            generated.extend(generated_files(versions[1].lazy(stack)));
+        }
+        Some(Self {
+            readers,
+            ..Self::with_generated_files(workspace, generated)
+        })
+    }
+
+    fn with_generated_files(workspace: &Workspace, generated: PathMap<Arc<GeneratedFile>>) -> Self {
+        let Some(all) = &workspace.units else {
+            return Self::default();
+        };
+        Self {
+            generated,
+            unread_stacks: all.unread_stacks().to_vec(),
+            broken_files: all.broken_files().clone(),
+            files: all.to_editable_copy().into(),
+            readers: Arc::default(),
+        }
+    }
+
+    /// The index from which units are evaluated with other versions of some files.
+    pub(crate) fn with_files<'a>(&self, files: impl Iterator<Item = &'a Arc<ConfigFile>>) -> Self {
+        Self {
+            files: self.files.with_files(files).into(),
+            ..self.clone()
+        }
+    }
+
+    pub(crate) fn add_generated_files(&mut self, stacks: &[Arc<LazyStack>]) {
+        self.generated
+            .extend(stacks.iter().flat_map(|it| generated_files(it)));
+    }
+
+    /// The files whose findings may differ from those of the `old` index. An edit of a unit can
+    /// start or end its use of a broken file.
+    pub(crate) fn changed_broken_files(&self, old: &Self) -> Vec<Arc<Path>> {
+        let paths = self.broken_files.keys().chain(old.broken_files.keys());
+        let content = |index: &Self, path: &Path| {
+            let file = index.broken_files.get(path);
+            file.map(|it| it.content.as_ref().map(Arc::as_ptr))
+        };
+        let changed = paths.filter(|path| content(self, path) != content(old, path));
+        changed.cloned().collect()
+    }
+
+    /// A generated file, or a broken one that the workspace may not list.
+    pub(crate) fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        let generated = self.generated.get(path).map(|it| &it.file);
+        generated.or_else(|| self.broken_files.get(path)?.content.as_ref())
+    }
+}
+
+/// The generated files in the root module of a stack.
+fn generated_files(stack: &LazyStack) -> impl Iterator<Item = (Arc<Path>, Arc<GeneratedFile>)> {
+    let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
+    generated
+        .filter(|it| !it.has_only_backend)
+        .map(|it| (it.file.path.clone(), it.clone()))
+}
+
+fn read_paths(stack: &LazyStack) -> impl Iterator<Item = &Arc<Path>> {
+    stack.unit.iter().flat_map(|unit| unit.read_paths())
+}
+
+fn index_readers(stacks: &Stacks) -> UnitsByPath {
+    let mut readers = UnitsByPath::default();
+    for stack in stacks.iter_lazy() {
+        for path in read_paths(stack) {
+            readers.entry(path.clone()).or_default().push(stack.id);
+        }
+    }
+    readers.values_mut().for_each(Vec::dedup);
+    readers
+}
+
+impl Snapshot {
+    /// Whether a file exists only as the result of a `generate` block.
+    pub fn is_generated_in_memory(&self, path: &Path) -> bool {
+        self.units.generated.contains_key(path)
+    }
+
+    /// Maps a location in generated code to the text that the user wrote. Keeps other locations.
+    pub fn written_location(&self, location: Location) -> Location {
+        let generated = self.units.generated.get(&location.path);
+        let written = generated.and_then(|it| it.locate(location.span, &|path| self.source(path)));
+        written.unwrap_or(location)
+    }
+
+    /// Whether only Terragrunt reads a file.
+    pub fn is_terragrunt_file(&self, path: &Path) -> bool {
+        may_be_terragrunt_file(file_name(path))
+            && *path != *self.root.join(WORKSPACE_FILE)
+            && !self.sources.is_passed(path)
+            && self.github().of_file(path).is_none()
+    }
+
+    /// The units whose evaluation has looked at a path, sorted.
+    pub fn units_reading(&self, path: &Path) -> impl Iterator<Item = (StackId, &Arc<Unit>)> {
+        let readers = self
+            .units
+            .readers
+            .get_or_init(|| index_readers(&self.stacks));
+        let stacks = readers.get(path).into_iter().flatten();
+        stacks.filter_map(|&id| Some((id, self.stacks.get_lazy(id)?.unit.as_ref()?)))
+    }
+
+    /// The units that a block of a Terragrunt file stands for, sorted. That is a `unit` block, or a
+    /// `terraform` block that sets their `source`. A unit without one in its own file has the block at
+    /// its location, or else its first block.
+    pub fn units_of_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<StackId> {
+        let has_source =
+            block.keyword == "terraform" && file.body(block.id).attribute("source").is_some();
+        let settings = file.blocks().find(|it| it.keyword == "terraform");
+        let settings = settings.map(|it| it.id);
+        let is_unit = |unit: &Unit| {
+            if unit.location.path != file.path {
+                return has_source
+                    && (unit.includes.contains(&file.path) || unit.own_file() == Some(&file.path))
+                    && (self.block_at(&unit.location))
+                        .is_none_or(|own| own.block().keyword != "terraform");
+            }
+            let at_location = || file.block_at(unit.location.span.start);
+            let other = || at_location().or_else(|| file.blocks().next());
+            settings.or_else(|| Some(other()?.id)) == Some(block.id)
+        };
+        let units = self.units_reading(&file.path);
+        Vec::from_iter(units.filter_map(|(stack, unit)| is_unit(unit).then_some(stack)))
+    }
+
+    /// The stack files, and the blocks in them, whose units are not known.
+    pub fn unread_stack_files(&self) -> &[Location] {
+        &self.units.unread_stacks
+    }
+
+    /// Whether a path without a stack may still be a unit: outside of the workspace, excluded from
+    /// it, or generated by a stack file.
+    pub fn may_be_unit(&self, path: &Path) -> bool {
+        let unread = self.units.unread_stacks.iter();
+        let mut generating = unread.filter_map(|location| location.path.parent());
+        !path.starts_with(&self.root)
+            || path.iter().any(|part| part == STACK_DIRECTORY)
+            || generating.any(|directory| path.starts_with(directory))
+            || self.units.files.has_configuration(path)
+    }
+
+    /// The files that Terragrunt must parse, and cannot.
+    pub fn broken_terragrunt_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
+        &self.units.broken_files
+    }
+
+    /// The answer in those of the stacks that are units, and evaluate the values in question.
+    pub fn inspect_units(
+        &self,
+        stacks: &[StackId],
+        question: UnitQuestion,
+    ) -> Vec<(StackId, UnitAnswer)> {
+        let units = stacks
+            .iter()
+            .filter_map(|it| Some((*it, self.stacks.lazy(*it).unit.as_deref()?)));
+        let (stacks, units): (Vec<_>, Vec<_>) = units.unzip();
+        if units.is_empty() {
+            return Vec::new();
+        }
+        let values = self.units.files.inspect(&self.root, &units, question);
+        stacks
+            .into_iter()
+            .zip(values)
+            .filter_map(|(stack, value)| Some((stack, value?)))
+            .collect()
+    }
+
+    /// A unit as it would be after an edit of one file.
+    pub(crate) fn unit_with_file(&self, unit: &Unit, file: &Arc<ConfigFile>) -> Option<Arc<Unit>> {
+        self.units
+            .files
+            .with_files([file])
+            .evaluate(&self.root, unit)
+    }
+
+    /// A unit of another snapshot, with the files of this one.
+    pub(crate) fn evaluate_unit(&self, unit: &Unit) -> Option<Arc<Unit>> {
+        self.units.files.evaluate(&self.root, unit)
+    }
+}

@@ -1,0 +1,60 @@
+//! Keeps the lists of the files and directories that were not analysed.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_inputs::project::{LikelyRole, UnreadContent, Workspace};
+
+use crate::{Snapshot, SnapshotDiff};
+
+impl Snapshot {
+    /// The configuration files that are unreadable or encrypted.
+    pub fn unread_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let unread = self
+            .unread_paths
+            .iter()
+            .filter(|(_, it)| it.content == UnreadContent::Resources);
+        unread
+            .map(|(path, _)| path)
+            .chain(&self.missing_content.encrypted_files)
+    }
+
+    /// The unused directories with a role, relative to the root.
+    pub fn list_unused(&self, role: LikelyRole) -> Vec<Box<str>> {
+        let unused = self
+            .unused_directories
+            .iter()
+            .filter(|it| it.role() == role);
+        unused
+            .map(|it| self.relative(&it.module.directory))
+            .collect()
+    }
+
+    /// Adds a path to the diff if its problem may have changed.
+    pub(crate) fn update_unread_paths(
+        &mut self,
+        workspace: &Workspace,
+        has_new_listing: bool,
+        diff: &mut SnapshotDiff,
+    ) {
+        let was_encrypted = !self.missing_content.encrypted_files.is_empty();
+        let mut files = diff.files.iter();
+        if has_new_listing || files.any(|it| was_encrypted || workspace.is_encrypted_file(it)) {
+            self.missing_content = workspace.missing_content().into();
+        }
+        let mut files = diff.files.iter();
+        let is_outdated = has_new_listing
+            || files.any(|it| {
+                self.unread_paths.contains_key(it) || workspace.find_unread_content(it).is_some()
+            });
+        if !is_outdated {
+            return;
+        }
+        let unread = workspace.unread_paths();
+        if unread != *self.unread_paths {
+            let paths = unread.keys().chain(self.unread_paths.keys());
+            diff.files.extend(paths.cloned());
+            self.unread_paths = unread.into();
+        }
+    }
+}

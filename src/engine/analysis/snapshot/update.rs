@@ -1,0 +1,356 @@
+//! Updates a snapshot after a change.
+//!
+//! An edit invalidates its file, the module of that file, the stacks that use the module, and the
+//! claims of these stacks. A new state also invalidates the stacks that read its outputs. Everything
+//! else is reused. Stacks are discovered again only if the edit could add or remove one, or if the
+//! files in the workspace changed.
+
+mod discovery;
+mod edited_copy;
+mod inputs;
+mod modules;
+mod planning;
+mod unplanned;
+
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_claims::{ClaimIndex, OtherStacks, SharedKey, StackFacts};
+use gantrycd_inputs::config::{ConfigFile, Module};
+use gantrycd_inputs::github::paths::owning_directory;
+use gantrycd_inputs::project::{PendingChanges, StackId, Workspace, discover, is_module_file};
+use gantrycd_inputs::settings::LabelIds;
+use gantrycd_plan::{DataFiles, LazyStack, Stacks};
+use rustc_hash::FxHashMap;
+
+use super::diff::SnapshotDiff;
+use super::skipped_files::find_skipped_files;
+use super::units::UnitIndex;
+use crate::snapshot::Snapshot;
+
+pub use edited_copy::EditedFiles;
+
+/// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
+/// packed, and the parsed bodies of their blocks are dropped.
+pub const MAX_ACTIVE_STACKS: usize = 64;
+
+/// Analyses a workspace once.
+pub fn analyze(workspace: &mut Workspace) -> Snapshot {
+    Analyzer::default().update(workspace).0
+}
+
+/// Analyses a workspace again after each change, and reuses what the change leaves valid.
+#[derive(Clone, Default)]
+pub struct Analyzer {
+    cache: Option<AnalysisCache>,
+    other_stacks: Arc<OtherStacks>,
+}
+
+impl Analyzer {
+    /// Sets the stacks of other repositories for the next update.
+    pub fn set_other_stacks(&mut self, workspace: &mut Workspace, new: &Arc<OtherStacks>) {
+        workspace.pending_changes.other_stacks |= !Arc::ptr_eq(&self.other_stacks, new);
+        self.other_stacks = new.clone();
+    }
+
+    /// Keeps the ids of labels as they are, so that an object has one id in all revisions.
+    pub(crate) fn freeze_label_ids(&mut self) {
+        if let Some(cache) = &mut self.cache {
+            cache.has_frozen_label_ids = true;
+        }
+    }
+
+    /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
+    /// the last one.
+    pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
+        if let Some(cache) = &self.cache {
+            cache.snapshot.deleted_blocks.mark_saved_files(workspace);
+        }
+        if let Some(cache) = &self.cache
+            && workspace.pending_changes.is_empty()
+            && workspace.is_loaded() != cache.is_partial
+        {
+            return (cache.visible_snapshot(workspace), SnapshotDiff::default());
+        }
+        workspace.update_units();
+        let mut changes = std::mem::take(&mut workspace.pending_changes);
+        // If this update panics, the next one starts without a cache.
+        let mut cache = self.cache.take().unwrap_or_else(|| {
+            // At the first start, the changes have all files already.
+            if !changes.files.iter().eq(workspace.config_files.keys()) {
+                changes.files = workspace.config_files.keys().cloned().collect();
+            }
+            AnalysisCache::new(workspace)
+        });
+        // A change in one settings file or workflow can change the findings in all of them.
+        changes.github |= changes
+            .files
+            .iter()
+            .any(|path| owning_directory(path).is_some());
+        changes.github |=
+            changes.file_dependencies && cache.snapshot.github().has_changed_scripts();
+        if changes.github {
+            changes
+                .files
+                .extend(cache.snapshot.github().paths().clone());
+        }
+
+        let previous = cache.snapshot.stacks.clone();
+        cache.snapshot.packages = workspace.packages.clone();
+        cache.load_changed_files(workspace, &changes);
+        let inputs = cache.update_input_sources(workspace, &changes);
+        cache.update_registry(workspace);
+        let module_changes = cache.update_modules(&changes);
+        let stacks = cache.discover_stacks(workspace, &changes, &module_changes, &inputs);
+        let facts = cache.plan_stacks(workspace, &changes, &inputs, stacks);
+        cache.update_unit_index(workspace, &mut changes, &previous, &facts);
+        let has_new_listing = cache.is_new || changes.states_or_listing || changes.layout;
+        cache.is_new = false;
+        let mut diff = cache.snapshot.update_indexes(&previous, facts);
+        cache
+            .snapshot
+            .update_elsewhere(&self.other_stacks, &mut diff);
+        if changes.file_dependencies {
+            // The comparison of two writers reads data files that their plans may not need.
+            let states = cache.snapshot.claims.states.shared_addresses();
+            diff.shared.extend(states.cloned().map(SharedKey::State));
+        }
+        diff.files = changes.files;
+        cache.update_data_files(&previous, &mut diff);
+        cache.update_skipped_files(&mut diff);
+        cache
+            .snapshot
+            .update_unread_paths(workspace, has_new_listing, &mut diff);
+        cache.pack_inactive_stacks(&diff);
+
+        let snapshot = cache.visible_snapshot(workspace);
+        self.cache = Some(cache);
+        (snapshot, diff)
+    }
+}
+
+/// The last snapshot and its inputs.
+#[derive(Clone)]
+struct AnalysisCache {
+    snapshot: Snapshot,
+    modules: HashMap<Arc<Path>, Arc<Module>>,
+    /// The configuration files of each module.
+    files_by_module: FxHashMap<Arc<Path>, ModuleFiles>,
+    /// Modules to which Terragrunt may add files.
+    terragrunt_modules: HashSet<Arc<Path>>,
+    /// No update has finished yet.
+    is_new: bool,
+    /// Some modules or states were not loaded yet.
+    is_partial: bool,
+    /// The stacks of the last edit. Their parsed bodies are kept.
+    active_stacks: Vec<Arc<LazyStack>>,
+    label_ids: LabelIds,
+    has_frozen_label_ids: bool,
+    /// See [`Snapshot::has_imported_labels`].
+    has_imported_labels: bool,
+    /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
+    has_tofu_files: bool,
+}
+
+/// The files of one module, by path. `None` for an unreadable one.
+type ModuleFiles = FxHashMap<Arc<Path>, Option<Arc<ConfigFile>>>;
+
+impl AnalysisCache {
+    fn new(workspace: &Workspace) -> Self {
+        Self {
+            snapshot: Snapshot {
+                root: workspace.root.clone(),
+                registry: workspace.registry.clone(),
+                stacks: Stacks::default(),
+                claims: ClaimIndex::default(),
+                elsewhere: None,
+                revision: None,
+                files: Default::default(),
+                deleted_blocks: Default::default(),
+                data_files: Arc::default(),
+                symlinks: Arc::default(),
+                module_nodes: Default::default(),
+                sources: Arc::default(),
+                outputs: Default::default(),
+                overview: Arc::default(),
+                unread_paths: Arc::default(),
+                missing_content: Arc::default(),
+                unused_directories: Arc::default(),
+                skipped_files: Arc::default(),
+                units: Arc::default(),
+                packages: Arc::default(),
+            },
+            modules: HashMap::new(),
+            files_by_module: FxHashMap::default(),
+            terragrunt_modules: HashSet::new(),
+            is_new: true,
+            is_partial: false,
+            active_stacks: Vec::new(),
+            label_ids: LabelIds::new(),
+            has_frozen_label_ids: false,
+            has_imported_labels: false,
+            has_tofu_files: false,
+        }
+    }
+
+    /// The snapshot that checks and editors see. While states are being loaded, it has only the
+    /// files of the stacks that were loaded first.
+    fn visible_snapshot(&self, workspace: &Workspace) -> Snapshot {
+        let mut snapshot = self.snapshot.clone();
+        if self.is_partial {
+            let called = discover::called_directories(&self.modules);
+            let roots = workspace.priority_directories.iter();
+            let roots = roots.filter(|directory| {
+                !called.contains(*directory) && !self.terragrunt_modules.contains(&***directory)
+            });
+            let paths = roots
+                .filter_map(|it| self.files_by_module.get(&**it))
+                .flat_map(ModuleFiles::keys);
+            let file = |path: &Arc<Path>| Some((path.clone(), self.snapshot.file(path)?.clone()));
+            snapshot.files = paths.filter_map(file).collect();
+        }
+        snapshot
+    }
+
+    /// Copies changed files into the snapshot.
+    fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
+        for (path, entry) in workspace.find_config_files(&changes.files) {
+            self.snapshot.track_deleted_blocks(path, entry);
+            match entry.and_then(|it| it.file()) {
+                Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
+                None => _ = self.snapshot.files.remove(path),
+            }
+            let Some(directory) = path.parent().filter(|_| is_module_file(path)) else {
+                continue;
+            };
+            if let Some(entry) = entry {
+                let files = self.files_by_module.entry(directory.into()).or_default();
+                files.insert(path.clone(), entry.file().cloned());
+            } else if let Some(files) = self.files_by_module.get_mut(directory) {
+                files.remove(path);
+                if files.is_empty() {
+                    self.files_by_module.remove(directory);
+                }
+            }
+        }
+        if self.is_new || changes.states_or_listing {
+            let links = workspace.listing.symlinks.iter();
+            let links =
+                links.map(|(path, target)| (path.as_path().into(), target.as_path().into()));
+            self.snapshot.symlinks = Arc::new(links.collect());
+        }
+    }
+
+    /// Turns providers on or off. After such a change, no stack can be reused.
+    fn update_registry(&mut self, workspace: &Workspace) {
+        let settings = &workspace.settings().identity;
+        let registry = workspace.registry.without(|it| settings.is_off(it));
+        if registry != *self.snapshot.registry {
+            self.snapshot.registry = Arc::new(registry);
+            self.snapshot.stacks = Stacks::default();
+            self.is_new = true;
+        }
+    }
+
+    /// Adds the broken files of Terragrunt whose findings may differ to the changes.
+    fn update_unit_index(
+        &mut self,
+        workspace: &Workspace,
+        changes: &mut PendingChanges,
+        previous: &Stacks,
+        facts: &[Arc<StackFacts>],
+    ) {
+        let (old, stacks) = (&self.snapshot.units, &self.snapshot.stacks);
+        let updated = if changes.units || !previous.has_same_ids(stacks) || self.is_new {
+            None
+        } else if changes.edited_units.is_empty() {
+            return;
+        } else {
+            old.updated(
+                workspace,
+                [previous, stacks],
+                facts.iter().map(|facts| facts.id),
+            )
+        };
+        let units = updated.unwrap_or_else(|| UnitIndex::new(workspace, stacks));
+        changes.files.extend(units.changed_broken_files(old));
+        self.snapshot.units = Arc::new(units);
+    }
+
+    /// Collects the data files of all stacks, and adds those with a new text to the diff.
+    fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
+        let stacks = &self.snapshot.stacks;
+        let has_same_files = |id: &StackId| {
+            let [old, new] =
+                [previous, stacks].map(|it| it.lazy(*id).data_files().into_iter().flatten());
+            let [old, new] =
+                [old, new].map(|files| files.map(|(path, source)| (path, source.text())));
+            old.eq(new)
+        };
+        if !diff.stack_list_changed && diff.stacks.iter().all(has_same_files) {
+            return;
+        }
+        let files = stacks.iter_lazy().filter_map(|it| it.data_files().cloned());
+        let files: DataFiles = files.flatten().collect();
+        for (path, source) in &files {
+            if self
+                .snapshot
+                .data_files
+                .get(path)
+                .is_none_or(|old| !old.is_same(source))
+            {
+                diff.files.insert(path.clone());
+            }
+        }
+        self.snapshot.data_files = Arc::new(files);
+    }
+
+    /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
+    fn update_skipped_files(&mut self, diff: &mut SnapshotDiff) {
+        let stacks = diff
+            .stacks
+            .iter()
+            .filter_map(|id| self.snapshot.stacks.get_lazy(*id));
+        let mut trees = stacks.flat_map(|stack| &stack.tree);
+        if !self.has_tofu_files && !trees.any(|tree| tree.has_tofu_files) {
+            return;
+        }
+        self.has_tofu_files = true;
+        let skipped = find_skipped_files(&self.snapshot, self.modules.values());
+        diff.files.extend(
+            skipped
+                .symmetric_difference(&self.snapshot.skipped_files)
+                .cloned(),
+        );
+        self.snapshot.skipped_files = Arc::new(skipped);
+    }
+
+    /// Drops the parsed bodies and the unpacked rows of stacks that the user no longer edits.
+    fn pack_inactive_stacks(&mut self, diff: &SnapshotDiff) {
+        if diff.stacks.is_empty() {
+            return;
+        }
+        let stacks = &self.snapshot.stacks;
+        let planned: Vec<_> = diff
+            .stacks
+            .iter()
+            .filter_map(|id| stacks.get_lazy(*id).cloned())
+            .collect();
+        let inactive = if planned.len() > MAX_ACTIVE_STACKS {
+            planned
+        } else {
+            let mut inactive = std::mem::replace(&mut self.active_stacks, planned);
+            let active: HashSet<_> = self.active_stacks.iter().map(|it| &it.name).collect();
+            inactive.retain(|stack| !active.contains(&stack.name));
+            inactive
+        };
+        inactive.iter().for_each(|it| it.drop_parsed_bodies());
+        // The stacks of this update are packed already.
+        let earlier = inactive.iter().filter(|it| !diff.stacks.contains(&it.id));
+        let packed = earlier
+            .filter_map(|it| stacks.get_lazy(it.id))
+            .map(|stack| Arc::new(LazyStack::clone(stack).into_packed(&self.snapshot.registry)));
+        self.snapshot.stacks = stacks.with_versions(packed);
+    }
+}

@@ -1,0 +1,164 @@
+//! Updates a copy of a snapshot with other texts of some files.
+//!
+//! It needs no workspace, so it discovers no stacks and reads no further modules. It leaves the
+//! caches of the original alone.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::files::{FileVersion, Overlay};
+use gantrycd_inputs::config::{ConfigFile, Module};
+use gantrycd_inputs::project::{StackDefinition, StackId, StackInput, is_module_file};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_plan::{LazyStack, plan_stack, with_address_outputs};
+use rustc_hash::FxHashMap;
+
+use crate::snapshot::stack_cache::AnalysedStack;
+use crate::{Snapshot, SnapshotDiff};
+
+use super::MAX_ACTIVE_STACKS;
+use super::discovery::StackUpdates;
+use super::inputs::InputChanges;
+
+/// New versions of files, by path.
+pub type EditedFiles = BTreeMap<Arc<Path>, Arc<ConfigFile>>;
+
+/// The new version of each module, by the address of the old one.
+type EditedModules = FxHashMap<*const Module, Arc<Module>>;
+
+impl Snapshot {
+    /// Predicts each stack that uses one of the files, because its real plan is outdated.
+    ///
+    /// # Errors
+    /// The stack that gets another state, or calls a further module.
+    pub fn with_files(&self, files: &EditedFiles) -> Result<(Self, SnapshotDiff), StackId> {
+        self.with_files_in(files, |_| true)
+    }
+
+    /// Like [`Self::with_files`], but the other stacks that use the files keep their plans.
+    pub(crate) fn with_files_in(
+        &self,
+        files: &EditedFiles,
+        is_chosen: impl Fn(&StackId) -> bool,
+    ) -> Result<(Self, SnapshotDiff), StackId> {
+        let mut copy = self.clone();
+        copy.outputs.cache = None;
+        copy.units = Arc::new(self.units.with_files(files.values()));
+        let stacks = BTreeSet::from_iter(files.values().flat_map(|it| copy.replace_file(it)));
+        let mut modules = EditedModules::default();
+        let mut updates = StackUpdates::some([]);
+        for id in stacks.into_iter().filter(is_chosen) {
+            let input = copy
+                .edit_input(self.stacks.lazy(id), files, &mut modules)
+                .ok_or(id)?;
+            updates.stacks.push(with_address_outputs(input));
+        }
+        copy.update_readable_states(&mut updates);
+
+        let overlay = build_overlay(files);
+        let is_bulk_change = updates.stacks.len() > MAX_ACTIVE_STACKS;
+        let planned = updates.map(|mut input| {
+            input.readable_states = copy.outputs.states.clone();
+            input.overlay = overlay.clone();
+            let before = self.stacks.lazy(input.id).if_planned();
+            let stack = plan_stack(input, &self.registry, before.map(|it| &**it));
+            let AnalysedStack { mut stack, facts } =
+                AnalysedStack::new(stack, &self.registry, None);
+            if is_bulk_change {
+                stack.drop_root_bodies();
+                stack = stack.into_packed(&self.registry);
+            }
+            (Arc::new(stack), Arc::new(facts))
+        });
+        let (stacks, facts): (Vec<_>, Vec<_>) = planned.stacks.into_iter().unzip();
+        Arc::make_mut(&mut copy.units).add_generated_files(&stacks);
+        copy.stacks = self.stacks.with_versions(stacks);
+        let mut diff = copy.update_indexes(&self.stacks, facts);
+        if let Some(elsewhere) = &self.elsewhere {
+            copy.update_elsewhere(&elsewhere.others, &mut diff);
+        }
+        Ok((copy, diff))
+    }
+
+    /// Plans one stack alone, with the `scopes` of other settings.
+    pub fn plan_with_scopes(&self, stack: &StackInput, settings: &Settings) -> LazyStack {
+        let stack = plan_stack(stack.with_scopes_of(settings), &self.registry, None);
+        LazyStack::planned(stack, &self.registry, None)
+    }
+
+    /// Returns the stacks that may read the file.
+    fn replace_file(&mut self, file: &Arc<ConfigFile>) -> BTreeSet<StackId> {
+        let path = &file.path;
+        self.files.insert(path.clone(), file.clone());
+        let mut stacks = self.stacks_of(file);
+        if is_module_file(path) {
+            return stacks;
+        }
+        let readers = self.stacks.iter_lazy();
+        let readers = readers.filter(|stack| stack.read_paths().any(|read| read == *path));
+        stacks.extend(readers.map(|stack| stack.id));
+        if self.sources.has_file(path) {
+            let names = Arc::make_mut(&mut self.sources).replace_file(file);
+            let path = path.clone();
+            stacks.extend(InputChanges::File { path, names }.find_stacks(self));
+        } else if let Some(repository) = self.github().of_file(path) {
+            let applied = self.stacks.iter_lazy();
+            let applied = applied.filter(|it| repository.applies.contains_key(&*it.directory));
+            stacks.extend(applied.map(|stack| stack.id));
+            let files = self.github().paths().iter().filter_map(|it| self.file(it));
+            let github = self.github().updated(files, repository.cache.as_ref());
+            Arc::make_mut(&mut self.sources).github = Arc::new(github);
+        }
+        stacks
+    }
+
+    /// The snapshot must have the new files already.
+    fn edit_input(
+        &self,
+        old: &StackInput,
+        files: &EditedFiles,
+        modules: &mut EditedModules,
+    ) -> Option<StackInput> {
+        let Some(tree) = &old.tree else {
+            return Some(old.clone());
+        };
+        let mut definition = StackDefinition::clone(old);
+        if let Some(unit) = &old.unit {
+            definition = old.with_unit(old.view_unit(&self.evaluate_unit(unit)?));
+        }
+        definition.plan = None;
+        let root = definition.unit.as_ref().map(|unit| &unit.module);
+        let tree = tree.with_edited_modules(root, |module| {
+            let known = modules.entry(Arc::as_ptr(module));
+            known.or_insert_with(|| edit_module(module, files)).clone()
+        })?;
+        let new = self.sources.resolve_again(old, definition, tree);
+        (new.find_state_address() == old.find_state_address()).then_some(new)
+    }
+}
+
+fn edit_module(module: &Arc<Module>, files: &EditedFiles) -> Arc<Module> {
+    if !module.files.iter().any(|it| files.contains_key(&it.path)) {
+        return module.clone();
+    }
+    let versions = module
+        .files
+        .iter()
+        .map(|old| files.get(&old.path).unwrap_or(old));
+    Arc::new(Module::new(
+        module.directory.clone(),
+        versions.cloned().collect(),
+        module.missing_files,
+    ))
+}
+
+/// The texts for functions such as `file`.
+fn build_overlay(files: &EditedFiles) -> Overlay {
+    let data_files = files.values().filter(|file| !is_module_file(&file.path));
+    let versions = data_files.map(|file| {
+        let bytes = file.source().text().as_bytes();
+        (file.path.to_path_buf(), FileVersion::Content(bytes.into()))
+    });
+    Overlay::new(versions.collect())
+}

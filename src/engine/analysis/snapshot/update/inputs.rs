@@ -1,0 +1,107 @@
+//! Updates the sources of variables and backends, and finds the stacks that may get other values.
+
+use gantrycd_inputs::project::{
+    InputSources, PendingChanges, StackId, StackInput, WORKSPACE_FILE, Workspace, is_variables_file,
+};
+
+use crate::snapshot::Snapshot;
+use rustc_hash::FxHashSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::AnalysisCache;
+
+/// The changes in the files and settings from which stacks get their inputs.
+pub(super) enum InputChanges {
+    None,
+    /// One `.tfvars` file or backend file has another text.
+    File {
+        path: Arc<Path>,
+        /// See [`InputSources::replace_file`].
+        names: Vec<Box<str>>,
+    },
+    All,
+}
+
+impl InputChanges {
+    /// The stacks whose variables or backend may have other values.
+    pub(super) fn find_stacks(&self, snapshot: &Snapshot) -> FxHashSet<StackId> {
+        let (path, names) = match self {
+            Self::None => return FxHashSet::default(),
+            Self::All => return snapshot.stacks.ids().collect(),
+            Self::File { path, names } => (path, names),
+        };
+        let declares = |stack: &StackInput, name: &str| {
+            stack
+                .module()
+                .is_some_and(|root| root.variables.contains(name))
+        };
+        let passing = snapshot.github().directories_with_file(path);
+        let directories =
+            FxHashSet::from_iter(path.ancestors().chain(passing).map(Path::as_os_str));
+        let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
+            directories.contains(stack.directory.as_os_str())
+                || names.iter().any(|name| declares(stack, name))
+        });
+        stacks
+            .map(|stack| stack.id)
+            .chain(snapshot.stacks_passed(path))
+            .collect()
+    }
+}
+
+impl AnalysisCache {
+    /// The snapshot must have the changed files already.
+    pub(super) fn update_input_sources(
+        &mut self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+    ) -> InputChanges {
+        let snapshot = &mut self.snapshot;
+        if !(self.is_new || changes.github || changes.editor_variables || changes.layout) {
+            let paths = Vec::from_iter(
+                changes
+                    .files
+                    .iter()
+                    .filter(|path| has_inputs(workspace, path)),
+            );
+            if paths.is_empty() {
+                return InputChanges::None;
+            }
+            let (old, new) = (&snapshot.sources.workspace_file, &workspace.workspace_file);
+            if paths.iter().all(|path| path.ends_with(WORKSPACE_FILE))
+                && old.is_unread() == new.is_unread()
+                && old.settings.gives_same_inputs(&new.settings)
+            {
+                Arc::make_mut(&mut snapshot.sources).workspace_file = new.clone();
+                return InputChanges::None;
+            }
+            if let [path] = paths[..]
+                && !path.ends_with(WORKSPACE_FILE)
+                && snapshot.sources.has_file(path)
+                && let Some(file) = snapshot.files.get(path)
+            {
+                let names = Arc::make_mut(&mut snapshot.sources).replace_file(file);
+                return InputChanges::File {
+                    path: path.clone(),
+                    names,
+                };
+            }
+        }
+        let mut github = snapshot.sources.github.clone();
+        if changes.github {
+            let files = changes.files.iter().filter_map(|it| snapshot.file(it));
+            github = Arc::new(github.updated(files, workspace.github_cache.as_ref()));
+        }
+        snapshot.sources = Arc::new(InputSources::new(workspace, github));
+        InputChanges::All
+    }
+}
+
+/// Whether a file gives values to variables or to a backend.
+fn has_inputs(workspace: &Workspace, path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name == WORKSPACE_FILE
+        || is_variables_file(&name)
+        || workspace.listing.passed_files.paths.contains(path)
+}

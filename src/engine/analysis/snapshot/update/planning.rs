@@ -1,0 +1,159 @@
+//! Plans the stacks whose inputs have changed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use gantrycd_claims::StackFacts;
+use gantrycd_inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
+use gantrycd_plan::{Stacks, plan_stack, with_address_outputs};
+use rustc_hash::FxHashSet;
+
+use crate::Snapshot;
+use crate::harm::uses::{argument_ids, restore_argument_ids};
+use crate::snapshot::labels::{find_label_ids, has_imported_labels};
+use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
+
+use super::discovery::{DiscoveredStack, StackUpdates};
+use super::inputs::InputChanges;
+use super::{AnalysisCache, MAX_ACTIVE_STACKS};
+
+impl AnalysisCache {
+    pub(super) fn resolve_inputs(
+        &self,
+        workspace: &Workspace,
+        stacks: StackUpdates<DiscoveredStack>,
+    ) -> StackUpdates<StackInput> {
+        stacks.map(|(stack, tree)| {
+            let input = self.snapshot.sources.resolve(workspace, stack, tree);
+            let input = input.with_assumptions(workspace);
+            let input = input.with_computed_calls(workspace, &self.modules);
+            input.with_old_copies_outdated()
+        })
+    }
+
+    /// Plans the stacks whose inputs changed. Returns their facts.
+    pub(super) fn plan_stacks(
+        &mut self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        inputs: &InputChanges,
+        stacks: StackUpdates<DiscoveredStack>,
+    ) -> Vec<Arc<StackFacts>> {
+        let stacks = self.resolve_inputs(workspace, stacks);
+        let mut stacks = stacks.map(with_address_outputs);
+        self.snapshot.update_readable_states(&mut stacks);
+        self.snapshot.outputs.cache.clone_from(&workspace.cache);
+        let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);
+        let previous = self.snapshot.stacks.clone();
+        let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
+        let shows_other_scopes = |id| {
+            let [old, new] =
+                [&previous, &self.snapshot.stacks].map(|it| &it.lazy(id).outline.shown_scopes);
+            old != new
+        };
+        let may_change_labels = has_new_settings
+            || self.has_imported_labels
+            || facts.iter().any(|it| shows_other_scopes(it.id));
+        if !may_change_labels || self.has_frozen_label_ids {
+            return facts;
+        }
+        self.has_imported_labels = has_imported_labels(&self.snapshot);
+        let label_ids = find_label_ids(&self.snapshot, &facts);
+        if label_ids != self.label_ids {
+            self.label_ids = label_ids;
+            let stacks = self.find_stacks_with_new_label_ids();
+            let again = self.plan_resolved_stacks(workspace, changes, stacks);
+            let ids = FxHashSet::from_iter(again.iter().map(|facts| facts.id));
+            facts.retain(|facts| !ids.contains(&facts.id));
+            facts.extend(again);
+        }
+        facts
+    }
+
+    fn find_stacks_with_new_label_ids(&self) -> StackUpdates<StackInput> {
+        let stacks = self.snapshot.stacks.iter_lazy();
+        let stacks = stacks.filter(|it| it.scopes != it.scopes.with_label_ids(&self.label_ids));
+        StackUpdates::some(stacks.map(|stack| StackInput::clone(stack)))
+    }
+
+    fn plan_resolved_stacks(
+        &mut self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        stacks: StackUpdates<StackInput>,
+    ) -> Vec<Arc<StackFacts>> {
+        let snapshot = &self.snapshot;
+        let (are_all, are_many) = (stacks.are_all, stacks.stacks.len() > MAX_ACTIVE_STACKS);
+        let cache = StackCache::new(workspace, snapshot);
+
+        let planned = stacks.map(|mut input| {
+            input.scopes = input.scopes.with_label_ids(&self.label_ids);
+            let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
+            let previous = previous.filter(|_| !changes.stacks.contains(&input.id));
+            if let Some(previous) = previous {
+                input.overlay = previous.overlay.clone();
+                input.readable_states = states.select(&previous.outline.read_states);
+                if previous.has_same_inputs(&input) {
+                    return (Arc::clone(previous), None);
+                }
+            }
+            input.readable_states = states.clone();
+            input.overlay = workspace.overlay.clone();
+            let plan = |input: StackInput| {
+                let before = previous.and_then(|it| it.if_planned());
+                plan_stack(input, &snapshot.registry, before.map(|it| &**it))
+            };
+            let AnalysedStack { mut stack, facts } = match &cache {
+                Some(cache) => cache.analyse(input, plan),
+                None => AnalysedStack::new(plan(input), &snapshot.registry, None),
+            };
+            let is_planned = stack.if_planned().is_some();
+            // Otherwise the first removal would plan and parse all stacks again.
+            if !is_planned {
+                restore_argument_ids(snapshot, &stack);
+            } else if are_all && (are_many || cache.is_some()) {
+                argument_ids(snapshot, &stack);
+            }
+            // The facts and the ids read bodies, so this must follow them.
+            if is_planned && are_many {
+                stack.drop_root_bodies();
+            }
+            // After an edit, the next key press plans the stack again, and needs all its rows.
+            if previous.is_none() || are_many {
+                stack = stack.into_packed(&snapshot.registry);
+            }
+            (Arc::new(stack), Some(Arc::new(facts)))
+        });
+        let (stacks, facts): (Vec<_>, Vec<_>) = planned.stacks.into_iter().unzip();
+        self.snapshot.stacks = if planned.are_all {
+            Stacks::new(stacks)
+        } else {
+            self.snapshot.stacks.with_versions(stacks)
+        };
+        facts.into_iter().flatten().collect()
+    }
+}
+
+impl Snapshot {
+    /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
+    pub(super) fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
+        let previous = &self.stacks;
+        let offers_other_state = |input: &StackInput| {
+            let old = previous.get_lazy(input.id);
+            old.is_none_or(|old| old.offered_states().ne(input.offered_states()))
+        };
+        let is_count_changed = updates.are_all && updates.stacks.len() != previous.len();
+        if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {
+            return;
+        }
+        let mut inputs = BTreeMap::from_iter(updates.stacks.iter().map(|it| (it.id, it)));
+        let others = previous.iter_lazy().filter(|_| !updates.are_all);
+        let mut others = Vec::from_iter(others.filter(|it| !inputs.contains_key(&it.id)));
+        inputs.extend(others.iter().map(|&stack| (stack.id, &***stack)));
+        let states = ReadableStates::new(inputs.values().copied());
+        others.retain(|it| states.select(&it.outline.read_states) != it.readable_states);
+        let readers = others.into_iter().map(|reader| StackInput::clone(reader));
+        updates.stacks.extend(readers);
+        self.outputs.states = states;
+    }
+}

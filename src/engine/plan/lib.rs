@@ -1,0 +1,53 @@
+//! Finds the identity of each resource of a stack: the recorded one, and the one after the next
+//! apply.
+//!
+//! [`plan_stack`] combines the rows of the state with the evaluated configuration, and applies the
+//! rules of [`identity`](gantrycd_identity) to both. It returns a finished [`Stack`].
+//!
+//! Each folder answers one question. A later query about a stack is a function in the folder of its
+//! subject.
+
+pub mod causes;
+mod evaluation;
+mod model;
+pub mod moves;
+mod outputs;
+mod overlaps;
+pub mod predict;
+mod real_plan;
+mod stacks;
+pub mod uses;
+
+pub use evaluation::{
+    BlockInstances, Evaluation, Evidence, InspectedExpression, InspectedValue, InstanceId,
+    OutputSource, Repetition, argument_or_blocks_value, argument_values, find_support,
+    instance_count, known_resource_types, missing_support, takes_tags,
+};
+pub use gantrycd_identity::{OnConflict, object_noun};
+pub use model::{
+    Action, Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof, GapReason,
+    IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, LookupName, NewName, NewRead,
+    OutputRead, OverlapUse, PendingImport, Place, PlaceMatch, PlaceScope, PlanReason,
+    PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, ReadTarget, ReplacementDoubt,
+    ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint, RowServers, ScopeKey,
+    SearchIndex, SectionTags, ShownScope, Stack, StackOutputs, Successor, Successors, Tag,
+    UniqueName, UnknownReference, UnreadUse, UnrecognizedKey, may_ignore_tag_changes,
+    overlap_uses_of_row, rule_input,
+};
+pub use outputs::{
+    NextOutputs, OutputChanges, PassedValues, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
+    find_output_reads_in_block, find_value_failure, predict_output_changes, read_targets,
+    with_address_outputs,
+};
+pub use real_plan::is_needed_argument;
+pub use stacks::{
+    GapExtent, LazyStack, PinnedFiles, PossibleState, ResourceCoverage, StackOutline, Stacks,
+    plan_stack,
+};
+
+/// Items that only `tests/unit` uses.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::evaluation::scope::join_module_path;
+    pub use crate::model::answers::Answers;
+}

@@ -1,0 +1,19 @@
+//! Writes an array with the text of each file in `providers`, so that a new provider needs no code.
+
+use std::path::Path;
+use std::{env, fs, io};
+
+fn main() -> io::Result<()> {
+    println!("cargo::rerun-if-changed=providers");
+    let mut paths = Vec::new();
+    for entry in fs::read_dir("providers")? {
+        paths.push(entry?.path());
+    }
+    paths.retain(|path| path.extension().is_some_and(|it| it == "json"));
+    paths.sort();
+    let texts = paths.iter().map(fs::read_to_string);
+    let texts = texts.collect::<io::Result<Vec<_>>>()?;
+    let directory = env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?;
+    let list = Path::new(&directory).join("provider_files.rs");
+    fs::write(list, format!("{texts:?}"))
+}

@@ -1,0 +1,3 @@
+mod case_files;
+mod link_laws;
+mod secret_laws;

@@ -1,0 +1,4 @@
+mod analysis;
+mod checks;
+mod claims;
+mod plan;

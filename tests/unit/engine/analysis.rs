@@ -1,0 +1,2 @@
+mod harm;
+mod snapshot;

@@ -1,0 +1,121 @@
+//! Two stacks add the same block, for each type of the three clouds. If that counts as compared, it
+//! gives a finding, or the tables say why it is harmless.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::read_to_string;
+use std::path::Path;
+
+use gantrycd_checks as checks;
+use gantrycd_claims::RowRef;
+use gantrycd_fixture::{Fixture, REPOSITORY};
+use gantrycd_identity::ResourceType;
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapType};
+use gantrycd_plan::{ResourceCoverage, overlap_uses_of_row};
+
+const PROVIDERS: [(&str, &str); 3] = [
+    (
+        "aws",
+        "region = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]",
+    ),
+    (
+        "azurerm",
+        "subscription_id = \"aaaaaaaa-2222-3333-4444-555555555555\"",
+    ),
+    (
+        "google",
+        "project = \"shop-prod\"\nregion = \"europe-west1\"\nzone = \"europe-west1-b\"",
+    ),
+];
+
+/// The provider gives these attributes.
+const UNWRITTEN: [&str; 5] = ["arn", "id", "project", "region", "zone"];
+
+/// The types that the real provider has named, and those with a row.
+fn list_types(provider: &str) -> BTreeSet<String> {
+    let directory = Path::new(REPOSITORY).join("src/identity").join(provider);
+    let text = ["replaces.json", "replaces_by_version.json", "types.json"]
+        .map(|it| read_to_string(directory.join(it)).unwrap())
+        .concat();
+    let lines = text.lines();
+    let names = lines.filter_map(|line| Some(line.strip_prefix('"')?.split_once('"')?.0));
+    names
+        .filter(|name| name.starts_with(provider))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Sets each argument that an id or a key reads.
+fn write_block(resource_type: &str, value: &str) -> String {
+    let in_keys = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(|it| it.naming_attributes());
+    let paths = ResourceType::find(resource_type)
+        .used_arguments()
+        .chain(in_keys);
+    let mut lines = BTreeMap::new();
+    for path in paths.filter(|path| !UNWRITTEN.contains(path)) {
+        let mut names = path.rsplit('.');
+        let innermost = format!("{} = \"{value}\"\n", names.next().unwrap());
+        let line = names.fold(innermost, |body, block| format!("{block} {{\n{body}}}\n"));
+        lines.insert(path.split('.').next(), line);
+    }
+    let body = String::from_iter(lines.into_values());
+    format!("resource \"{resource_type}\" \"x\" {{\n{body}}}\n")
+}
+
+#[test]
+fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
+    for (provider, arguments) in PROVIDERS {
+        let types = list_types(provider);
+        let blocks = types
+            .iter()
+            .enumerate()
+            .map(|(at, name)| write_block(name, &format!("value{at}")));
+        let code = format!(
+            "provider \"{provider}\" {{\n{arguments}\n}}\n{}",
+            String::from_iter(blocks)
+        );
+        let text = ["a", "b"]
+            .map(|it| format!("#- {it}/terraform.tfstate\noutput.x\n#- {it}/main.tf\n{code}"));
+        let snapshot = Fixture::new(&text.concat()).snapshot();
+
+        let mut reported = BTreeSet::new();
+        for finding in checks::run(&snapshot, &Default::default()) {
+            let conflict = finding.conflict.iter();
+            reported.extend(conflict.clone().flat_map(|it| it.victim_rows()));
+            reported.extend(
+                conflict
+                    .flat_map(|it| &it.causes[..])
+                    .filter_map(|it| it.row()),
+            );
+        }
+        let (stack, mut silent) = (&snapshot.stacks[1], Vec::new());
+        for row in stack.rows.indices() {
+            let resource_type = &stack.address(row).resource_type;
+            // Equal lists do not fight, and a shared slot does no harm until one stack leaves it.
+            let has_reason = ResourceType::find(resource_type).second_resource.is_some()
+                || overlap_uses_of_row(&stack.overlap_uses, row)
+                    .iter()
+                    .any(|used| {
+                        used.role() == OverlapRole::List && used.rule().clears
+                            || used.effect == OverlapEffect::Shares
+                    });
+            if stack.row_coverage(row, &snapshot.registry) == ResourceCoverage::Compared
+                && !reported.contains(&RowRef {
+                    stack: stack.id,
+                    row,
+                })
+                && !has_reason
+            {
+                silent.push(resource_type.clone());
+            }
+        }
+        assert!(silent.is_empty(), "{silent:?}");
+        assert!(
+            types.len() > 900 && reported.len() > 600,
+            "{provider}: {} of {}",
+            reported.len() / 2,
+            types.len()
+        );
+    }
+}

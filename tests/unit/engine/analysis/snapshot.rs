@@ -1,0 +1,2 @@
+mod skipped_files;
+mod update;

@@ -1,0 +1,39 @@
+use gantrycd_analysis::Analyzer;
+use gantrycd_checks::Findings;
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+
+#[test]
+fn only_the_files_that_the_tool_reads_have_findings() {
+    let hcl = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\nlocals { a = }\n";
+    let json = r#"{"resource": {"aws_vpc": {"v": {"tags": {"gantrycd:resource-identity-realm": "a/b"}}}}}"#;
+    for (text, [tf, tofu]) in [
+        (hcl, ["main.tf", "main.tofu"]),
+        (json, ["main.tf.json", "main.tofu.json"]),
+    ] {
+        let fixture = Fixture::new(&format!(
+            "#- {tf}\n{text}\n#- terraform.tfstate\naws_vpc.v\n"
+        ));
+        let (mut workspace, mut analyzer, editor) = (
+            fixture.workspace(),
+            Analyzer::default(),
+            Settings::default(),
+        );
+        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+        for (new_file, content, expected) in [
+            (tofu, text, [false, true]),
+            (".terraform-version", "1.11.0", [true, false]),
+            (".opentofu-version", "1.11.0", [false, true]),
+        ] {
+            std::fs::write(fixture.path(new_file), content).unwrap();
+            workspace.reload();
+            let (snapshot, diff) = analyzer.update(&mut workspace);
+            findings.update_single_stack(&snapshot, &diff, &editor);
+            for findings in [&findings, &Findings::new(&snapshot, &editor)] {
+                let found =
+                    [tf, tofu].map(|it| findings.by_file().in_file(&fixture.path(it)).count());
+                assert_eq!(found.map(|it| it > 0), expected, "{tf} {new_file}");
+            }
+        }
+    }
+}

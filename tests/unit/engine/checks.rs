@@ -1,0 +1,22 @@
+//! Tests that concern several checks.
+
+mod allow_comments;
+mod cause_sites;
+mod fixes;
+mod half_typed;
+mod harm_fixes;
+mod help_pages;
+mod ignored_calls;
+mod incremental;
+mod many_stacks;
+mod preview;
+mod provider_tests;
+mod rules;
+mod settings;
+#[cfg(unix)]
+mod shared_files;
+mod standalone_pages;
+mod state_age;
+mod stories;
+mod user_reports;
+mod ways_out;

@@ -1,0 +1,465 @@
+//! Harm appears at the module call, the variable file or the input that causes it.
+
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_checks::{Findings, Severity, join_findings, joined_harms};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_views::ide;
+
+/// `c` reads a bucket of the module.
+const SHARED: &str = r#"
+#- m/main.tf
+variable "name" {}
+variable "size" { default = 1 }
+provider "aws" { region = "eu-west-1" }
+resource "aws_s3_bucket" "files" {
+  count  = var.size
+  bucket = "${var.name}-files"
+}
+resource "aws_s3_bucket" "logs" { bucket = "${var.name}-logs" }
+#- c/main.tf
+data "aws_s3_bucket" "files" { bucket = "shop-files" }
+#- c/terraform.tfstate
+data.aws_s3_bucket.files arn=arn:aws:s3:::shop-files .bucket=shop-files
+"#;
+
+const STATE: &str = "#- a/terraform.tfstate
+module.m.aws_s3_bucket.files[0] arn=arn:aws:s3:::shop-files .bucket=shop-files
+module.m.aws_s3_bucket.logs arn=arn:aws:s3:::shop-logs .bucket=shop-logs
+";
+
+const SHOP: &str = r#"name = "shop""#;
+const MARKET: &str = r#"name = "market""#;
+const DESTROYS: &str = "The next apply destroys a bucket that c reads";
+
+fn call(stack: &str, arguments: &str) -> String {
+    format!(
+        r#"#- {stack}/main.tf
+terraform {{
+  backend "gcs" {{ bucket = "{stack}" }}
+}}
+variable "prefix" {{ default = "" }}
+module "m" {{
+  source = "../m"
+  {arguments}
+}}
+"#
+    )
+}
+
+fn applied(arguments: &str) -> String {
+    let owner = call("a", arguments).replace(r#""gcs" { bucket = "a" }"#, r#""local" {}"#);
+    [SHARED, STATE, &owner].concat()
+}
+
+/// `FILE <UNDERLINED> TITLE` for each error and warning of an editor.
+fn describe(snapshot: &Snapshot, findings: &Findings) -> Vec<String> {
+    describe_if(snapshot, findings, |severity| severity >= Severity::Warning)
+}
+
+fn describe_if(
+    snapshot: &Snapshot,
+    findings: &Findings,
+    is_shown: fn(Severity) -> bool,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (path, _) in findings.by_file().files() {
+        for finding in join_findings(snapshot, findings.by_file().with_relocated(path)) {
+            if is_shown(finding.severity_in_editor()) {
+                let text = snapshot.source(path).unwrap().slice(finding.location.span);
+                lines.push(format!(
+                    "{} <{text}> {}",
+                    snapshot.relative(path),
+                    finding.title
+                ));
+            }
+        }
+    }
+    lines
+}
+
+fn problems(text: &str) -> Vec<String> {
+    let snapshot = Fixture::new(text).snapshot();
+    describe(&snapshot, &Findings::new(&snapshot, &Settings::default()))
+}
+
+#[test]
+fn a_copied_call_has_one_finding_that_names_the_other_stack() {
+    // The words of the module's finding depend on the order of the stacks.
+    for copy in ["0", "b"] {
+        let title = "The next apply creates 2 buckets that a already has";
+        assert_eq!(
+            problems(&(applied(SHOP) + &call(copy, SHOP))),
+            [format!(r#"{copy}/main.tf <module "m"> {title}"#)]
+        );
+    }
+}
+
+#[test]
+fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
+    for (other, is_at_block) in [("shop", true), ("web", false)] {
+        let text = applied(&format!("{MARKET}\nother = \"{other}\""))
+            + "#- m/other.tf\nvariable \"other\" {}\n";
+        let found = problems(&text);
+        assert_eq!(
+            found.iter().any(|line| line.starts_with("m/main.tf")),
+            is_at_block,
+            "{found:#?}"
+        );
+    }
+}
+
+#[test]
+fn two_new_calls_name_each_other() {
+    let slot = r#"
+#- m/main.tf
+resource "aws_s3_bucket_notification" "n" { bucket = "x" }
+"#;
+    let names = |line: &str, stack| {
+        line.contains(&format!("also in {stack}"))
+            || line.ends_with(&format!("that {stack} also creates"))
+    };
+    for module in [SHARED, slot] {
+        let found = problems(&[module, &call("a", MARKET), &call("b", MARKET)].concat());
+        assert_eq!(found.len(), 2, "{found:#?}");
+        assert!(
+            found[0].starts_with("a/main.tf") && names(&found[0], "b"),
+            "{found:#?}"
+        );
+        assert!(
+            found[1].starts_with("b/main.tf") && names(&found[1], "a"),
+            "{found:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_new_name_is_reported_where_it_is_written() {
+    let variables = "#- a/terraform.tfvars\nprefix = \"market\"\n";
+    for (text, file) in [
+        (applied(MARKET), "main.tf"),
+        (applied("name = var.prefix") + variables, "terraform.tfvars"),
+        (unit(r#"inputs = { name = "market" }"#), "terragrunt.hcl"),
+    ] {
+        assert_eq!(problems(&text), [format!("a/{file} <market> {DESTROYS}")]);
+    }
+}
+
+#[test]
+fn an_edit_of_a_shared_module_stays_there_and_names_its_stack() {
+    let text = applied(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
+    assert_eq!(
+        problems(&text),
+        [format!(
+            r#"m/main.tf <resource "aws_s3_bucket" "files"> {}"#,
+            DESTROYS.replace("apply", "apply of a")
+        )]
+    );
+}
+
+#[test]
+fn a_call_without_its_instance_is_the_cause() {
+    let text = applied(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
+    assert_eq!(
+        problems(&text),
+        [format!(r#"a/main.tf <module "m"> {DESTROYS}"#)]
+    );
+}
+
+#[test]
+fn both_texts_are_reported_if_either_can_be_the_cause() {
+    let with_function = applied(MARKET).replace("{var.name}", "{lower(var.name)}");
+    for (text, input) in [
+        (applied(&format!("{SHOP}\nsize = 0")), "0"),
+        (with_function, "market"),
+    ] {
+        let block = r#"m/main.tf <resource "aws_s3_bucket" "files">"#;
+        assert_eq!(
+            problems(&text),
+            [
+                format!("a/main.tf <{input}> {DESTROYS}"),
+                format!("{block} {DESTROYS}")
+            ]
+        );
+    }
+}
+
+/// `FILE <UNDERLINED>` for each error and warning in the stack `a`.
+fn signs(text: &str) -> Vec<String> {
+    let all = problems(text);
+    assert!(all.iter().any(|line| line.ends_with(DESTROYS)), "{text}");
+    let own = all.iter().filter_map(|line| line.strip_prefix("a/"));
+    Vec::from_iter(own.map(|line| line[..=line.rfind('>').unwrap()].to_owned()))
+}
+
+const HEADER: &str = r#"main.tf <module "m">"#;
+
+const NAMES: &str = r#"locals { names = { live = "shop", test = "trial" } }"#;
+
+/// Each gives `shop` if `ENV` is `live`.
+const SELECTIONS: [&str; 6] = [
+    r#"ENV == "live" ? "shop" : "trial""#,
+    r#"ENV != "live" ? local.names.test : local.names.live"#,
+    "local.names[ENV]",
+    r#"lookup(local.names, ENV, "other")"#,
+    r#"lower(try(local.names[ENV], "other"))"#,
+    r#"contains(["live"], ENV) ? "shop" : "${ENV}-shop""#,
+];
+
+/// The stack `a` as a unit of the module.
+fn unit(code: &str) -> String {
+    let rows = STATE.replace("module.m.", "");
+    format!(
+        r#"{SHARED}{rows}#- a/terragrunt.hcl
+terraform {{ source = "../m" }}
+remote_state {{
+  backend = "local"
+  config  = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+}}
+{code}
+"#
+    )
+}
+
+/// Gives the module another expression in place of `var.name`, and further blocks.
+fn with_name(text: &str, name: &str, blocks: &str) -> String {
+    let text = text.replace("${var.name}", &format!("${{{name}}}"));
+    format!("{text}#- m/more.tf\n{blocks}\n")
+}
+
+#[test]
+fn an_input_that_selects_the_name_is_the_cause() {
+    let variables = "#- a/terraform.tfvars\nprefix = \"test\"\n";
+    for selection in SELECTIONS {
+        let in_module = |text: &str| with_name(text, &selection.replace("ENV", "var.name"), NAMES);
+        let in_call = applied(&format!(
+            "name = {}",
+            selection.replace("ENV", "var.prefix")
+        ));
+        for (text, expected) in [
+            (in_module(&applied(r#"name = "test""#)), "main.tf <test>"),
+            (
+                in_module(&unit(r#"inputs = { name = "test" }"#)),
+                "terragrunt.hcl <test>",
+            ),
+            (
+                in_module(&(applied("name = var.prefix") + variables)),
+                "terraform.tfvars <test>",
+            ),
+            (
+                format!("{in_call}{variables}#- a/names.tf\n{NAMES}\n"),
+                "terraform.tfvars <test>",
+            ),
+        ] {
+            assert_eq!(signs(&text), [expected], "{text}");
+        }
+    }
+}
+
+#[test]
+fn an_input_is_innocent_if_no_value_of_it_gives_the_recorded_name() {
+    for selection in SELECTIONS {
+        let name = selection
+            .replace("ENV", "var.name")
+            .replace("shop", "market");
+        let text = with_name(
+            &applied(r#"name = "live""#),
+            &name,
+            &NAMES.replace("shop", "market"),
+        );
+        let signs = signs(&text);
+        assert!(signs.iter().all(|sign| sign == HEADER), "{signs:?}{text}");
+    }
+}
+
+#[test]
+fn a_selected_literal_is_not_the_edit() {
+    let names = format!("#- a/names.tf\n{NAMES}\n");
+    assert_eq!(
+        signs(&(applied(r#"name = local.names["test"]"#) + &names)),
+        [HEADER]
+    );
+    let inputs = format!("{NAMES}\ninputs = {{ name = local.names.test }}");
+    let found = signs(&unit(&inputs));
+    assert!(
+        matches!(&found[..], [only] if only.contains("../m")),
+        "{found:?}"
+    );
+
+    let edited = applied(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
+    assert_eq!(signs(&edited), ["names.tf <market>"]);
+}
+
+#[test]
+fn the_call_stands_for_a_deleted_argument() {
+    for (name, default) in [
+        ("var.other", r#""market""#),
+        (r#""${var.name}${var.other}""#, r#""""#),
+        ("coalesce(var.other, var.name)", "null"),
+        ("var.other != null ? var.other : var.name", "null"),
+        (r#"var.other ? "shop" : var.name"#, "false"),
+    ] {
+        let variable = format!(r#"variable "other" {{ default = {default} }}"#);
+        let text = with_name(&applied(r#"name = "sh""#), name, &variable);
+        assert_eq!(signs(&text), [HEADER], "{name}");
+    }
+    let without_instance = applied(SHOP).replace("default = 1", "default = 0");
+    assert_eq!(signs(&without_instance), [HEADER]);
+}
+
+#[test]
+fn a_variable_file_that_excludes_an_instance_is_the_cause() {
+    let declarations = "#- a/more.tf\nvariable \"on\" {}\nvariable \"keys\" {}\n";
+    for (repetition, values, expected) in [
+        (
+            "for_each = toset(var.keys)",
+            "on = true\nkeys = [\"y\"]",
+            "keys",
+        ),
+        (
+            "for_each = var.on ? var.keys : {}",
+            "on = true\nkeys = {}",
+            "keys",
+        ),
+        (
+            "for_each = var.on ? var.keys : {}",
+            "on = false\nkeys = { x = 1 }",
+            "false",
+        ),
+        (
+            "for_each = { for key, it in var.keys : key => it if it.on }",
+            "on = true\nkeys = { x = { on = false }, y = { on = true } }",
+            "false",
+        ),
+        (
+            "count = var.on && length(var.keys) > 0 ? 1 : 0",
+            "on = false\nkeys = [1]",
+            "false",
+        ),
+        (
+            "count = var.on == \"live\" ? 1 : 0",
+            "on = \"test\"\nkeys = []",
+            "test",
+        ),
+        ("count = length(var.keys)", "on = true\nkeys = []", "keys"),
+    ] {
+        let key = if repetition.starts_with("count") {
+            "[0]"
+        } else {
+            r#"["x"]"#
+        };
+        let files = format!("{declarations}#- a/terraform.tfvars\n{values}\n");
+        // Another instance must not take over the name.
+        let name = if key == "[0]" {
+            SHOP
+        } else {
+            r#"name = each.key == "x" ? "shop" : "y""#
+        };
+        let of_call = applied(&format!("{name}\n{repetition}"))
+            .replace("module.m.", &format!("module.m{key}."));
+        let of_resource = applied(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
+            .replace("count  = var.size", repetition)
+            .replace(
+                "${var.name}-files",
+                if key == "[0]" {
+                    "shop-files"
+                } else {
+                    "${each.key}-files"
+                },
+            )
+            .replace("files[0]", &format!("files{key}"))
+            + &declarations.replace("a/more", "m/more");
+        for text in [of_call, of_resource] {
+            let text = text + &files;
+            assert_eq!(
+                signs(&text),
+                [format!("terraform.tfvars <{expected}>")],
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_new_key_in_a_variable_file_is_the_cause() {
+    let copy = call("b", "name = each.key\nfor_each = toset(var.keys)")
+        .replace(r#""gcs" { bucket = "b" }"#, r#""local" {}"#);
+    let files = r#"variable "keys" {}
+#- b/terraform.tfvars
+keys = ["web", "shop"]
+#- b/terraform.tfstate
+module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-files
+"#;
+    let title = "The next apply creates 2 buckets that a already has";
+    assert_eq!(
+        problems(&[&applied(SHOP), &copy, files].concat()),
+        [format!("b/terraform.tfvars <shop> {title}")]
+    );
+}
+
+#[test]
+fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
+    let call = "#- a/call.tf\nmodule \"m\" { source = \"../n\" }\n#- n/main.tf\nlocals {}\n";
+    let backend = "#- a/backend.tf\nterraform {\n  backend \"local\" {}\n}\n";
+    let fixture = Fixture::new(&[SHARED, STATE, call, backend].concat());
+    let snapshot = fixture.snapshot();
+    let findings = Findings::new(&snapshot, &Settings::default());
+    assert_eq!(
+        describe(&snapshot, &findings),
+        [format!(r#"a/call.tf <module "m"> {DESTROYS}"#)]
+    );
+    let path = fixture.path("a/call.tf");
+    let copy = findings.by_file().with_relocated(&path).next().unwrap();
+    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
+    assert!(actions[0].fix.title.starts_with("Keep the object"));
+}
+
+#[test]
+fn a_call_has_a_hint_if_its_module_gives_another_name() {
+    let snapshot = Fixture::new(&applied(SHOP).replace("}-files", "}-data")).snapshot();
+    let findings = Findings::new(&snapshot, &Settings::default());
+    assert_eq!(
+        describe_if(&snapshot, &findings, |severity| severity == Severity::Hint),
+        [format!("a/{HEADER} {DESTROYS}")]
+    );
+    let files = findings.by_file().files();
+    let counted = files.flat_map(|(path, _)| joined_harms(&snapshot, findings.by_file(), path));
+    assert_eq!(
+        Vec::from_iter(counted.map(|it| it.severity)),
+        [Severity::Error]
+    );
+}
+
+#[test]
+fn the_copy_has_the_fix_and_follows_edits_and_comments() {
+    let fixture = Fixture::new(&applied(MARKET));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
+    let mut findings = Findings::new(&snapshot, &settings);
+    let path = fixture.path("a/main.tf");
+    let copy = findings.by_file().with_relocated(&path).next().unwrap();
+    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
+    assert_eq!(actions[0].fix.edits[0].new_text, "shop");
+
+    for (file, keyword, expected) in [
+        (
+            "a/main.tf",
+            "variable",
+            vec![format!("a/main.tf <market> {DESTROYS}")],
+        ),
+        ("m/main.tf", "resource", vec![]),
+    ] {
+        let path = fixture.path(file);
+        let allowed = format!("# gantrycd-ls: allow breaks-reader\n{keyword}");
+        let text = snapshot
+            .source(&path)
+            .unwrap()
+            .text()
+            .replacen(keyword, &allowed, 1);
+        workspace.open_document(&path, Source::new(&text));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &settings);
+        assert_eq!(describe(&snapshot, &findings), expected);
+    }
+}

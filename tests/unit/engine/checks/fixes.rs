@@ -1,0 +1,2 @@
+mod tag_fix;
+mod trial;

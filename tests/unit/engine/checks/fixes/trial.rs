@@ -1,0 +1,276 @@
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_checks::internals::{are_contained, removed_block};
+use gantrycd_checks::{Edit, try_edits};
+use gantrycd_fixture::Fixture;
+use gantrycd_language::eval::Location;
+
+/// Replaces the first occurrence of a text.
+fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
+    let path: Arc<Path> = snapshot.root.join(path).into();
+    let start = snapshot.source(&path).unwrap().text().find(old).unwrap();
+    Edit::new(
+        Location::new(&path, Span::new(start, start + old.len())),
+        new,
+    )
+}
+
+/// The failure, or else the actions of all rows. These must equal those of a fresh analysis.
+fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
+    let actions = |snapshot: &Snapshot| {
+        let rows = snapshot
+            .stacks
+            .plan_all()
+            .flat_map(|stack| stack.rows.unpack_all());
+        format!("{:?}", Vec::from_iter(rows.map(|row| row.change.action)))
+    };
+    let snapshot = fixture.snapshot();
+    let after = match try_edits(&snapshot, &[edit(&snapshot, change)]) {
+        Ok(after) => after,
+        Err(failure) => return failure.to_string(),
+    };
+    let path = fixture.path(change[0]);
+    std::fs::write(&path, after.source(&path).unwrap().text()).unwrap();
+    assert_eq!(actions(&after), actions(&fixture.snapshot()));
+    actions(&after)
+}
+
+const STACKS: &str = r#"
+#- m/main.tf
+variable "name" {}
+resource "aws_s3_bucket" "b" { bucket = "${var.name}-files" }
+#- a/main.tf
+variable "name" {}
+module "m" {
+  source = "../m"
+  name   = var.name
+}
+#- a/terraform.tfvars
+name = "shop"
+#- a/terraform.tfstate
+module.m.aws_s3_bucket.b arn=arn:aws:s3:::shop-files
+#- b/main.tf
+resource "aws_s3_bucket" "own" { bucket = "own" }
+# end
+#- b/terraform.tfstate
+aws_s3_bucket.own arn=arn:aws:s3:::own
+"#;
+
+#[test]
+fn an_edit_fails_with_its_consequence() {
+    let replaced = "the next apply of a would replace module.m.aws_s3_bucket.b";
+    let second = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
+    for (change, expected) in [
+        (["m/main.tf", "files", "logs"], replaced),
+        (["a/terraform.tfvars", "shop", "web"], replaced),
+        (
+            ["b/main.tf", "own", "new"],
+            "the next apply of b would destroy aws_s3_bucket.own",
+        ),
+        (
+            ["b/main.tf", "}", ""],
+            "b/main.tf would have a syntax error",
+        ),
+        (
+            ["a/main.tf", "../m", "../n"],
+            "a would get another state or another module",
+        ),
+        (
+            ["b/main.tf", "# end", second],
+            "aws_s3_bucket.new of b would ",
+        ),
+        (
+            ["b/main.tf", "# end", &second.replace("shop", "web")],
+            "[Keep, Keep, Create]",
+        ),
+    ] {
+        let outcome = outcome(&Fixture::new(STACKS), change);
+        assert!(outcome.starts_with(expected), "{change:?}: {outcome}");
+    }
+}
+
+#[test]
+fn an_edit_fails_if_terraform_refuses_it() {
+    let moved = |from: &str, to: &str| {
+        format!("moved {{\nfrom = aws_s3_bucket.{from}\nto = aws_s3_bucket.{to}\n}}\n")
+    };
+    let import = |to: &str| format!("import {{\nto = aws_s3_bucket.{to}\nid = local.id\n}}\n");
+    for (blocks, expected) in [
+        (
+            moved("x", "own") + &moved("y", "own"),
+            "aws_s3_bucket.own are ambiguous",
+        ),
+        (
+            moved("x", "own") + &moved("x", "y"),
+            "aws_s3_bucket.x are ambiguous",
+        ),
+        (moved("own", "x"), "is moved, but still declared"),
+        (
+            removed_block("aws_s3_bucket.own"),
+            "is removed, but still declared",
+        ),
+        (import("x"), "is imported, but not declared"),
+        (import("own").repeat(2), "is imported twice"),
+        (
+            r#"resource "aws_s3_bucket" "own" {}"#.to_owned(),
+            "is declared twice",
+        ),
+        (
+            moved("x", "y") + &moved("y", "own").repeat(2) + &import("own"),
+            "[Keep, Keep]",
+        ),
+    ] {
+        let outcome = outcome(&Fixture::new(STACKS), ["b/main.tf", "# end", &blocks]);
+        assert!(outcome.ends_with(expected), "{blocks}: {outcome}");
+    }
+}
+
+#[test]
+fn a_module_call_can_become_a_removed_block() {
+    let call = &STACKS[STACKS.find("module ").unwrap()..STACKS.find("\n#- a/terraform").unwrap()];
+    let change = ["a/main.tf", call, &removed_block("module.m")];
+    assert_eq!(outcome(&Fixture::new(STACKS), change), "[Forget, Keep]");
+}
+
+#[test]
+fn a_unit_is_evaluated_again() {
+    let unit = r#"
+#- m/main.tf
+variable "name" {}
+resource "aws_s3_bucket" "b" { bucket = var.name }
+#- a/terragrunt.hcl
+terraform { source = "../m" }
+inputs = { name = "shop" }
+# end
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::shop
+aws_s3_bucket.old arn=arn:aws:s3:::old
+"#;
+    let generate = r#"generate "kept" {
+  path      = "kept.tf"
+  if_exists = "overwrite"
+  contents  = <<EOF
+CODE
+EOF
+}"#;
+    let kept = generate.replace("CODE", &removed_block("aws_s3_bucket.old"));
+    let replaced = "the next apply of a would replace aws_s3_bucket.b";
+    for (change, expected) in [
+        (["a/terragrunt.hcl", "# end", &kept], "[Keep, Forget]"),
+        (
+            ["a/terragrunt.hcl", "# end", generate],
+            "the generated code of a would have a syntax error",
+        ),
+        (["a/terragrunt.hcl", "shop", "web"], replaced),
+        (["m/main.tf", "var.name", r#""web""#], replaced),
+    ] {
+        assert_eq!(outcome(&Fixture::new(unit), change), expected);
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn an_edit_reaches_the_links_to_its_file() {
+    let fixture = Fixture::new(&STACKS.replace("a/terraform.tfvars", "b/terraform.tfvars"));
+    let [target, link] = ["b/terraform.tfvars", "a/terraform.tfvars"].map(|it| fixture.path(it));
+    std::os::unix::fs::symlink(target, link).unwrap();
+    assert_eq!(
+        outcome(&fixture, ["b/terraform.tfvars", "shop", "web"]),
+        "the next apply of a would replace module.m.aws_s3_bucket.b"
+    );
+}
+
+#[test]
+fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
+    let values = serde_json::json!({ "arn": "arn:aws:s3:::own", "bucket": "own" });
+    let resource = serde_json::json!({
+        "address": "aws_s3_bucket.own", "mode": "managed", "type": "aws_s3_bucket", "name": "own",
+        "provider_name": "registry.terraform.io/hashicorp/aws", "values": values,
+        "change": { "actions": ["no-op"], "before": values, "after": values },
+    });
+    let plan = serde_json::json!({
+        "format_version": "1.2", "planned_values": {}, "resource_changes": [resource],
+        "prior_state": { "values": { "root_module": { "resources": [resource] } } },
+    });
+    let snapshot = Fixture::new(STACKS).snapshot_with_plan("b", &plan);
+    assert!(snapshot.stacks[1].plan.is_some());
+    let failure = try_edits(&snapshot, &[edit(&snapshot, ["b/main.tf", "own", "new"])]).err();
+    assert_eq!(
+        failure.unwrap().to_string(),
+        "the next apply of b would destroy aws_s3_bucket.own"
+    );
+}
+
+#[test]
+fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
+    let main = r#"
+#- main.tf
+# note
+resource "aws_sqs_queue" "a" {
+  name = <<EOF
+# name
+EOF
+  tags = { Team = "shop" }
+}
+resource "aws_sqs_queue" "read" { tags = { "gantrycd:resource-identity" = "old" } }
+resource "aws_sqs_queue" "unused" {}
+resource "aws_sqs_queue" "used" {}
+output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_sqs_queue.a.arn] }
+"#;
+    let fixture = Fixture::new(main);
+    let snapshot = fixture.snapshot();
+    let block = |keyword: &str, name: &str| format!(r#"{keyword} "aws_sqs_queue" "{name}" {{}}"#);
+    let read =
+        |name: &str| block("data", name) + "\n" + &removed_block(&format!("aws_sqs_queue.{name}"));
+    for (old, new, is_contained) in [
+        ("note", "other note", true),
+        ("# note\n", "# note", false),
+        ("# note", "locals {}", false),
+        ("# name", "# other name", false),
+        ("  tags", "  # note\n  tags", true),
+        (
+            "Team",
+            r#""gantrycd:resource-identity" = "null", Team"#,
+            true,
+        ),
+        ("shop", "web", false),
+        ("old", "new", false),
+        (&block("resource", "unused"), &read("unused"), true),
+        (
+            &block("resource", "unused"),
+            &block("data", "unused"),
+            false,
+        ),
+        (&block("resource", "used"), &read("used"), false),
+    ] {
+        let edits = [edit(&snapshot, ["main.tf", old, new])];
+        assert_eq!(are_contained(&snapshot, &edits), is_contained, "{new}");
+    }
+}
+
+#[test]
+fn a_new_tag_needs_a_plan_if_a_search_can_find_its_resource() {
+    let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
+    let fixture = Fixture::new(&format!(
+        r#"
+#- a/main.tf
+resource "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+resource "aws_iam_role" "r" {{ tags = {{ Role = "main" }} }}
+#- a/terraform.tfstate
+aws_vpc.v {vpc} tag:Vpc=main
+#- b/main.tf
+data "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+#- b/terraform.tfstate
+data.aws_vpc.v {vpc} tag:Vpc=main
+"#
+    ));
+    let snapshot = fixture.snapshot();
+    for (key, is_contained) in [("Vpc", false), ("Role", true)] {
+        let new = format!(r#""gantrycd:resource-identity" = "null", {key}"#);
+        let edits = [edit(&snapshot, ["a/main.tf", key, &new])];
+        assert_eq!(are_contained(&snapshot, &edits), is_contained, "{key}");
+    }
+}

@@ -1,0 +1,87 @@
+//! No quick fix and no opt-out makes `check` pass while the apply still harms another stack.
+
+mod keep;
+mod opt_outs;
+mod restore;
+mod surrounding_code;
+
+use gantrycd_checks as checks;
+use gantrycd_checks::{Finding, Fix};
+use gantrycd_claims::Harm;
+use gantrycd_fixture::{Fixture, apply_edits};
+
+const ACCOUNT: &str = "eu-west-1:111122223333";
+const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop-files";
+
+/// The stack `b`, which also manages [`BUCKET`].
+const SHARES_BUCKET: &str = "#- b/main.tf\nresource 'aws_s3_bucket' 'b' {}\n\
+                             #- b/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+
+/// The stack `a` with its rows, and further files. `'` stands for `"`.
+fn workspace(main: &str, rows: &str, others: &str) -> String {
+    let text = format!("#- a/terraform.tfstate\n{rows}\n#- a/main.tf\n{main}\n{others}\n");
+    text.replace('\'', "\"").replace("ACCOUNT", ACCOUNT)
+}
+
+/// The findings with more harm than overwritten settings, and the fixes of each.
+fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
+    let snapshot = fixture.snapshot();
+    let findings = checks::run(&snapshot, &Default::default()).into_iter();
+    let harmful = findings.filter(|finding| finding.harm() > Some(Harm::Overwrites));
+    harmful
+        .map(|finding| {
+            let fixes = finding.fixes(&snapshot);
+            (finding, fixes)
+        })
+        .collect()
+}
+
+/// Applies the only fix of the first harm, after which no harm may remain. Returns the edited file
+/// on one line. `None` if the harm has no fix.
+#[track_caller]
+fn fix_harm(text: &str) -> Option<String> {
+    let fixture = Fixture::new(text);
+    let harm = find_harm(&fixture);
+    let (_, fixes) = harm.first().unwrap_or_else(|| panic!("no harm in {text}"));
+    assert!(fixes.len() <= 1, "{fixes:#?}");
+    let fix = fixes.first()?;
+    assert!(!fix.is_safe);
+    let path = &fix.edits[0].location.path;
+    let edited = apply_edits(path, &fix.edits);
+    std::fs::write(path, &edited).unwrap();
+    let remaining = find_harm(&fixture);
+    assert!(remaining.is_empty(), "{edited}\n{remaining:#?}");
+    let words = Vec::from_iter(edited.split_whitespace());
+    Some(words.join(" ").replace('"', "'"))
+}
+
+#[test]
+fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
+    let reader = "#- b/main.tf\nterraform {\nbackend 'local' {}\n}\n\
+                  data 'terraform_remote_state' 'a' {\nbackend = 'local'\n\
+                  config = { path = '../a/terraform.tfstate' }\n}\n\
+                  output 'x' { value = data.terraform_remote_state.a.outputs.files_id }\n";
+    let (bucket, text) = ("arn:aws:s3:::shop-files", "text");
+    for (recorded, name, value, has_fix) in [
+        (bucket, "shop", "aws_s3_bucket.b.arn", true),
+        (bucket, "shared_files_id", "'other'", false),
+        (text, "shared_files_id", "'other'", true),
+        (text, "shared_files_id", "null", false),
+        (text, "shared_files_id", "['a']", false),
+        (text, "FileId", "'other'", true),
+        (text, "files_ip", "'other'", false),
+        (text, "files_id_prefix", "'other'", false),
+        (text, "shop_id", "'other'", false),
+        (text, "files_region", "'other'", false),
+    ] {
+        let main = format!(
+            "resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}\noutput '{name}' {{ value = {value} }}"
+        );
+        let text = workspace(
+            &main,
+            &format!("output.files_id='{recorded}'\n{BUCKET}"),
+            reader,
+        );
+        assert_eq!(fix_harm(&text).is_some(), has_fix, "{text}");
+    }
+}

@@ -1,0 +1,235 @@
+use gantrycd_fixture::Fixture;
+
+use super::{BUCKET, SHARES_BUCKET, find_harm, fix_harm, workspace};
+
+const KEY_ID: &str = "12345678-1234-1234-1234-123456789012";
+const KEY_MODULE: &str = "#- m/main.tf\nvariable 'name' {}\nresource 'aws_kms_key' 'k' {}\n\
+                          resource 'aws_kms_alias' 'k' { name = 'alias/${var.name}' }\n";
+
+/// A key and its alias below a module instance.
+fn key_rows(module: &str) -> String {
+    format!(
+        "{module}aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID}\n\
+         {module}aws_kms_alias.k arn=arn:aws:kms:ACCOUNT:alias/app .target_key_id={KEY_ID} untaggable\n"
+    )
+}
+
+/// The stack `b`, which reads the key.
+fn key_reader(name: &str) -> String {
+    format!(
+        "{KEY_MODULE}#- b/main.tf\ndata 'aws_kms_key' 'k' {{ key_id = '{name}' }}\n#- b/terraform.tfstate\n\
+         data.aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID} .key_id={name}\n"
+    )
+}
+
+fn call(name: &str, arguments: &str) -> String {
+    format!("module '{name}' {{\nsource = '../m'\n{arguments}\n}}\n")
+}
+
+/// The addresses in the `moved` and `removed` blocks after the fix.
+#[track_caller]
+fn kept(main: &str, rows: &str, others: &str) -> Option<String> {
+    let fixed = fix_harm(&workspace(main, rows, others))?;
+    let blocks = fixed.split("from = ").skip(1);
+    let addresses = blocks.map(|block| {
+        let end = block
+            .find(" lifecycle")
+            .into_iter()
+            .chain(block.find(" }"))
+            .min();
+        block[..end.unwrap()].replace(" to = ", " > ")
+    });
+    Some(Vec::from_iter(addresses).join(", "))
+}
+
+#[track_caller]
+fn kept_key(main: &str, module: &str) -> Option<String> {
+    kept(main, &key_rows(module), &key_reader("alias/app"))
+}
+
+#[test]
+fn a_call_that_is_gone_is_forgotten_whole() {
+    let outer =
+        "module 'outer' {\nsource = './outer'\nfor_each = toset(['x'])\n}\n#- a/outer/main.tf\n";
+    for (main, module, expected) in [
+        ("", "module.key.", "module.key"),
+        ("", "module.key['x'].module.inner[0].", "module.key"),
+        (
+            outer,
+            "module.outer['x'].module.key.",
+            "module.outer.module.key",
+        ),
+        (&call("key", "count = 0"), "module.key[0].", "module.key"),
+        // Its alias shows that the new call is another key.
+        (
+            &call("other", "name = 'other'"),
+            "module.key.",
+            "module.key",
+        ),
+    ] {
+        assert_eq!(kept_key(main, module).as_deref(), Some(expected), "{main}");
+    }
+}
+
+#[test]
+fn a_call_that_cannot_be_forgotten_has_no_fix() {
+    let used = call("key", "count = 0") + "output 'o' { value = module.key }";
+    let other_key = call("key", "for_each = toset(['y'])\nname = 'other'");
+    assert_eq!(kept_key(&used, "module.key[0]."), None);
+    assert_eq!(kept_key(&other_key, "module.key['x']."), None);
+}
+
+#[test]
+fn a_renamed_call_is_moved() {
+    let each = |name, key| call(name, &format!("for_each = toset(['{key}'])\nname = 'app'"));
+    let beside_other = call("new", "name = 'app'") + &call("other", "name = 'other'");
+    for (main, module, expected) in [
+        (
+            call("new", "name = 'app'"),
+            "module.key.",
+            "module.key > module.new",
+        ),
+        (beside_other, "module.key.", "module.key > module.new"),
+        (
+            each("new", "x"),
+            "module.key['x'].",
+            "module.key > module.new",
+        ),
+        (
+            each("key", "y"),
+            "module.key['x'].",
+            "module.key['x'] > module.key['y']",
+        ),
+        (
+            each("new", "y"),
+            "module.key.",
+            "module.key > module.new['y']",
+        ),
+    ] {
+        assert_eq!(kept_key(&main, module).as_deref(), Some(expected), "{main}");
+    }
+}
+
+#[test]
+fn a_call_that_may_be_renamed_gets_no_removed_block() {
+    for main in [
+        "module 'new' { source = 'org/key/aws' }",
+        &call("new", "name = random_pet.p.id"),
+    ] {
+        assert_eq!(kept_key(main, "module.key."), None, "{main}");
+    }
+}
+
+#[test]
+fn an_unread_call_with_rows_is_not_the_renamed_one() {
+    let rows = key_rows("module.key.") + "module.old.aws_kms_key.k";
+    let main = "module 'old' { source = 'org/key/aws' }";
+    assert_eq!(
+        kept(main, &rows, &key_reader("alias/app")).unwrap(),
+        "module.key"
+    );
+}
+
+#[test]
+fn a_resource_that_leaves_a_deleted_call_is_moved_out_of_it() {
+    let rows = format!("module.key.{BUCKET}\n{}", key_rows("module.key."));
+    let main = "resource 'aws_s3_bucket' 'new' { bucket = 'shop-files' }";
+    assert_eq!(
+        kept(main, &rows, &key_reader("alias/app")).unwrap(),
+        "module.key.aws_s3_bucket.b > aws_s3_bucket.new, module.key"
+    );
+}
+
+#[test]
+fn a_plain_block_keeps_its_settings_parts_and_parents() {
+    assert_eq!(kept_key("", "").unwrap(), "aws_kms_key.k, aws_kms_alias.k");
+
+    let rows = "aws_subnet.s[0] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-0123abcd .vpc_id=vpc-1\n\
+                aws_subnet.s[1] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-2 .vpc_id=vpc-1\n\
+                aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1\n\
+                aws_nat_gateway.n .subnet_id=subnet-0123abcd .allocation_id=eipalloc-0123abcd\n\
+                aws_eip.e arn=arn:aws:ec2:ACCOUNT:elastic-ip/eipalloc-0123abcd\n\
+                aws_subnet.unrelated arn=arn:aws:ec2:ACCOUNT:subnet/subnet-3 .vpc_id=vpc-2";
+    let user = "#- b/main.tf\nresource 'aws_instance' 'i' {}\n\
+                #- b/terraform.tfstate\naws_instance.i .subnet_id=subnet-2";
+    assert_eq!(
+        kept("", rows, user).unwrap(),
+        "aws_subnet.s, aws_vpc.v, aws_nat_gateway.n, aws_eip.e"
+    );
+}
+
+#[test]
+fn no_fix_keeps_an_object_without_one_of_its_settings() {
+    let rows =
+        format!("{BUCKET} .bucket=shop-files\naws_s3_object.o['x'] .bucket=shop-files .key=x");
+    let declared = "resource 'aws_s3_object' 'o' { for_each = toset([]) }";
+    assert_eq!(
+        kept("", &rows, SHARES_BUCKET).unwrap(),
+        "aws_s3_bucket.b, aws_s3_object.o"
+    );
+    assert_eq!(kept(declared, &rows, SHARES_BUCKET), None);
+}
+
+#[test]
+fn a_renamed_resource_is_moved_unless_an_argument_differs() {
+    let rows = "aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1 .cidr_block=10.0.0.0/16";
+    let user = "#- b/main.tf\nresource 'aws_subnet' 's' {}\n#- b/terraform.tfstate\naws_subnet.s .vpc_id=vpc-1";
+    let vpc = |label: &str, range: u8| {
+        format!("resource 'aws_vpc' '{label}' {{ cidr_block = '10.{range}.0.0/16' }}\n")
+    };
+    for (main, expected) in [
+        (vpc("new", 0), Some("aws_vpc.v > aws_vpc.new")),
+        (
+            vpc("new", 0) + &vpc("other", 1),
+            Some("aws_vpc.v > aws_vpc.new"),
+        ),
+        (vpc("other", 1), Some("aws_vpc.v")),
+        (vpc("one", 0) + &vpc("two", 0), None),
+    ] {
+        assert_eq!(kept(&main, rows, user).as_deref(), expected, "{main}");
+    }
+
+    let key =
+        "resource 'aws_kms_key' 'new' {}\nresource 'aws_kms_alias' 'new' { name = 'alias/app' }";
+    assert_eq!(
+        kept_key(key, "").unwrap(),
+        "aws_kms_key.k > aws_kms_key.new, aws_kms_alias.k > aws_kms_alias.new"
+    );
+    let other_key = key.replace("alias/app", "alias/other");
+    assert_eq!(
+        kept_key(&other_key, "").unwrap(),
+        "aws_kms_key.k, aws_kms_alias.k"
+    );
+}
+
+#[test]
+fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
+    let partial = "removed {\nfrom = module.key.aws_kms_key.k\nlifecycle { destroy = false }\n}\n";
+    let titles = |main: &str, name: &str| {
+        let text = workspace(main, &key_rows("module.key."), &key_reader(name));
+        let findings = find_harm(&Fixture::new(&text)).into_iter();
+        Vec::from_iter(findings.map(|(it, _)| format!("{}: {}", it.severity.as_str(), it.title)))
+    };
+    let breaks = ["error: The next apply destroys an alias that b reads"];
+    assert_eq!(titles(partial, "alias/app"), breaks);
+    assert_eq!(titles(partial, "arn:aws:kms:ACCOUNT:alias/app"), breaks);
+    assert_eq!(titles(&call("key", "name = 'new'"), "alias/app"), breaks);
+    assert_eq!(
+        titles("", "alias/app"),
+        ["error: The next apply destroys a key that b reads"]
+    );
+
+    let created_again = format!("{partial}resource 'aws_kms_alias' 'new' {{ name = 'alias/app' }}");
+    for (main, name) in [
+        (partial, KEY_ID),
+        (partial, "alias/other"),
+        (partial, "arn:aws:kms:us-east-1:111122223333:alias/app"),
+        (&created_again, "alias/app"),
+    ] {
+        assert_eq!(titles(main, name), [""; 0], "{main} {name}");
+    }
+    assert_eq!(
+        kept_key(partial, "module.key.").unwrap(),
+        "module.key.aws_kms_key.k, module.key"
+    );
+}

@@ -1,0 +1,154 @@
+use gantrycd_fixture::{Fixture, actions};
+
+use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
+
+const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
+const EMULATOR: &str = "provider 'aws' {\nendpoints { s3 = 'http://localhost:4566' }\n}\n";
+const READS_BUCKET: &str = "#- b/main.tf\ndata 'aws_s3_bucket' 'b' { bucket = 'shop-files' }\n\
+                            #- b/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+
+fn bucket(body: &str) -> String {
+    format!("resource 'aws_s3_bucket' 'b' {{\n{body}\n}}\n")
+}
+
+fn tagged_bucket(key: &str, value: &str) -> String {
+    bucket(&format!(
+        "bucket = 'new'\ntags = {{ 'gantrycd:{key}' = {value} }}"
+    ))
+}
+
+/// The codes of the findings that blame `a`.
+fn blame(text: &str) -> Vec<&'static str> {
+    let findings = find_harm(&Fixture::new(text)).into_iter();
+    let caused = findings.filter(|(finding, _)| finding.is_cause());
+    caused.map(|(finding, _)| finding.code).collect()
+}
+
+#[test]
+fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
+    let renamed = bucket("bucket = 'new'");
+    let restore = ["Restore the recorded name \"shop-files\" of aws_s3_bucket.b"];
+    assert_eq!(
+        actions(&workspace(&format!("$0{renamed}"), BUCKET, SHARES_BUCKET)),
+        restore
+    );
+    let in_victim = SHARES_BUCKET.replace("resource", "$0resource");
+    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_victim)), restore);
+
+    let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_victim));
+    assert!(unchanged.contains(&"Ignore aws_s3_bucket.b in gantrycd".to_owned()));
+}
+
+#[test]
+fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
+    let pasted = format!(
+        "#- b/terraform.tfstate\noutput.x\n#- b/main.tf\n$0{}",
+        bucket("bucket = 'shop-files'")
+    );
+    let offered = actions(&workspace("", BUCKET, &pasted));
+    assert!(
+        matches!(&offered[..], [only] if only.starts_with("Finish the move")),
+        "{offered:?}"
+    );
+}
+
+#[test]
+fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
+    let renamed = bucket("bucket = 'new'");
+    let in_owner = actions(&workspace(&format!("$0{renamed}"), BUCKET, READS_BUCKET));
+    assert!(
+        matches!(&in_owner[..], [only] if only.starts_with("Restore")),
+        "{in_owner:?}"
+    );
+    let in_reader = READS_BUCKET.replace("data '", "$0data '");
+    assert_eq!(actions(&workspace(&renamed, BUCKET, &in_reader)), [""; 0]);
+    assert_eq!(
+        actions(&workspace(&bucket(""), BUCKET, &in_reader)).len(),
+        1
+    );
+}
+
+#[test]
+fn only_an_emulator_is_offered_an_opt_out_for_an_apply_that_fails() {
+    let new = format!("$0{}", bucket("bucket = 'shop-files'"));
+    let offered = actions(&workspace(&new, "output.x", SHARES_BUCKET));
+    assert_eq!(offered, ["Read it here, manage it in b"]);
+
+    let in_owner =
+        SHARES_BUCKET.replace("resource", "$0resource") + "#- b/provider.tf\n" + EMULATOR;
+    let offered = actions(&workspace(&new.replace("$0", ""), "output.x", &in_owner));
+    assert!(
+        offered.iter().any(|title| title.starts_with("Ignore")),
+        "{offered:?}"
+    );
+}
+
+#[test]
+fn no_safe_fix_completes_an_opt_out_that_would_hide_harm() {
+    let near_miss = IGNORE.replace("gantrycd:", "$0gantrycd.");
+    for block in [
+        near_miss + &bucket(""),
+        bucket("tags = { 'gantrycd:resource-identity' = $0null }"),
+        bucket("tags = { '$0gantrycd:resource-identiy' = 'null' }"),
+    ] {
+        let b = format!("#- b/terraform.tfstate\n{BUCKET}\n#- b/main.tf\n{block}");
+        assert_eq!(actions(&workspace("", BUCKET, &b)), [""; 0], "{block}");
+        assert_eq!(
+            actions(&workspace(&bucket(""), BUCKET, &b)).len(),
+            1,
+            "{block}"
+        );
+    }
+}
+
+#[test]
+fn an_opt_out_in_the_same_edit_hides_no_removal() {
+    let content = "#- b/terraform.tfstate\naws_s3_bucket_notification.n .bucket=shop-files\n\
+                   #- b/main.tf\nresource 'aws_s3_bucket_notification' 'n' {}";
+    let row = format!("{BUCKET} .bucket=shop-files");
+    for edited in [
+        IGNORE.to_owned() + &bucket("bucket = 'new'"),
+        IGNORE.to_owned() + &bucket("count = 0"),
+        tagged_bucket("resource-identity", "'null'"),
+        tagged_bucket("resource-identity", "'mine'"),
+        tagged_bucket("resource-identity-realm", "'mine'"),
+    ] {
+        for (other, code) in [
+            (SHARES_BUCKET, "duplicate-identity"),
+            (READS_BUCKET, "breaks-reader"),
+            (content, "destroys-parent"),
+        ] {
+            assert_eq!(blame(&workspace(&edited, &row, other)), [code], "{edited}");
+        }
+    }
+    let slot = format!("{IGNORE}resource 'aws_s3_bucket_notification' 'n' {{ bucket = 'new' }}");
+    let row = "aws_s3_bucket_notification.n .bucket=shop-files";
+    assert_eq!(blame(&workspace(&slot, row, content)), ["same-slot"]);
+}
+
+#[test]
+fn an_opt_out_holds_if_it_is_recorded_or_may_stand_for_a_realm() {
+    let ignored = IGNORE.to_owned() + &bucket("bucket = 'new'");
+    for (main, rows) in [
+        (
+            IGNORE.to_owned() + &bucket("bucket = 'shop-files'"),
+            BUCKET.to_owned(),
+        ),
+        (ignored.clone() + EMULATOR, BUCKET.to_owned()),
+        (
+            ignored.clone(),
+            format!("{BUCKET} untaggable\naws_x.y all-realm=dev"),
+        ),
+        (ignored, format!("{BUCKET} id=null")),
+        (
+            tagged_bucket("resource-identity", "'null'"),
+            format!("{BUCKET} id=null"),
+        ),
+    ] {
+        assert_eq!(
+            blame(&workspace(&main, &rows, SHARES_BUCKET)),
+            [""; 0],
+            "{main}"
+        );
+    }
+}

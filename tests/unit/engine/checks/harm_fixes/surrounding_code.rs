@@ -1,0 +1,167 @@
+//! A fix also suits the code around it.
+
+use gantrycd_fixture::{actions, check_action};
+
+use super::{BUCKET, SHARES_BUCKET, fix_harm, workspace};
+
+fn moved(from: &str, to: &str) -> String {
+    format!("moved {{\nfrom = aws_s3_bucket.{from}\nto = aws_s3_bucket.{to}\n}}\n")
+}
+
+#[test]
+fn keeping_an_object_corrects_older_blocks() {
+    let import = "import {\nto = aws_s3_bucket.b\nid = 'shop-files'\n}\n";
+    let renamed = "resource 'aws_s3_bucket' 'c' { bucket = 'shop-files' }\n";
+    let removed = "removed { from = aws_s3_bucket.b lifecycle { destroy = false } }";
+    let (earlier, new) = (moved("a", "b"), moved("b", "c"));
+    for (before, after) in [
+        (
+            moved("a", "c") + renamed,
+            format!("{earlier}{renamed}{new}"),
+        ),
+        (moved("c", "b") + renamed, format!("{renamed}{new}")),
+        (moved("c", "c") + renamed, format!("{renamed}{new}")),
+        (format!("{renamed}{import}"), format!("{renamed}{new}")),
+        (format!("{import}{earlier}"), format!("{earlier}{removed}")),
+        (import.to_owned(), removed.to_owned()),
+    ] {
+        let after = Vec::from_iter(after.split_whitespace()).join(" ");
+        assert_eq!(
+            fix_harm(&workspace(&before, BUCKET, SHARES_BUCKET)),
+            Some(after)
+        );
+    }
+}
+
+#[test]
+fn a_forgotten_module_call_loses_all_its_imports() {
+    let import = "import {\nto = module.m[0].aws_vpc.v\nid = 'vpc-1'\n}\n";
+    assert_eq!(
+        fix_harm(&workspace(
+            import,
+            &format!("module.m[0].{BUCKET}"),
+            SHARES_BUCKET
+        ))
+        .unwrap(),
+        "removed { from = module.m lifecycle { destroy = false } }"
+    );
+}
+
+#[test]
+fn a_realm_with_another_use_is_corrected_in_its_tag() {
+    let main = r#"locals { team = "shop$0/web" }
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = local.team }
+}
+"#;
+    check_action(
+        &format!("#- main.tf\n{main}"),
+        "Write",
+        &main.replace("$0/", "-"),
+    );
+    for other in [
+        r#"resource "aws_cloudwatch_log_group" "g" { name = "/${local.team}" }"#,
+        r#"resource "unknown_type" "t" { path = "${local.team}/${aws_sqs_queue.q.id}" }"#,
+        r#"output "team" { value = local.team }"#,
+    ] {
+        let after = main
+            .replace("$0", "")
+            .replace("local.team", r#""shop-web""#);
+        check_action(
+            &format!("#- main.tf\n{main}#- other.tf\n{other}\n"),
+            "in the tag",
+            &after,
+        );
+    }
+}
+
+#[test]
+fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
+    let text = r#"
+#- a/terraform.tfvars
+team = "shop$0/web"
+#- m/main.tf
+variable "realm" {}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = var.realm }
+}
+#- a/main.tf
+provider "aws" {}
+variable "team" {}
+module "m" {
+  source = "../m"
+  realm  = var.team
+}
+"#;
+    assert_eq!(actions(text), [r#"Write "shop-web""#]);
+    let text = text.to_owned() + "output \"team\" { value = var.team }\n";
+    assert_eq!(actions(&text), [r#"Write "shop-web" in the tag"#]);
+    let text = text + "module \"n\" {\nsource = \"../m\"\nrealm = \"other\"\n}\n";
+    assert_eq!(actions(&text), [""; 0]);
+}
+
+#[test]
+fn a_fix_that_fails_the_trial_is_not_offered() {
+    let text = r#"
+#- main.tf
+locals { tags = { "gantrycd:resource-identity-realm" = "shop$0/web" } }
+resource "aws_cloudwatch_log_group" "g" {
+  name = NAME
+  tags = local.tags
+}
+#- terraform.tfstate
+aws_cloudwatch_log_group.g arn=arn:aws:logs:eu-west-1:111122223333:log-group:shop/web
+"#;
+    assert_eq!(actions(&text.replace("NAME", r#""shop/web""#)).len(), 1);
+    assert_eq!(
+        actions(&text.replace("NAME", "values(local.tags)[0]")),
+        [""; 0]
+    );
+}
+
+#[test]
+fn a_tag_stays_if_other_code_selects_it() {
+    for (key, value) in [
+        ("gantrycd:resource-identity-realm", "shop$0/web"),
+        ("gantrycd:resource-identity-$0relm", "blue"),
+    ] {
+        let main = format!(
+            "#- main.tf\nlocals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}\n\
+             resource \"aws_sqs_queue\" \"q\" {{ tags = local.tags }}\n"
+        );
+        for (value, has_fix) in [
+            ("local.tags[KEY]", false),
+            ("lookup(local.tags, KEY, 1)", false),
+            ("1 /* local.tags[KEY] */", true),
+        ] {
+            let value = value.replace("KEY", &format!("{:?}", key.replace("$0", "")));
+            let titles = actions(&format!("{main}output \"x\" {{ value = {value} }}\n"));
+            assert_eq!(
+                titles.iter().any(|it| it.starts_with("Write")),
+                has_fix,
+                "{value}"
+            );
+        }
+    }
+}
+
+#[test]
+fn deleted_tags_are_no_longer_ignored() {
+    let before = r#"#- main.tf
+resource "aws_kms_alias" "a" {
+  tags = { "gantrycd:resource$0-identity" = "a" }
+  lifecycle { ignore_changes = [tags["x"], name] }
+}
+"#;
+    let after = r#"resource "aws_kms_alias" "a" {
+  lifecycle { ignore_changes = [name] }
+}
+"#;
+    check_action(before, "Delete the tags", after);
+}
+
+#[test]
+fn a_block_stays_if_another_workspace_may_need_it() {
+    let block = "resource 'aws_s3_bucket' 'b' { count = terraform.workspace == 'prod' ? 1 : 0 }\n";
+    assert_eq!(fix_harm(&workspace(block, BUCKET, SHARES_BUCKET)), None);
+}

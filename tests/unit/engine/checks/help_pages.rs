@@ -1,0 +1,304 @@
+//! Generates the help pages of the checks from the doc comments of their files, and tests the
+//! examples.
+//!
+//! The doc comment starts with one sentence that says what the check finds. More paragraphs say why
+//! it matters and what to do. `# Example` has a fixture with findings. `# Fixed` has the files that
+//! must change so that nothing is found. The page shows both directly after the first sentence.
+//!
+//! `GANTRYCD_REGENERATE=1 cargo test --lib help_pages` writes the pages and the tables of codes.
+//! Before a new check compiles, create its page: `touch docs/checks/CODE.md`.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_checks::{ALL, Check, Finding};
+use gantrycd_fixture as fixture;
+use gantrycd_fixture::{Fixture, REPOSITORY};
+
+/// The folders of the checks, and their titles in the manual.
+const GROUPS: [(&str, &str); 4] = [
+    ("stacks", "Between stacks"),
+    ("tags", "Tags and identities"),
+    ("comments", "Comments"),
+    ("inputs", "Files and states"),
+];
+
+fn repository_path(path: &str) -> PathBuf {
+    Path::new(REPOSITORY).join(path)
+}
+
+/// The doc comment of a check.
+struct CheckDoc {
+    folder: &'static str,
+    meaning: Vec<String>,
+    example: DocSection,
+    fixed: DocSection,
+}
+
+/// The text under a heading.
+struct DocSection {
+    prose: Vec<String>,
+    /// Paths and texts of the fixture's files.
+    files: Vec<(String, String)>,
+}
+
+impl CheckDoc {
+    fn from_check(check: &Check) -> Self {
+        let file = format!("{}.rs", check.code.replace('-', "_"));
+        let found = GROUPS.into_iter().find_map(|(folder, _)| {
+            let path = repository_path(&format!("src/engine/checks/rules/{folder}/{file}"));
+            Some((folder, fs::read_to_string(path).ok()?))
+        });
+        let (folder, source) = found.expect(&file);
+        let lines = source.lines().map_while(|it| it.strip_prefix("//!"));
+        let lines = lines.map(|line| line.strip_prefix(' ').unwrap_or(line));
+        let text: String = lines.map(|it| format!("{it}\n")).collect();
+        let parts = text
+            .split_once("\n# Example\n")
+            .and_then(|(meaning, rest)| {
+                let (example, fixed) = rest.split_once("\n# Fixed\n")?;
+                Some((
+                    meaning,
+                    DocSection::parse(example)?,
+                    DocSection::parse(fixed)?,
+                ))
+            });
+        let Some((meaning, example, fixed)) = parts else {
+            panic!("{file}: `# Example` and `# Fixed`, each with a block of hcl");
+        };
+        Self {
+            folder,
+            meaning: paragraphs(meaning),
+            example,
+            fixed,
+        }
+    }
+
+    fn example_fixture(&self) -> String {
+        join_files(&self.example.files)
+    }
+
+    /// The example with the files of `# Fixed`.
+    fn fixed_fixture(&self) -> String {
+        let fixed = &self.fixed.files;
+        let is_fixed = |path: &String| fixed.iter().any(|(fixed, _)| fixed == path);
+        let files = self.example.files.iter();
+        let unchanged = files.filter(|(path, _)| !is_fixed(path));
+        let others = unchanged.map(|(path, text)| (path.clone(), replace_marks(text, |_| None)));
+        let files: Vec<_> = others.chain(fixed.iter().cloned()).collect();
+        join_files(&files)
+    }
+}
+
+impl DocSection {
+    fn parse(text: &str) -> Option<Self> {
+        let (prose, rest) = text.split_once("```hcl\n#- ")?;
+        let (fixture, _) = rest.split_once("\n```\n")?;
+        let files = fixture.split("\n#- ").map(|file| {
+            let (path, text) = file.split_once('\n').unwrap_or((file, ""));
+            (path.to_owned(), format!("{text}\n"))
+        });
+        Some(Self {
+            prose: paragraphs(prose),
+            files: files.collect(),
+        })
+    }
+}
+
+/// Splits prose into paragraphs and joins the lines of each. Items of lists and rows of tables keep
+/// their own lines.
+fn paragraphs(text: &str) -> Vec<String> {
+    let paragraphs = text.trim().split("\n\n").filter(|it| !it.is_empty());
+    let paragraphs = paragraphs.map(|paragraph| {
+        if paragraph.starts_with(['-', '|']) {
+            paragraph.replace("\n  ", " ")
+        } else {
+            paragraph.replace('\n', " ")
+        }
+    });
+    paragraphs.collect()
+}
+
+fn join_files(files: &[(String, String)]) -> String {
+    let files = files
+        .iter()
+        .map(|(path, text)| format!("#- {path}\n{text}"));
+    files.collect()
+}
+
+/// Replaces each line of `^^^` marks in a file, or removes it.
+fn replace_marks(text: &str, mark: impl Fn(&str) -> Option<String>) -> String {
+    let lines = text.lines().filter_map(|line| {
+        let is_mark = line.trim_start().starts_with('^');
+        if is_mark {
+            mark(line)
+        } else {
+            Some(line.to_owned())
+        }
+    });
+    lines.map(|line| line + "\n").collect()
+}
+
+fn render_page(check: &Check, doc: &CheckDoc) -> String {
+    let fixture = Fixture::new(&doc.example_fixture());
+    let snapshot = fixture.snapshot();
+    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    let quoted_findings = |path: &str| {
+        let path = path.trim_end_matches(fixture::UTF16_SUFFIX);
+        let in_file = findings
+            .iter()
+            .filter(|finding| &*snapshot.relative(&finding.location.path) == path);
+        let quote = |finding: &Finding| {
+            let message = finding.message().replace('<', "\\<");
+            format!(
+                "> `{}[{}]`: {message}",
+                finding.severity.as_str(),
+                finding.code
+            )
+        };
+        in_file.map(quote).collect()
+    };
+    let (summary, details) = doc.meaning.split_first().unwrap();
+    let mut parts = vec![format!("# {}", check.code), summary.clone()];
+    parts.push("## Example".into());
+    parts.extend(render_section(&doc.example, quoted_findings));
+    parts.push("## Fixed".into());
+    parts.extend(render_section(&doc.fixed, |_| Vec::new()));
+    let mut titles = BTreeSet::new();
+    for finding in findings.iter().filter(|finding| finding.code == check.code) {
+        let fixes = finding.fixes(&snapshot).into_iter();
+        titles.extend(fixes.map(|fix| {
+            let note = if fix.is_safe {
+                " (safe: also applied by `check --fix` and by \"Fix all\" in editors)"
+            } else {
+                ""
+            };
+            format!("- {}{note}", fix.title)
+        }));
+    }
+    if !titles.is_empty() {
+        parts.push("## Quick fixes".into());
+        parts.push("In the example:".into());
+        parts.push(Vec::from_iter(titles).join("\n"));
+    }
+    parts.push("## Details".into());
+    parts.extend_from_slice(details);
+    parts.push(format!(
+        "Its severity is {} by default. You can \
+         [change that, or accept a finding](../checks.md#accept-a-finding).",
+        describe_severity(check)
+    ));
+    parts.join("\n\n") + "\n"
+}
+
+/// Writes the prose of a section and its files, each with its findings below.
+fn render_section(
+    section: &DocSection,
+    quoted_findings: impl Fn(&str) -> Vec<String>,
+) -> Vec<String> {
+    let mut parts = section.prose.clone();
+    for (path, text) in &section.files {
+        let underlined = replace_marks(text, |mark| {
+            Some(mark.trim_end_matches(|c| c != '^').to_owned())
+        });
+        let (language, suffix) = match path.rsplit_once('.') {
+            Some((_, "tfstate" | "json")) if text.starts_with('{') => ("json", ""),
+            Some((_, "tfstate")) => ("text", ", its resources"),
+            _ => ("hcl", ""),
+        };
+        parts.push(format!("### `{path}`{suffix}"));
+        parts.push(format!("```{language}\n{}\n```", underlined.trim_end()));
+        parts.extend(quoted_findings(path));
+    }
+    parts
+}
+
+/// The default severity, and the one in editors if it differs.
+fn describe_severity(check: &Check) -> String {
+    let (severity, in_editor) = (check.severity, check.severity_in_editor());
+    if severity == in_editor {
+        severity.as_str().to_owned()
+    } else {
+        format!("{} ({} in editors)", severity.as_str(), in_editor.as_str())
+    }
+}
+
+/// One table of codes for each group.
+fn render_tables(docs: &[CheckDoc]) -> String {
+    let tables = GROUPS.map(|(folder, title)| {
+        let checks = ALL.iter().zip(docs).filter(|(_, doc)| doc.folder == folder);
+        let rows = checks.map(|(check, doc)| {
+            let (code, severity, what) = (check.code, describe_severity(check), &doc.meaning[0]);
+            format!("| [`{code}`](checks/{code}.md) | {severity} | {what} |\n")
+        });
+        let rows = String::from_iter(rows);
+        format!("## {title}\n\n| code | severity | what it finds |\n|---|---|---|\n{rows}")
+    });
+    tables.join("\n")
+}
+
+#[test]
+fn generated_pages_are_up_to_date() {
+    const MARKS: [&str; 2] = ["<!-- table of codes -->\n", "<!-- end -->\n"];
+    let docs: Vec<_> = ALL.iter().map(CheckDoc::from_check).collect();
+    let mut files: Vec<(PathBuf, String)> = Vec::new();
+    for (check, doc) in ALL.iter().zip(&docs) {
+        let path = repository_path(&format!("docs/checks/{}.md", check.code));
+        files.push((path, render_page(check, doc)));
+    }
+    let index = repository_path("docs/checks.md");
+    let text = fs::read_to_string(&index).unwrap();
+    let cut = text.split_once(MARKS[0]).and_then(|(before, rest)| {
+        let (_, after) = rest.split_once(MARKS[1])?;
+        Some((before, after))
+    });
+    let (before, after) = cut.unwrap_or_else(|| panic!("{}: {MARKS:?}", index.display()));
+    let table = render_tables(&docs);
+    let text = [before, MARKS[0], "\n", &table, "\n", MARKS[1], after].concat();
+    files.push((index, text));
+    let is_stale =
+        |(path, text): &&(PathBuf, String)| fs::read_to_string(path).ok().as_ref() != Some(text);
+    let pages = fs::read_dir(repository_path("docs/checks")).unwrap();
+    let pages = pages.map(|entry| entry.unwrap().path());
+    let orphans = pages.filter(|page| !files.iter().any(|(path, _)| path == page));
+    let orphans: Vec<_> = orphans.collect();
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        for (path, text) in files.iter().filter(is_stale) {
+            fs::write(path, text).unwrap();
+        }
+        orphans
+            .iter()
+            .for_each(|page| fs::remove_file(page).unwrap());
+        return;
+    }
+    let stale: Vec<_> = files
+        .iter()
+        .filter(is_stale)
+        .map(|(path, _)| path)
+        .collect();
+    assert!(
+        stale.is_empty(),
+        "outdated, run the test with GANTRYCD_REGENERATE=1: {stale:#?}"
+    );
+    assert!(orphans.is_empty(), "pages without a check: {orphans:#?}");
+    for (check, doc) in ALL.iter().zip(&docs) {
+        let what = check.summary();
+        assert_eq!(what, doc.meaning[0]);
+        assert!(what.ends_with('.') && !what.contains('|'), "{what}");
+    }
+}
+
+#[test]
+fn examples_match_their_marks() {
+    for check in ALL {
+        let doc = CheckDoc::from_check(check);
+        let (before, after) = (doc.example_fixture(), doc.fixed_fixture());
+        println!("{}", check.code); // printed only if the test fails
+        let findings = gantrycd_checks::run(&Fixture::new(&before).snapshot(), &Default::default());
+        let codes: BTreeSet<_> = findings.iter().map(|it| it.code).collect();
+        assert!(codes.contains(check.code), "{codes:?}");
+        fixture::check(&before);
+        fixture::check(&after);
+    }
+}

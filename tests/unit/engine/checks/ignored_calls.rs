@@ -1,0 +1,146 @@
+//! The ignore comment at the call of a downloaded module.
+
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, actions, check_action, hover};
+
+const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
+const SOURCE: &str = "git::https://example.com/m.git?ref=v1";
+const ALIAS: &str =
+    "aws_kms_alias.app arn=arn:aws:kms:eu-west-1:111122223333:alias/app .name=alias/app untaggable";
+
+fn call(comment: &str, arguments: &str) -> String {
+    format!("{comment}module \"m\" {{\n  source = \"{SOURCE}\"\n{arguments}}}\n")
+}
+
+/// A stack whose module is installed under this key.
+fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
+    format!(
+        r#"
+#- {name}/main.tf
+{main}#- {name}/.terraform/modules/modules.json
+{{"Modules":[{{"Key":"{key}","Source":"{SOURCE}","Dir":".terraform/modules/m"}}]}}
+#- {name}/.terraform/modules/m/main.tf
+variable "name" {{
+  default = "alias/app"
+}}
+resource "aws_kms_alias" "app" {{
+  name = var.name
+}}
+#- {name}/terraform.tfstate
+{rows}
+"#
+    )
+}
+
+fn plain(name: &str, comment: &str) -> String {
+    stack(name, &call(comment, ""), "m", &format!("module.m.{ALIAS}"))
+}
+
+fn repeated(name: &str, comment: &str) -> String {
+    let main = call(comment, "  count = 1\n");
+    stack(name, &main, "m", &format!("module.m[0].{ALIAS}"))
+}
+
+fn nested(name: &str, comment: &str) -> String {
+    let main = format!("module \"w\" {{\n  source = \"./w\"\n}}\n#- {name}/w/main.tf\n");
+    let rows = format!("module.w.module.m.{ALIAS}");
+    stack(name, &(main + &call(comment, "")), "w.m", &rows)
+}
+
+fn not_installed(name: &str, comment: &str) -> String {
+    let main = call(comment, "");
+    format!("#- {name}/main.tf\n{main}#- {name}/terraform.tfstate\nmodule.m.{ALIAS}\n")
+}
+
+fn unit(name: &str, comment: &str) -> String {
+    format!(
+        r#"
+#- {name}/terragrunt.hcl
+{comment}terraform {{
+  source = "{SOURCE}"
+}}
+remote_state {{
+  backend  = "local"
+  generate = {{ path = "b.tf", if_exists = "overwrite" }}
+  config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+}}
+#- {name}/terraform.tfstate
+{ALIAS}
+"#
+    )
+}
+
+fn codes(text: &str) -> Vec<&'static str> {
+    let findings = checks::run(&Fixture::new(text).snapshot(), &Default::default());
+    let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
+    codes.sort_unstable();
+    codes.dedup();
+    codes
+}
+
+#[test]
+fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
+    for form in [plain, repeated, nested, not_installed, unit] {
+        let without = form("a", "") + &form("b", "");
+        assert_eq!(codes(&without), ["duplicate-identity"], "{without}");
+        let with = form("a", COMMENT) + &form("b", "");
+        assert_eq!(codes(&with), [""; 0], "{with}");
+        // gantrycd itself still sees both claims
+        assert_eq!(Fixture::new(&with).snapshot().duplicates().count(), 1);
+        let three = with + &form("c", "");
+        assert_eq!(codes(&three), ["duplicate-identity"], "{three}");
+    }
+}
+
+#[test]
+fn a_removal_is_still_reported_and_gets_no_comment() {
+    for arguments in ["  name = \"alias/new\"\n", "  count = 0\n"] {
+        let workspace = |comment| {
+            let (main, rows) = (call(comment, arguments), format!("module.m.{ALIAS}"));
+            stack("a", &main, "m", &rows) + &plain("b", COMMENT)
+        };
+        assert_eq!(codes(&workspace(COMMENT)), ["duplicate-identity"]);
+        let offered = actions(&workspace("$0"));
+        assert!(
+            !offered.iter().any(|it| it.contains("Ignore")),
+            "{offered:?}"
+        );
+    }
+}
+
+#[test]
+fn the_fix_writes_the_comment_above_the_call() {
+    check_action(
+        &(plain("a", "$0") + &plain("b", "")),
+        "Ignore the duplicates of all resources in module.m",
+        &call(COMMENT, ""),
+    );
+    let units = unit("a", "").replace("git::", "$0git::") + &unit("b", "");
+    let title = "Ignore the duplicates of all resources in the module of this unit";
+    assert!(actions(&units).contains(&title.to_owned()));
+}
+
+#[test]
+fn a_comment_at_an_own_module_or_at_another_call_hides_nothing() {
+    let outer = nested("a", "").replace("module \"w\"", &format!("{COMMENT}module \"w\""));
+    assert_eq!(
+        codes(&(outer + &plain("b", ""))),
+        ["duplicate-identity", "misplaced-ignore"]
+    );
+    let main = call(COMMENT, "").replace("\"m\"", "\"other\"") + &call("", "");
+    let other = stack("a", &main, "m", &format!("module.m.{ALIAS}"));
+    assert_eq!(codes(&(other + &plain("b", ""))), ["duplicate-identity"]);
+}
+
+#[test]
+fn the_comment_is_unused_if_no_resource_has_an_identity() {
+    let rows = "module.m.aws_kms_alias.app untaggable";
+    let text = stack("a", &call(COMMENT, ""), "m", rows);
+    assert_eq!(codes(&text), ["unused-ignore"]);
+}
+
+#[test]
+fn the_hover_says_that_the_identities_stay() {
+    let text = hover(&plain("a", &COMMENT.replace("ignore", "$0ignore"))).unwrap();
+    assert!(text.contains("They keep their identities"), "{text}");
+}

@@ -1,0 +1,386 @@
+//! Tests that findings updated after random edits equal those of a full run.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::{FileEncoding, Source};
+use gantrycd_checks::{ALL, Check, Finding, Findings, FindingsByFile, read_editor_settings, run};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::Settings;
+use serde_json::json;
+
+/// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
+/// more is in another repository.
+const STACKS: &str = r#"
+#- gantrycd.hcl
+#- .github/settings.hcl
+variables = 1
+#- new-key/main.tf
+terraform {
+  backend "s3" {
+    bucket = "shop-states"
+    key    = "live/jobs"
+  }
+}
+#- .gantrycd/state/new-key.json
+{"version": 1, "name": "new-key",
+ "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
+ "resources": [{"address": "aws_sqs_queue.jobs", "provider": "aws", "attributes": {}}]}
+#- a/main.tf
+module "m" {
+  source = "../m"
+}
+resource "aws_sqs_queue" "q" {}
+data "aws_vpc" "v" {}
+#- a/terraform.tfstate
+output.id
+module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
+data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+aws_subnet.s arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0 tag:Tier=app
+#- b/main.tf
+module "m" {
+  source = "../m"
+}
+resource "aws_sqs_queue" "q" {}
+data "aws_vpc" "v" {}
+#- b/terraform.tfstate
+module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:r
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
+#- c/main.tf
+data "aws_vpc" "v" {}
+resource "aws_vpc" "v" {}
+resource "aws_subnet" "s" {}
+resource "aws_s3_bucket_policy" "s" {}
+resource "google_folder_iam_member" "g" {}
+#- c/terraform.tfstate
+aws_subnet.s .vpc_id=a
+aws_s3_bucket_policy.s .bucket=one
+google_folder_iam_member.g .folder=1 .role=r .member=m
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
+data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
+aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
+aws_iam_policy.two arn=arn:aws:iam::111122223333:policy/p
+#- d/main.tf
+terraform {
+  backend "s3" {}
+}
+module "m" {
+  source = "../m"
+}
+#- e/main.tf
+resource "aws_sqs_queue" "q" {}
+resource "aws_autoscaling_group" "g" {}
+#- e/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q all-realm=dev
+aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
+#- f/terraform.tfstate
+aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
+#- search/main.tf
+data "aws_subnets" "s" { tags = { Tier = "app" } }
+data "aws_subnet" "s" { id = "subnet-0123456789abcdef0" }
+#- search/terraform.tfstate
+data.aws_subnets.s .ids[]=subnet-0123456789abcdef0 tag:Tier=app
+#- unit/main.tf
+resource "aws_vpc" "v" {}
+#- unit/terragrunt.hcl
+dependencies { paths = ["../gone"] }
+#- z/main.tf
+terraform {
+  backend "local" { path = "../b/terraform.tfstate" }
+}
+resource "aws_sqs_queue" "z" {
+  name = data.terraform_remote_state.a.outputs.id
+}
+data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+#- github.com/acme/payments/p/main.tf
+data "aws_sqs_queue" "r" {
+  name = "r"
+}
+resource "google_folder_iam_binding" "g" {
+  folder  = "1"
+  role    = "r"
+  members = []
+}
+resource "aws_vpc" "v" {}
+resource "aws_s3_bucket_policy" "p" {}
+resource "aws_subnet" "s" {}
+#- github.com/acme/payments/p/terraform.tfstate
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+aws_s3_bucket_policy.p .bucket=one
+aws_subnet.s .vpc_id=a
+google_folder_iam_binding.g .folder=1 .role=r
+data.aws_sqs_queue.r arn=arn:aws:sqs:eu-west-1:111122223333:r
+#- m/main.tf
+resource "aws_s3_bucket" "b" {
+  tags = local.tags
+}
+locals {
+  tags = {}
+}
+"#;
+
+/// Blocks that are written into files. Each causes a finding, alone or together with another.
+const BLOCKS: &[&str] = &[
+    "",
+    "}",
+    "\"",
+    "# gantrycd:resource-identity: ignore=true",
+    "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, typo",
+    "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}",
+    "# gantrycd:resource-identity: ignore=true\nresource \"aws_iam_policy_attachment\" \"p\" {}",
+    "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = \"not a realm\" }\n}",
+    "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = null }\n}",
+    "resource \"aws_s3_bucket\" \"b\" {\n  tags = local.tags\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    \"gantrycd:resource-identity-realm\" = \"devs\"\n  }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:realm\" = \"x\" }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = var.secret }\n}\nvariable \"secret\" {\n  sensitive = true\n  default = \"x\"\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}\nresource \"aws_vpc\" \"many\" {\n  count = 1e6\n}",
+    "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\nresource \"aws_autoscaling_group\" \"g\" {}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"d/v\" }\n  }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity\" = \"x\" }\n  }\n}",
+    "provider \"aws\" {\n  endpoints {\n    sqs = \"http://localhost:4566\"\n  }\n}",
+    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}",
+    "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}",
+    "module \"m\" {\n  source = \"../m\"\n}",
+    // new names, and objects that are destroyed or forgotten
+    "resource \"aws_s3_bucket\" \"new\" {\n  bucket = \"one\"\n}",
+    "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"two\"\n}",
+    "resource \"aws_iam_policy\" \"new\" {\n  name = \"p\"\n}",
+    "import {\n  to = aws_iam_policy.new\n  id = \"arn:aws:iam::111122223333:policy/p\"\n}",
+    "removed {\n  from = aws_sqs_queue.q\n  lifecycle {\n    destroy = false\n  }\n}",
+    // slots, lists and parents
+    "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"one\"\n}",
+    "resource \"aws_s3_bucket_policy\" \"q\" {\n  bucket = aws_s3_bucket.b.id\n}",
+    "resource \"google_folder_iam_binding\" \"g\" {\n  folder = \"1\"\n  role = \"r\"\n  members = []\n}",
+    // an output and its reader
+    "output \"id\" {\n  value = 1\n}",
+    "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",
+    // data sources in the state and new ones
+    "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
+    "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
+    "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
+    "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/b\"\n}",
+    "data \"aws_vpc\" \"x\" {\n  count = 2\n  arn   = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
+    "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n}\ndata \"aws_vpc\" \"v\" {}",
+];
+
+const SETTINGS: &[&str] = &[
+    "",
+    "checks {\n  duplicate-identity = \"hint\"\n}",
+    "checks {\n  malformed-realm = \"off\"\n  lonely-realm = { exclude = [\"a/**\"] }\n}",
+    "chekcs {}",
+    "variables = { secret = \"y\" }",
+];
+
+const STATES: &[&str] = &[
+    "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q\naws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable",
+    "aws_iam_policy_attachment.p untaggable\naws_sqs_queue.n id=n\naws_vpc.v id=v realm=devs",
+    "data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q",
+];
+
+/// A random number generator with a fixed seed.
+struct SeededRandom(u64);
+
+impl SeededRandom {
+    fn below(&mut self, n: usize) -> usize {
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) as usize % n
+    }
+
+    fn pick<'a, T: ?Sized>(&mut self, all: &[&'a T]) -> &'a T {
+        all[self.below(all.len())]
+    }
+}
+
+/// A workspace with random edits.
+struct EditedWorkspace {
+    fixture: Fixture,
+    workspace: Workspace,
+    analyzer: Analyzer,
+    random: SeededRandom,
+    editor: Settings,
+}
+
+impl EditedWorkspace {
+    /// Changes a document, a setting or a state. Most changes are small edits.
+    fn apply_random_change(&mut self) {
+        let directory = self.random.pick(&["a", "b", "c", "d", "e", "m"]);
+        let main = self.fixture.path(&format!("{directory}/main.tf"));
+        match self.random.below(20) {
+            0..12 => {
+                let text = std::fs::read_to_string(&main).unwrap_or_default();
+                let text = self.random_edit(&text);
+                std::fs::write(&main, &text).unwrap();
+                self.workspace.open_document(&main, Source::new(&text));
+                return;
+            }
+            12 => self.workspace.close_document(&main),
+            13 => {
+                let settings = self.random.pick(SETTINGS);
+                std::fs::write(self.fixture.path("gantrycd.hcl"), settings).unwrap();
+            }
+            14 => {
+                let level = self.random.pick(&["warning", "off", "hint"]);
+                let code = self
+                    .random
+                    .pick(&["bare-null", "dependency-cycle", "syntax"]);
+                self.editor = read_editor_settings(&json!({ "checks": { code: level } })).0;
+            }
+            15 | 16 => {
+                let state = gantrycd_fixture::state_json("x", self.random.pick(STATES));
+                self.write_state(directory, &state);
+            }
+            17 => self.write_state(directory, "{"),
+            18 => {
+                let other =
+                    self.fixture
+                        .path(self.random.pick(&["a/more.tf", "m/more.tf", "g/main.tf"]));
+                if std::fs::remove_file(&other).is_err() {
+                    std::fs::create_dir_all(other.parent().unwrap()).unwrap();
+                    let text = self.random.pick(BLOCKS);
+                    // Some of these files cannot be read.
+                    let encoding = match text.len() % 3 {
+                        0 => FileEncoding::Utf16Le,
+                        _ => FileEncoding::Utf8,
+                    };
+                    std::fs::write(other, encoding.encode(text.as_bytes()).unwrap()).unwrap();
+                }
+            }
+            _ => _ = std::fs::write(&main, ""),
+        }
+        self.workspace.reload();
+    }
+
+    fn write_state(&self, directory: &str, text: &str) {
+        let path = self.fixture.path(&format!("{directory}/terraform.tfstate"));
+        std::fs::write(path, text).unwrap();
+    }
+
+    fn random_edit(&mut self, text: &str) -> String {
+        let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
+        let new = format!("{}\n", self.random.pick(BLOCKS));
+        let at = self.random.below(lines.len() + 1);
+        match (self.random.below(9), lines.len()) {
+            (6.., _) => {
+                let blocks = 1 + self.random.below(4);
+                return (0..blocks)
+                    .map(|_| format!("{}\n", self.random.pick(BLOCKS)))
+                    .collect();
+            }
+            (0, _) => return [&*new, text].concat(),
+            (1, _) => return [text, &*new].concat(),
+            (2, 1..) => _ = lines.remove(at.min(lines.len() - 1)),
+            (3, 1..) => {
+                let at = at.min(lines.len() - 1);
+                lines[at] = &new;
+            }
+            // half-typed
+            (4, _) => return text[..self.random.below(text.len() + 1)].to_owned(),
+            _ => lines.insert(at, &new),
+        }
+        lines.concat()
+    }
+}
+
+fn is_cross_stack(finding: &Finding) -> bool {
+    Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
+}
+
+/// The files whose findings differ, and the edited files with findings.
+fn changed_files(
+    before: &FindingsByFile,
+    after: &FindingsByFile,
+    edited_files: &BTreeSet<Arc<Path>>,
+) -> BTreeSet<Arc<Path>> {
+    let both = before.files().chain(after.files()).map(|(path, _)| path);
+    let changed = both.filter(|path| {
+        before.with_relocated(path).ne(after.with_relocated(path)) || edited_files.contains(*path)
+    });
+    changed.cloned().collect()
+}
+
+#[test]
+fn incremental_findings_equal_a_full_run() {
+    let fixture = Fixture::new(STACKS);
+    let mut edited = EditedWorkspace {
+        workspace: fixture.workspace(),
+        analyzer: Analyzer::default(),
+        fixture,
+        random: SeededRandom(7),
+        editor: Settings::default(),
+    };
+    let (mut previous, _) = edited.analyzer.update(&mut edited.workspace);
+    let mut findings = Findings::new(&previous, &edited.editor);
+    findings.take_changed();
+    let mut seen = BTreeSet::new();
+    for step in 0..400 {
+        let lists = findings.by_file().clone();
+        edited.apply_random_change();
+        // The organization index answers late, and is sometimes turned off.
+        if step % 25 == 0 {
+            let facts = edited
+                .fixture
+                .index_facts(&previous)
+                .filter(|_| step % 100 != 75);
+            facts
+                .unwrap_or_default()
+                .apply(&mut edited.workspace, &mut edited.analyzer);
+        }
+        let (after, change) = edited.analyzer.update(&mut edited.workspace);
+        let all = run(&after, &edited.editor);
+        previous = after.clone();
+
+        findings.update_single_stack(&after, &change, &edited.editor);
+        let own = findings.by_file().all().filter(|it| !is_cross_stack(it));
+        assert!(
+            own.eq(all.iter().filter(|it| !is_cross_stack(it))),
+            "single stack, step {step}"
+        );
+        for path in &change.files {
+            let unproven = findings
+                .by_file()
+                .in_file(path)
+                .find(|it| !all.contains(it));
+            assert!(unproven.is_none(), "step {step}: {unproven:#?}");
+        }
+
+        let after_own = findings.by_file().clone();
+        assert_eq!(
+            findings.take_changed(),
+            changed_files(&lists, &after_own, &change.files),
+            "single stack, step {step}"
+        );
+
+        // Only every third edit is followed by a pause, after which this update runs.
+        if step % 3 > 0 {
+            continue;
+        }
+        findings.update_cross_stack(&after);
+        let found: Vec<_> = findings.by_file().all().cloned().collect();
+        assert_eq!(found, all, "step {step}");
+        let changed = changed_files(&after_own, findings.by_file(), &BTreeSet::new());
+        assert_eq!(findings.take_changed(), changed, "step {step}");
+        seen.extend(found.iter().map(|it| it.code));
+    }
+    let unseen: Vec<_> = ALL
+        .iter()
+        .map(|it| it.code)
+        .filter(|it| !seen.contains(it))
+        .collect();
+    assert!(unseen.is_empty(), "{unseen:?}");
+}

@@ -1,0 +1,325 @@
+//! The shortcuts that only many stacks take give the same findings as the plain way.
+
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_checks::{Finding, Findings, list_fixes, run};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::Settings;
+
+const COUNT: usize = 70;
+
+const NOTIFICATION: &str =
+    "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"uploads\"\n}\n";
+const RECORDED: &str = "aws_s3_bucket_notification.n .bucket=uploads\n";
+
+/// The files of the stacks `s00`, `s01`, …, in which `NAME` stands for the stack.
+fn stacks(files: &str) -> String {
+    Vec::from_iter((0..COUNT).map(|it| files.replace("NAME", &format!("s{it:02}")))).concat()
+}
+
+fn notifications() -> String {
+    stacks(&format!(
+        "#- NAME/main.tf\n{NOTIFICATION}#- NAME/terraform.tfstate\n{RECORDED}"
+    ))
+}
+
+fn findings(snapshot: &Snapshot) -> Vec<Finding> {
+    run(snapshot, &Settings::default())
+}
+
+struct Typing {
+    fixture: Fixture,
+    workspace: Workspace,
+    analyzer: Analyzer,
+    findings: Findings,
+}
+
+impl Typing {
+    fn new(files: &str) -> Self {
+        let fixture = Fixture::new(files);
+        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+        let findings = Findings::new(&analyzer.update(&mut workspace).0, &Settings::default());
+        Self {
+            fixture,
+            workspace,
+            analyzer,
+            findings,
+        }
+    }
+
+    /// Returns the underlined texts of the file at once, and the number of all findings after a
+    /// pause. These must be the findings of a fresh analysis.
+    fn edit(&mut self, file: &str, text: &str) -> (Vec<String>, usize) {
+        let path = self.fixture.path(file);
+        self.workspace.open_document(&path, Source::new(text));
+        let (snapshot, diff) = self.analyzer.update(&mut self.workspace);
+        self.findings
+            .update_single_stack(&snapshot, &diff, &Settings::default());
+        let shown = self
+            .findings
+            .by_file()
+            .in_file(&path)
+            .inspect(|it| _ = it.fixes(&snapshot));
+        let underlined = shown
+            .map(|it| text[it.location.span.range()].to_owned())
+            .collect();
+
+        self.findings.update_cross_stack(&snapshot);
+        std::fs::write(&path, text).unwrap();
+        let fresh = findings(&self.fixture.snapshot());
+        assert_eq!(
+            Vec::from_iter(self.findings.by_file().all().cloned()),
+            fresh
+        );
+        (underlined, fresh.len())
+    }
+}
+
+#[test]
+fn each_stack_in_one_slot_names_all_others() {
+    let fixture = Fixture::new(&notifications());
+    let found = findings(&fixture.snapshot());
+
+    assert_eq!(found.len(), COUNT);
+    assert_eq!(
+        found[1].title,
+        "s00, s02 and 67 more also manage this notification"
+    );
+    for finding in &found {
+        let victims = finding.listed_victims().unwrap();
+        assert_eq!(victims.len(), COUNT - 1);
+        assert!(
+            victims
+                .iter()
+                .all(|it| it.location.as_ref().unwrap().path != finding.location.path)
+        );
+    }
+}
+
+#[test]
+fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
+    let callers = stacks(&format!(
+        "#- NAME/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- NAME/terraform.tfstate\nmodule.m.{RECORDED}"
+    ));
+    let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
+
+    let parties = Vec::from_iter(
+        findings(&fixture.snapshot())
+            .iter()
+            .map(|it| it.parties.len()),
+    );
+    assert_eq!(parties, [COUNT]);
+}
+
+#[test]
+fn a_finding_of_many_stacks_moves_with_the_text_until_the_pause() {
+    let mut typing = Typing::new(&notifications());
+    let header = vec!["resource \"aws_s3_bucket_notification\" \"n\"".to_owned()];
+
+    assert_eq!(
+        typing.edit("s03/main.tf", &format!("# ä\n{NOTIFICATION}")),
+        (header.clone(), COUNT)
+    );
+    let ignored = format!("# gantrycd:resource-identity: ignore=true\n{NOTIFICATION}");
+    assert_eq!(typing.edit("s03/main.tf", &ignored), (header, COUNT - 1));
+}
+
+#[test]
+fn the_fix_for_all_readers_is_listed_at_the_owner_and_the_first_reader() {
+    let readers = stacks(
+        r#"#- NAME/main.tf
+terraform {
+  backend "local" {}
+}
+data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+output "vpc" {
+  value = data.terraform_remote_state.net.outputs.vpc_id
+}
+"#,
+    );
+    let owner = r#"#- net/main.tf
+output "main_vpc_id" {
+  value = "x"
+}
+#- net/terraform.tfstate
+{"version": 4, "serial": 1, "lineage": "n", "outputs": {"vpc_id": {"value": "x", "type": "string"}}, "resources": []}
+"#;
+    let fixture = Fixture::new(&(readers + owner));
+    let snapshot = fixture.snapshot();
+    let found = findings(&snapshot);
+
+    let edits = Vec::from_iter(
+        list_fixes(&snapshot, &found, None)
+            .by_finding
+            .iter()
+            .map(|it| it[0].edits.len()),
+    );
+    assert_eq!(edits, [&[COUNT; 2][..], &[1; COUNT - 1]].concat());
+    // An editor offers it at each reader.
+    assert_eq!(found[COUNT].fixes(&snapshot)[0].edits.len(), COUNT);
+}
+
+const REALM_FROM: &str = r#"terraform {
+  backend "local" {}
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = VALUE }
+}
+"#;
+
+#[test]
+fn a_large_data_file_has_its_own_locations_and_its_current_text() {
+    let table = stacks("NAME:\n  realm: shared-by-all\n")
+        .replace("s07:\n  realm: shared-", "s07:\n  realm: shared ");
+    let reader = |file: &str| {
+        REALM_FROM.replace(
+            "VALUE",
+            &format!("yamldecode(file(\"../{file}\")).NAME.realm"),
+        )
+    };
+    let readers = stacks(&format!(
+        "#- NAME/main.tf\n{}#- NAME-copy/main.tf\n{}",
+        reader("a.yaml"),
+        reader("b.yaml")
+    ));
+    let fixture = Fixture::new(&format!("{readers}#- a.yaml\n{table}#- b.yaml\n{table}"));
+    let paths = || {
+        Vec::from_iter(
+            findings(&fixture.snapshot())
+                .iter()
+                .map(|it| it.location.path.to_path_buf()),
+        )
+    };
+
+    assert_eq!(paths(), [fixture.path("a.yaml"), fixture.path("b.yaml")]);
+    std::fs::write(fixture.path("a.yaml"), table.replace("shared ", "shared-")).unwrap();
+    assert_eq!(paths(), [fixture.path("b.yaml")]);
+}
+
+#[test]
+fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
+    let stack = r#"terraform {
+  backend "s3" {
+    bucket = "states"
+    key    = "NAME"
+  }
+}
+variable "name" {
+  default = "files"
+}
+resource "aws_s3_bucket" "b" {
+  bucket = var.name
+}
+provider "aws" {
+  region = "eu-west-1"
+}
+"#;
+    let [a, b] = ["a", "b"].map(|name| stack.replace("NAME", name));
+    let mut typing = Typing::new(&format!(
+        "#- a/main.tf\n{a}#- a/terraform.tfvars\n#- b/main.tf\n{b}#- values/prod.tfvars\n"
+    ));
+
+    for (file, text, duplicates) in [
+        ("a/terraform.tfvars", "name = \"own\"\n", 0),
+        ("a/terraform.tfvars", "name = \"files\"\n", 2),
+        ("values/prod.tfvars", "name = \"other\"\n", 0),
+        ("values/prod.tfvars", "names = \"other\"\n", 2),
+    ] {
+        assert_eq!(typing.edit(file, text).1, duplicates, "{file}: {text}");
+    }
+}
+
+/// The names of the stacks that have unpacked rows, each with their number.
+fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let counts = stacks.map(|stack| (&*stack.name, stack.unpacked_row_count()));
+    Vec::from_iter(counts.filter(|(_, count)| *count > 0))
+}
+
+#[test]
+fn only_rows_that_meet_another_stack_or_are_edited_stay_unpacked() {
+    const CODE: &str = r#"
+resource "aws_sqs_queue" "own" { count = 19 }
+resource "aws_sqs_queue" "shared" {}
+module "m" { source = "../m" }
+"#;
+    const ARN: &str = "arn=arn:aws:sqs:eu-west-1:111122223333:NAME";
+    let own = (0..19).map(|index| format!("aws_sqs_queue.own[{index}] {ARN}-{index}\n"));
+    let rows = String::from_iter(own) + &format!("aws_sqs_queue.shared {ARN}-shared\n");
+    let files = stacks(&format!(
+        "#- NAME/main.tf{CODE}#- NAME/terraform.tfstate\n{rows}"
+    ));
+    let files = files.replace("s01-shared", "s00-shared") + "#- m/main.tf\nlocals {}\n";
+    let mut typing = Typing::new(&files);
+    let snapshot = |typing: &mut Typing| typing.analyzer.update(&mut typing.workspace).0;
+    let shared = [("s00", 1), ("s01", 1)];
+
+    let first = snapshot(&mut typing);
+    assert_eq!(findings(&first).len(), 2);
+    assert_eq!(unpacked_rows(&first), shared);
+
+    for stack in ["s05", "s06"] {
+        typing.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
+        let expected = [&shared[..], &[(stack, 20)]].concat();
+        assert_eq!(unpacked_rows(&snapshot(&mut typing)), expected);
+    }
+    typing.edit("m/main.tf", "locals { a = 1 }\n");
+    assert_eq!(unpacked_rows(&snapshot(&mut typing)), shared);
+}
+
+const TOPIC: &str = "arn:aws:sns:eu-west-1:111122223333:";
+
+/// Each stack destroys a topic.
+fn lost_topics() -> String {
+    stacks(&format!(
+        "#- NAME/main.tf\nlocals {{}}\n#- NAME/terraform.tfstate\naws_sns_topic.t arn={TOPIC}NAME\n"
+    ))
+}
+
+#[test]
+fn one_of_many_lost_ids_is_found_in_an_edited_argument() {
+    let user = "#- user/main.tf\nlocals {}\n#- user/terraform.tfstate\naws_x.old untaggable\n";
+    let mut typing = Typing::new(&(lost_topics() + user));
+    for (name, count) in [("s4", 0), ("s42", 1), ("s43", 1), ("s431", 0)] {
+        let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC}{name}" }}"#);
+        assert_eq!(typing.edit("user/main.tf", &text).1, count, "{name}");
+    }
+}
+
+#[test]
+fn an_alias_among_many_losses_is_found_in_an_edited_reader() {
+    const KMS: &str = "arn:aws:kms:eu-west-1:111122223333";
+    const READER: &str = r#"data "aws_kms_key" "k" { key_id = "alias/app" }"#;
+    let key = format!("arn={KMS}:key/1234abcd-12ab-34cd-56ef-1234567890ab");
+    let mut typing = Typing::new(&format!(
+        r#"{}
+#- owner/main.tf
+resource "aws_kms_key" "k" {{}}
+#- owner/terraform.tfstate
+aws_kms_key.k {key}
+aws_kms_alias.a arn={KMS}:alias/app .name=alias/app
+#- reader/main.tf
+{READER}
+#- reader/terraform.tfstate
+data.aws_kms_key.k {key} .key_id=alias/app
+"#,
+        lost_topics()
+    ));
+    for (text, count) in [("locals {}", 0), (READER, 1)] {
+        assert_eq!(typing.edit("reader/main.tf", text).1, count, "{text}");
+    }
+}
+
+#[test]
+fn a_toolchain_that_a_temporary_copy_has_read_is_watched() {
+    let fixture =
+        Fixture::new("#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\naws_x.x untaggable\n");
+    let snapshot = fixture.snapshot();
+    assert_eq!(snapshot.stacks[0].temporary().tool(), None);
+    std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
+    assert!(!snapshot.stacks[0].suits_current_toolchain());
+}

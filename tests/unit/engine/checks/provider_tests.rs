@@ -1,0 +1,390 @@
+//! Checks, fixes, hover and completion for Google, Azure and AWS types without an ARN.
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks::{Findings, run};
+use gantrycd_fixture::{
+    Fixture, actions, check, check_action, check_no_action, completions, hover,
+};
+use gantrycd_inputs::settings::Settings;
+
+const SUBSCRIPTION: &str = "/subscriptions/11111111-2222-3333-4444-555555555555";
+const TOPIC: &str = "google_pubsub_topic.t .id=projects/acme-prod/topics/t";
+const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
+const POLICY: &str =
+    "aws_s3_bucket_policy.p untaggable @account_id=111122223333 @region=eu-west-1 @bucket=logs";
+
+#[test]
+fn mistakes_in_labels() {
+    check(
+        r#"
+#- main.tf
+provider "google-beta" {
+  default_labels = {
+    gantrycd_resource-identity = "all"
+                                  ^^^ identity-in-default-tags: in default_labels applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the labels of one resource.
+  }
+}
+resource "google_pubsub_topic" "a" {
+  labels = {
+    gantrycd_resource-identity       = null
+                                       ^^^^ bare-null: Terraform ignores this label: gantrycd_resource-identity is null.
+    gantrycd_resource-identity-realm = "a.b"
+                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: use only `a-z`, `0-9`, `_` and `-`.
+  }
+}
+resource "google_container_cluster" "b" {
+  resource_labels = {
+    "gantrycd:resource-identity"     = "b"
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: the label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean gantrycd_resource-identity?
+    gantrycd_resource-identity-realm = sensitive("b")
+                                       ^^^^^^^^^^^^^^ sensitive-declaration: a sensitive realm
+  }
+}
+resource "google_monitoring_notification_channel" "c" {
+  labels = { gantrycd_resource-identity = "null" }
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd reads (according to hashicorp/google 8.7.0
+}
+resource "google_pubsub_topic" "d" {
+  labels = { gantrycd_resource-identity = "d" }
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from ignore_changes.
+  lifecycle {
+    ignore_changes = [labels]
+  }
+}
+resource "google_pubsub_topic" "none" {
+  count  = 0
+  labels = { gantrycd_resource-identity-realm = "Blue" }
+                                                 ^^^^ malformed-realm: cannot contain `B`
+}
+#- terraform.tfstate
+google_pubsub_topic.d .id=projects/acme-prod/topics/d
+"#,
+    );
+}
+
+#[test]
+fn default_labels() {
+    let provider = "provider \"google\" {\n  default_labels = { gantrycd_resource-identity-realm = \"blue\" }\n}";
+    let text = format!(
+        r#"
+#- a/main.tf
+{provider}
+resource "google_pubsub_topic" $0"t" {{}}
+resource "google_compute_network" "n" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm blue in default_labels does not reach google_compute_network.n: google_compute_network takes no labels
+#- a/terraform.tfstate
+{TOPIC} all-realm=blue
+google_compute_network.n .id=projects/acme-prod/global/networks/n untaggable
+#- b/main.tf
+{provider}
+#- c/main.tf
+provider "google" {{
+  default_labels = {{
+    gantrycd_resource-identity-realm = "bleu"
+                                        ^^^^ lonely-realm
+  }}
+}}
+"#
+    );
+    check(&text);
+    let hover = hover(&text).unwrap();
+    assert!(
+        hover.contains("discovered from its `id`, realm `blue` from [default_labels]"),
+        "{hover}"
+    );
+}
+
+/// The expectations are the results of hashicorp/google 7.33.0.
+#[test]
+fn labels_after_the_next_apply() {
+    for (ignored, realm, codes) in [
+        ("labels", "old", &["ignored-tags"][..]),
+        ("effective_labels", "old", &["ignored-tags"]),
+        (
+            "effective_labels[\"gantrycd_resource-identity-realm\"]",
+            "old",
+            &["ignored-tags"],
+        ),
+        ("terraform_labels", "new", &[]),
+    ] {
+        let text = format!(
+            r#"
+#- main.tf
+provider "google" {{
+  default_labels = {{ gantrycd_resource-identity = "" }}
+}}
+resource "google_pubsub_topic" "t" {{
+  labels = {{ gantrycd_resource-identity-realm = "new" }}
+  lifecycle {{
+    ignore_changes = [{ignored}]
+  }}
+}}
+#- terraform.tfstate
+{TOPIC} realm=old
+"#
+        );
+        let snapshot = Fixture::new(&text).snapshot();
+        let planned = snapshot.stacks[0].rows[0].planned_claim().unwrap();
+        assert_eq!(planned.realm.as_ref().unwrap().as_str(), realm, "{ignored}");
+        let findings = run(&snapshot, &Settings::default());
+        assert_eq!(
+            Vec::from_iter(findings.iter().map(|it| it.code)),
+            codes,
+            "{ignored}"
+        );
+    }
+}
+
+#[test]
+fn mistakes_in_tags_of_azure() {
+    check(
+        r#"
+#- main.tf
+resource "azurerm_resource_group" "a" {
+  tags = {
+    "GantryCD:Resource-Identity"     = "a"
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity?
+    gantrycd_resource-identity-realm = "a"
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity-realm?
+  }
+}
+resource "azurerm_subnet" "b" {
+  tags = { "gantrycd:resource-identity" = "null" }
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags (according to hashicorp/azurerm 5.10.0
+}
+resource "azurerm_resource_group" "c" {
+  tags = { "gantrycd:resource-identity-realm" = "Blue.1" }
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
+  lifecycle {
+    ignore_changes = [tags]
+  }
+}
+resource "azurerm_resource_group" "d" {
+  tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                                                 ^^^ malformed-realm
+}
+#- terraform.tfstate
+azurerm_resource_group.c
+"#,
+    );
+}
+
+#[test]
+fn an_entry_for_two_providers_needs_the_spelling_of_one() {
+    let text = |key: &str| {
+        format!(
+            r#"
+#- main.tf
+locals {{
+  shared = {{ "$0{key}" = "blue" }}
+}}
+resource "aws_sqs_queue" "q" {{
+  tags = local.shared
+}}
+resource "google_pubsub_topic" "t" {{
+  labels = local.shared
+}}
+"#
+        )
+    };
+    check(&text("gantrycd_resource-identity-realm"));
+    check_no_action(&text("gantrycd_resource-identity-relam"));
+    assert_eq!(completions(&text("")).len(), 4);
+}
+
+fn topic_with_label(entry: &str) -> String {
+    format!("resource \"google_pubsub_topic\" \"t\" {{\n  labels = {{\n    {entry}\n  }}\n}}\n")
+}
+
+#[test]
+fn fixes_write_labels() {
+    let fixed = topic_with_label(r#""gantrycd_resource-identity-realm" = "live-a""#);
+    for entry in [
+        r#""$0gantrycd:resource-identity-realm" = "live-a""#,
+        r#""gantrycd_resource-identity-realm" = "$0Live.A""#,
+    ] {
+        check_action(
+            &format!("#- main.tf\n{}", topic_with_label(entry)),
+            "Write",
+            &fixed,
+        );
+    }
+    let provider = "provider \"google\" {\n  pubsub_custom_endpoint = \"http://localhost:8085/v1/";
+    let duplicate = format!(
+        "#- Live.A/main.tf\nresource $0\"google_pubsub_topic\" \"t\" {{}}\n#- Live.A/terraform.tfstate\n{TOPIC}\n\
+         #- Live.A/provider.tf\n{provider}\"\n}}\n\
+         #- b/terraform.tfstate\n{TOPIC} provider=registry.opentofu.org/hashicorp/google-beta\n"
+    );
+    check_action(&duplicate, "Set the realm", &fixed);
+    assert!(actions(&duplicate).contains(&"Opt out google_pubsub_topic.t with a label".to_owned()));
+
+    check_action(
+        &format!("#- alice/main.tf\n{provider}$0\"\n}}\n"),
+        "Set the realm",
+        &format!(
+            "{provider}\"\n\n  default_labels = {{\n    \"gantrycd_resource-identity-realm\" = \"alice\"\n  }}\n}}\n"
+        ),
+    );
+}
+
+#[test]
+fn completion_has_the_spelling_and_the_realms_of_the_provider() {
+    let names = |block: &str| -> Vec<_> {
+        let state = "aws_vpc.a id=a realm=blue\naws_vpc.b id=b realm=Green";
+        let found = completions(&format!(
+            "#- a/main.tf\n{block}\n#- b/terraform.tfstate\n{state}\n"
+        ));
+        found.into_iter().map(|(name, _)| name).collect()
+    };
+    let labels = [
+        "gantrycd_resource-identity-realm",
+        "gantrycd_resource-identity",
+    ];
+    assert_eq!(names(&topic_with_label("gan$0")), labels);
+    assert_eq!(
+        names("provider \"google\" {\n  default_labels = { $0 }\n}"),
+        labels
+    );
+    assert_eq!(
+        names("resource \"azurerm_resource_group\" \"g\" {\n  tags = { $0 }\n}"),
+        labels.map(|it| it.replace('_', ":"))
+    );
+    assert_eq!(
+        names(&topic_with_label(
+            "gantrycd_resource-identity-realm = \"$0\""
+        )),
+        ["blue"]
+    );
+    assert!(names(&topic_with_label("\"gantrycd:$0\"")).is_empty());
+    assert!(
+        names("resource \"google_cloud_identity_group\" \"g\" {\n  labels = { $0 }\n}").is_empty()
+    );
+}
+
+#[test]
+fn imports_claim_only_complete_ids() {
+    let group = format!("azurerm_resource_group.g .id={SUBSCRIPTION}/resourcegroups/rg");
+    let identity =
+        |more: &str| format!(r#"identity = {{ bucket = "logs", region = "eu-west-1"{more} }}"#);
+    let table_arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/t";
+    let table_policy = format!("aws_dynamodb_resource_policy.p .resource_arn={table_arn}");
+    for (row, argument, duplicates) in [
+        (TOPIC, r#"id = "projects/acme-prod/topics/t""#, 1),
+        (TOPIC, r#"id = "acme-prod/t""#, 0),
+        (
+            &group,
+            &format!(r#"id = "{SUBSCRIPTION}/resourceGroups/RG""#),
+            1,
+        ),
+        (POLICY, &identity(r#", account_id = "111122223333""#), 1),
+        (POLICY, &identity(", account_id = var.account"), 0),
+        (POLICY, &identity(""), 0),
+        (POLICY, r#"id = "logs""#, 0),
+        (
+            &table_policy,
+            &format!(r#"identity = {{ resource_arn = "{table_arn}" }}"#),
+            1,
+        ),
+    ] {
+        let (address, _) = row.split_once(' ').unwrap();
+        let text = format!(
+            "#- a/main.tf\nimport {{\n  to = {address}\n  {argument}\n}}\n#- b/terraform.tfstate\n{row}\n"
+        );
+        assert_eq!(
+            Fixture::new(&text).snapshot().duplicate_count(),
+            duplicates,
+            "{argument}"
+        );
+    }
+}
+
+/// The messages after each edit of a file. Incremental results must equal those of a new analysis.
+fn messages_after_edits<const N: usize>(
+    text: &str,
+    file: &str,
+    edits: [&str; N],
+) -> [Vec<String>; N] {
+    let (fixture, editor) = (Fixture::new(text), Settings::default());
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    edits.map(|edit| {
+        workspace.open_document(&fixture.path(file), Source::new(edit));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &editor);
+        findings.update_cross_stack(&snapshot);
+        std::fs::write(fixture.path(file), edit).unwrap();
+        let fresh = run(&fixture.snapshot(), &editor);
+        assert!(findings.by_file().all().eq(&fresh), "{edit}");
+        fresh.into_iter().map(|it| it.message()).collect()
+    })
+}
+
+#[test]
+fn the_workspace_file_turns_a_provider_off() {
+    let text = format!(
+        "#- gantrycd.hcl\n#- a/main.tf\n{}#- a/terraform.tfstate\n{TOPIC} id=t\n#- b/terraform.tfstate\n{TOPIC} id=t\n",
+        topic_with_label("gantrycd_resource-identity = \"t\"")
+    );
+    let [off, other, wrong_value, wrong_key] = messages_after_edits(
+        &text,
+        "gantrycd.hcl",
+        [
+            "identity { google = \"off\" }\n",
+            "identity { azurerm = \"off\" }\n",
+            "identity { google = false }\n",
+            "identity { google-beta = \"off\" }\n",
+        ],
+    );
+    assert_eq!(
+        off,
+        ["gantrycd_resource-identity has no effect: gantrycd.hcl sets identity.google to \"off\"."]
+    );
+    assert!(other[0].contains("manages the same object"), "{other:?}");
+    assert_eq!([other.len(), wrong_value.len(), wrong_key.len()], [1, 2, 2]);
+}
+
+#[test]
+fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
+    let rows = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
+    let text = format!(
+        "#- a/terraform.tfstate\n{rows}\n#- b/terraform.tfstate\n{rows}\n#- c/main.tf\n#- c/terraform.tfstate\n{POLICY}\n"
+    );
+    let policy = "resource \"aws_s3_bucket_policy\" \"p\" {}\n";
+    let ignored = format!("# gantrycd:resource-identity: ignore=true\n{policy}");
+    let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
+    assert_eq!([two_stacks.len(), three_stacks.len()], [1, 2]);
+    assert!(two_stacks[0].contains(
+        " its settings are duplicates too: aws_s3_bucket_policy, aws_s3_bucket_versioning. "
+    ));
+    assert!(
+        three_stacks[0].contains(" its settings are duplicates too: aws_s3_bucket_versioning. ")
+    );
+}
+
+#[test]
+fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
+    check(&format!(
+        r#"
+#- a/main.tf
+resource "aws_s3_bucket" "b" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
+resource "aws_s3_bucket_policy" "p" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
+#- a/terraform.tfstate
+{BUCKET}
+{POLICY} tainted
+#- b/terraform.tfstate
+{BUCKET}
+{POLICY}
+"#
+    ));
+}
+
+#[test]
+fn an_ignore_comment_is_needed_before_the_terraform_identity_is_recorded() {
+    check(
+        "#- main.tf\n# gantrycd:resource-identity: ignore=true\nresource \"aws_route\" \"r\" {}\n\
+         #- terraform.tfstate\naws_route.r untaggable\n",
+    );
+}

@@ -1,0 +1,4 @@
+mod comments;
+mod inputs;
+mod stacks;
+mod tags;

@@ -1,0 +1,4 @@
+mod malformed_allow;
+mod malformed_ignore;
+mod misplaced_ignore;
+mod unused_ignore;

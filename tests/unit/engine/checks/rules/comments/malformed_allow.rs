@@ -1,0 +1,28 @@
+use gantrycd_fixture::{check, check_action};
+
+#[test]
+fn missing_and_unknown_codes_are_reported() {
+    check(
+        r##"
+#- main.tf
+# gantrycd-ls: allow -- later
+  ^^^^^^^^^^^^^^^^^^ malformed-allow: it names no check
+# gantrycd-ls: allow syntax because é says so
+                            ^^^^^^^ malformed-allow: -- reason
+# gantrycd-ls: allows nothing, and "gantrycd-ls: allow x" is prose
+# gantrycd-ls: allow unused-ignore, malformed-ignore -- ignore this
+locals {
+  text = "# gantrycd-ls: allow nothing"
+}
+"##,
+    );
+}
+
+#[test]
+fn a_typo_is_corrected() {
+    check_action(
+        "#- main.tf\n# gantrycd-ls: allow bare_$0null\nlocals {}\n",
+        "Change",
+        "# gantrycd-ls: allow bare-null\nlocals {}\n",
+    );
+}

@@ -1,0 +1,134 @@
+use gantrycd_fixture::{TWO_STACKS, actions, check, check_action};
+
+#[test]
+fn fix_moves_the_comment_above_its_block() {
+    let after = "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {BODY}\n";
+    for (before, body) in [
+        (
+            "# $0gantrycd:resource-identity: ignore=true\n\nresource \"aws_vpc\" \"v\" {}\n",
+            "",
+        ),
+        (
+            "resource \"aws_vpc\" \"v\" {\n  timeouts {\n    # é\n    # gantrycd:resource-identity: $0ignore=true\n  }\n}\n",
+            "\n  timeouts {\n    # é\n  }\n",
+        ),
+        (
+            "resource \"aws_vpc\" \"v\" {\n  tags = {\n    a = 1 # gantrycd:resource-identity: ignore=true$0\n  }\n}\n",
+            "\n  tags = {\n    a = 1\n  }\n",
+        ),
+        (
+            "resource \"aws_vpc\" \"v\" {\n  a = 1\n} // gantrycd:$0resource-identity: ignore=true\n",
+            "\n  a = 1\n",
+        ),
+    ] {
+        let after = after.replace("BODY", body);
+        let blank = if before.starts_with('#') { "\n" } else { "" };
+        check_action(
+            &format!("#- main.tf\n{before}"),
+            "Move the ignore comment above aws_vpc.v",
+            &format!("{blank}{after}"),
+        );
+    }
+}
+
+#[test]
+fn only_removal_without_a_target_block() {
+    for text in [
+        "# $0gantrycd:resource-identity: ignore=true\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+        "# $0gantrycd:resource-identity: ignore=true\n",
+        "# $0gantrycd:resource-identity: ignore=true\n\nlocals {}\n",
+        "# $0gantrycd:resource-identity: ignore=false\n\nresource \"aws_vpc\" \"v\" {}\n",
+        "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {\n  a = { # $0gantrycd:resource-identity: ignore=true\n  }\n}\n",
+    ] {
+        let offered = actions(&format!("#- main.tf\n{text}"));
+        assert_eq!(offered, ["Remove the ignore comment"], "{text}");
+    }
+}
+
+#[test]
+fn at_a_block_of_an_override_file() {
+    check(
+        r#"
+#- main.tf
+resource "aws_vpc" "v" {}
+#- main_override.tf
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in an override file
+resource "aws_vpc" "v" {}
+"#,
+    );
+}
+
+#[test]
+fn silent_in_valid_positions() {
+    check(
+        r#"
+#- main.tf
+# tfsec:ignore:aws-x
+# gantrycd:resource-identity: ignore=true
+# checkov:skip=CKV_AWS_1: reason
+resource "aws_vpc" "above" {}
+
+/* gantrycd:resource-identity: ignore=true */
+# tflint-ignore: all
+data "aws_vpc" "above" {}
+
+resource "aws_vpc" "line" { # gantrycd:resource-identity: ignore=true
+}
+resource "aws_vpc" "one_line" {} # gantrycd:resource-identity: ignore=true
+# gantrycd:resource-identity: ignore=false
+resource "aws_vpc" "body" {
+  # gantrycd:resource-identity: ignore=true
+  cidr_block = "10.0.0.0/16"
+}
+"#,
+    );
+}
+
+#[test]
+fn reported_in_other_positions() {
+    check(
+        r#"
+#- main.tf
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it belongs to no resource or data block
+
+resource "aws_vpc" "blank_line" {}
+
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it does not exclude the resources of the module
+module "m" {
+  source = "./m"
+}
+
+provider "aws" { # gantrycd:resource-identity: ignore=true
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: a provider block has no identity
+}
+
+resource "aws_vpc" "deep" {
+  timeouts {
+    # gantrycd:resource-identity: ignore=true
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in a nested block or value
+  }
+  tags = {
+    # gantrycd:resource-identity: ignore=false
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: nested
+  }
+} # gantrycd:resource-identity: ignore=true
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+#- m/main.tf
+"#,
+    );
+}
+
+#[test]
+fn once_in_a_module_of_two_stacks() {
+    check(&format!(
+        r#"{TWO_STACKS}#- m/main.tf
+locals {{
+  # é gantrycd:resource-identity: ignore=true
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+}}
+"#
+    ));
+}

@@ -1,0 +1,253 @@
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, check, check_action};
+use gantrycd_inputs::settings::Settings;
+
+/// `SEVERITY TEXT: MESSAGE` of each finding, where `TEXT` is underlined.
+fn findings(files: &str) -> Vec<String> {
+    let snapshot = Fixture::new(files).snapshot();
+    let findings = checks::run(&snapshot, &Settings::default()).into_iter();
+    let findings = findings.map(|finding| {
+        let text = snapshot
+            .source(&finding.location.path)
+            .unwrap()
+            .slice(finding.location.span);
+        format!(
+            "{} {text}: {}",
+            finding.severity.as_str(),
+            finding.message()
+        )
+    });
+    findings.collect()
+}
+
+/// Checks the items of a section in HCL and YAML, as a list and inside `items`. They have an error
+/// between `«` and `»`, or none.
+#[track_caller]
+fn check_items(section: &str, items: &str, message: &str) {
+    for file in [
+        format!("hcl\n{section} = [{items}]\n"),
+        format!("hcl\n{section} {{\n  items = [{items}]\n}}\n"),
+        format!("yml\n{section}: [{items}]\n"),
+        format!("yml\n{section}:\n  items: [{items}]\n"),
+    ] {
+        let mut fixture = "#- .github/settings.".to_owned();
+        for line in file.split_inclusive('\n') {
+            fixture += &line.replace(['«', '»'], "");
+            if let [before, marked, _] = Vec::from_iter(line.split(['«', '»']))[..] {
+                let marks =
+                    " ".repeat(before.chars().count()) + &"^".repeat(marked.chars().count());
+                fixture += &format!("{marks} error github-settings: {message}\n");
+            }
+        }
+        check(&fixture);
+    }
+}
+
+#[test]
+fn an_invalid_name_is_underlined_at_exactly_that_name() {
+    let others = r#"{ name: "a" }, { name: "b" }, { name: "c" }"#;
+    let items =
+        format!(r#"{others}, {{ name: "d", variables: [{{ name: "«1st»", value: "1st" }}] }}"#);
+    check_items(
+        "environments",
+        &items,
+        "does not accept this name of a variable",
+    );
+    check(
+        "
+#- .github/settings.yml
+environments:
+  items:
+    - name: ..
+            ^^ github-settings: this environment name
+    - name: b
+    - name: c
+    - name: d
+      variables:
+        - name: my-realm # no value yet
+                ^^^^^^^^ github-settings: this name of a variable
+          value: x
+        - { name: A, value: 1 }
+        - { name: a, value: 1 }
+                  ^ github-settings: declared twice
+",
+    );
+}
+
+#[test]
+#[rustfmt::skip]
+fn errors_of_variables() {
+    let long = |count| "x".repeat(count);
+    for (items, message) in [
+        (r#"{ name: "region", value: 1 }, { name: "«REGION»", value: 2 }"#,
+            "Variable `REGION` is declared twice: `github apply` rejects the file. Help: remove one declaration."),
+        (r#"{ name: "«github_x»", value: 1 }"#, "are reserved"),
+        (r#"{ name: "A", value: «""» }"#, "The value is empty"),
+        (r#"{ name: "A", value: «null» }"#, "`value` is null"),
+        (r#"{ name: "A", value: «[1]» }"#, "it takes text"),
+        (r#"«{ name: "A" }»"#, "`value` is missing"),
+        (r#"{ name: "A", «valeu»: 1 }"#, "did you mean `value`?"),
+        (r#"{ name: "A", value: 1, «value»: 2 }"#, "`value` is set twice"),
+        ("«1»", "must be an object"),
+        (&format!(r#"{{ name: "«{}»", value: 1 }}"#, long(301)), "at most 300"),
+        (&format!(r#"{{ name: "A", value: "«é{}»" }}"#, long(47_999)), "more than 48,000 bytes"),
+        (&format!(r#"{{ name: "{}", value: "{}" }}"#, long(300), long(48_000)), ""),
+    ] {
+        check_items("variables", items, message);
+    }
+}
+
+#[test]
+#[rustfmt::skip]
+fn errors_of_environments() {
+    let six = r#"{ user: "a" }, "#.repeat(6);
+    for (keys, message) in [
+        ("variables: { «prune»: true, items: [] }",
+            "`prune` is not allowed here: `github apply` rejects the file. Help: set `environments.prune` instead."),
+        ("wait_timer: «43200»", "from 0 to 43199"),
+        ("wait_timer: «null»", "remove the key"),
+        ("wait_timer: 43199, deployment_branch_policy: null", ""),
+        (r#"deployment_branch_policy: "«all»""#, r#"it takes "protected""#),
+        (r#"can_admins_bypass: "«no»""#, "true or false"),
+        ("reviewers: [], prevent_self_review: «true»", "without reviewers"),
+        (r#"reviewers: [«{ user: "a", team: "b" }»]"#, "either a user or a team"),
+        (&format!(r#"reviewers: [{six}«{{ team: "b" }}»]"#), "at most 6"),
+        (r#"}, { name: "«Á »""#, "Environment `Á ` is declared twice"),
+        (&format!(r#"}}, {{ name: "«{}»""#, "x".repeat(256)), "1 to 255"),
+    ] {
+        check_items("environments", &format!(r#"{{ name: "a", {keys} }}"#), message);
+    }
+}
+
+#[test]
+fn scopes_have_a_maximum_number_of_variables() {
+    let beyond = |count| {
+        let items = (0..count).map(|number| format!(r#"{{ name: "V{number}", value: 1 }}, "#));
+        String::from_iter(items) + r#"{ name: "«LAST»", value: 1 }"#
+    };
+    check_items("variables", &beyond(500), "at most 500");
+    let environment = format!(r#"{{ name: "a", variables: [{}] }}"#, beyond(100));
+    check_items("environments", &environment, "at most 100");
+}
+
+#[test]
+fn errors_of_sections_and_files() {
+    check(
+        r#"
+#- .github/settings.hcl
+variables = [{ name = "A", value = var.a }]
+                                   ^^^^^ github-settings: must be constant
+variables {
+^^^^^^^^^ github-settings: `variables` is set twice
+  items = []
+}
+environments {
+^^^^^^^^^^^^^^ github-settings: `items` is missing
+  prune = true
+}
+labels = []
+^^^^^^ github-settings: There is no setting `labels`
+#- .github/settings.yml
+variables: []
+^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
+#- vendor/.github/settings.hcl
+not = "a repository"
+#- clone/.git/HEAD
+#- clone/.github/settings.yml
+labels: []
+variables: &itself [*itself]
+                    ^^^^^^^ github-settings: must be an object
+#- probot/.git/HEAD
+#- probot/.github/settings.yml
+_extends: .github
+"#,
+    );
+}
+
+#[test]
+fn large_variables_are_a_warning_except_on_enterprise_server() {
+    let items =
+        (1..=6).map(|number| format!("- {{ name: V{number}, value: {} }}\n", "x".repeat(48_000)));
+    let file = format!(
+        "#- .github/settings.yml\nvariables:\n{}",
+        String::from_iter(items)
+    );
+    let warning = "warning V6: Workflows see only some variables of the repository: the variables \
+                   have more than 256 KB in total. Help: move some to environments.";
+    assert_eq!(findings(&file), [warning]);
+    let cache =
+        r#"{"version": 1, "repository": "a/b", "is_enterprise_server": true, "scopes": []}"#;
+    check(&format!("{file}#- .gantrycd/github.json\n{cache}"));
+}
+
+#[test]
+fn a_workflow_must_not_use_an_environment_that_is_pruned() {
+    let files = "
+#- .github/settings.yml
+environments: { prune: true, items: [{ name: live }] }
+#- .github/workflows/deploy.yml
+on: push
+jobs:
+  a: { environment: LIVE }
+  b: { environment: '${{ inputs.name }}' }
+  c: { environment: life }
+";
+    check(&format!(
+        "{files}{:20}^^^^ warning github-settings: `life` is not declared",
+        ""
+    ));
+    check(&files.replace("true", "false"));
+    check(&files.replace("push", "workflow_call"));
+}
+
+#[test]
+fn fixes_remove_a_duplicate_and_escape_a_template() {
+    check_action(
+        "#- .github/settings.hcl\nenvironments = [{ name = \"a\" }, { name = \"$0A\" }]\n",
+        "Remove this declaration",
+        "environments = [{ name = \"a\" }]\n",
+    );
+    check_action(
+        "#- .github/settings.yml\nenvironments:\n- name: a\n- name: $0a\n  wait_timer: 1\n# b\n- name: b\n",
+        "Remove this declaration",
+        "environments:\n- name: a\n# b\n- name: b\n",
+    );
+    let file = |value| format!("variables = [{{ name = \"A\", value = \"{value}\" }}]\n");
+    check_action(
+        &format!("#- .github/settings.hcl\n{}", file("${$0HOME}")),
+        "Write `$${`",
+        &file("$${HOME}"),
+    );
+
+    // `check_action` needs a file without syntax errors
+    let fixture = Fixture::new(&format!(
+        "#- .github/settings.hcl\n{}",
+        file("$${{ a }} ${{ vars.B }}")
+    ));
+    let (snapshot, path) = (fixture.snapshot(), fixture.path(".github/settings.hcl"));
+    let findings = checks::run(&snapshot, &Settings::default());
+    assert_eq!(findings.len(), 1, "{findings:#?}");
+    let fixed = gantrycd_fixture::apply_edits(&path, &findings[0].fixes(&snapshot)[0].edits);
+    assert_eq!(fixed, file("$${{ a }} $${{ vars.B }}"));
+}
+
+#[test]
+#[rustfmt::skip]
+fn yaml_whose_meaning_would_be_lost_is_an_error() {
+    let policy = "error deployment_branch_policy: `deployment_branch_policy` has no value";
+    for (text, expected) in [
+        ("---\nvariables: [{ name: A, value: '!a' }]\n...\n# end", ""),
+        ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: A second YAML document is not supported"),
+        ("variables: []\n--- # end", ""),
+        ("environments:\n- name: a\n...\n- name: b", "error ...: A second YAML document is not supported"),
+        ("variables:\n- name: A\n  value: !secret a", "error !secret a: YAML tags are not supported"),
+        ("environments:\n- name: a\n  deployment_branch_policy: ~", ""),
+        ("environments:\n- name: a\n  deployment_branch_policy:\n  # branches: [main]", policy),
+        ("environments: [{ name: a, deployment_branch_policy }]", policy),
+        ("environments: [{ name: a, deployment_branch_policy: &a }]", policy),
+    ] {
+        let findings = findings(&format!("#- .github/settings.yml\n{text}\n"));
+        let starts = findings.iter().filter_map(|finding| finding.split(": `github").next());
+        assert_eq!(String::from_iter(starts), expected, "{text}");
+    }
+}

@@ -1,0 +1,26 @@
+use gantrycd_fixture::{Fixture, run_check};
+
+#[test]
+fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
+    let (x, y) = ("variables = { x = 1 }", "variables = { y = 1 }");
+    #[rustfmt::skip]
+    let cases = [
+        (x, "live/{a,b}", y, Some("variables")),
+        ("var_files = []", "live/{a,b}", y, Some("var_files")),
+        ("environment = { X = \"1\" }", "live/{a,b}", y, Some("environment")),
+        (x, "live/a", y, None),
+        (x, "live/{a,b}", "variables = { x = 2 }", None),
+        (x, "live/{a,b}", "scopes = { aws = \"dev\" }", None),
+    ];
+    for (first, label, second, key) in cases {
+        let stack = "terraform {\nbackend \"local\" {}\n}\n";
+        let text = format!(
+            "#- live/a/main.tf\n{stack}#- live/b/main.tf\n{stack}#- gantrycd.hcl\n\
+             stack \"live/*\" {{ {first} }}\nstack \"{label}\" {{ {second} }}\n"
+        );
+        let findings = run_check(&Fixture::new(&text).snapshot(), "workspace-file");
+        let titles = Vec::from_iter(findings.iter().map(|it| it.title.to_string()));
+        let expected = key.map(|key| format!("No stack gets this `{key}`"));
+        assert_eq!(titles, Vec::from_iter(expected), "{text}");
+    }
+}

@@ -1,0 +1,380 @@
+use gantrycd_fixture::{Fixture, check, check_action, check_no_action};
+
+#[test]
+fn all_valid_settings() {
+    check(
+        r#"
+#- gantrycd.hcl
+checks {
+  untaggable-type    = "off"                     # off | hint | information | warning | error
+  duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
+  syntax             = null
+}
+
+states {
+  max_age_days = 7
+  external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
+}
+
+variables = { developer = "bob", count = 2 * 3, "zones" = ["a", "b"], nothing = null }
+
+stack "live/account" {
+  tool      = "tofu"
+  variables = { developer = "alice" }
+}
+stack "live/account@prod" {}
+#- live/account/main.tf
+"#,
+    );
+}
+
+#[test]
+fn keys_that_do_not_exist() {
+    check(
+        r#"
+#- gantrycd.hcl
+state {
+^^^^^ error workspace-file: There is no setting `state`. Note: it is ignored. Help: did you mean `states`?
+  max_age_days = 7
+}
+modules {}
+^^^^^^^ workspace-file: There is no setting `modules`. Note: it is ignored.
+codeLens { enable = false }
+^^^^^^^^ workspace-file: `codeLens` can only be set in an editor's settings. Note: it is ignored.
+varables = {}
+^^^^^^^^ workspace-file: did you mean `variables`?
+checks {
+  duplicate-identiy = "off"
+  ^^^^^^^^^^^^^^^^^ workspace-file: There is no check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
+  everything        = "off"
+  ^^^^^^^^^^ workspace-file: There is no check `everything`. Note: it is ignored.
+  malformed-realm   = { level = "hint", excludes = [] }
+                        ^^^^^ workspace-file: `malformed-realm` has no key `level`. Note: it is ignored.
+                                        ^^^^^^^^ workspace-file: `malformed-realm` has no key `excludes`. Note: it is ignored. Help: did you mean `exclude`?
+}
+"#,
+    );
+    check(
+        r#"
+#- gantrycd.hcl
+states {
+  max-age-days = 7
+  ^^^^^^^^^^^^ workspace-file: `states` has no key `max-age-days`. Note: it is ignored. Help: did you mean `max_age_days`?
+  externals "a" {}
+  ^^^^^^^^^ workspace-file: `states` has no key `externals`. Note: it is ignored. Help: did you mean `external`?
+}
+"#,
+    );
+}
+
+#[test]
+fn values_of_the_wrong_type() {
+    check(
+        r#"
+#- gantrycd.hcl
+checks {
+  malformed-realm      = "warn"
+                          ^^^^ workspace-file: `malformed-realm` has an invalid value: it takes "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, not "warn". Note: it is ignored. Help: did you mean "warning"?
+  duplicate-identity   = off
+                         ^^^ workspace-file: not `off`. Note: it is ignored. Help: did you mean "off"?
+  duplicate-in-stack   = true
+                         ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: it takes "off", "hint"
+  untaggable-type      = ""
+                         ^^ workspace-file: not ""
+  misplaced-ignore     = ["sandbox/**"]
+                         ^^^^^^^^^^^^^^ workspace-file: not `["sandbox/**"]`
+  malformed-ignore     = { severity = { }, exclude = "sandbox/**" }
+                                      ^^^ workspace-file: `severity` has an invalid value: it takes "off", "hint", "information", "warning" or "error", not `{ }`.
+                                                      ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: it takes a list of globs, as in `["sandbox/**"]`, not "sandbox/**".
+  unreadable-state {
+  ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. Note: it is ignored.
+    severity = "off"
+  }
+  syntax               = "${"off"}x"
+                         ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: it takes
+}
+states "cached" {
+        ^^^^^^ workspace-file: `states` takes no label.
+  max_age_days = -1
+                 ^^ workspace-file: `max_age_days` has an invalid value: it takes a whole number from 0 upward, not `-1`. Note: it is ignored.
+}
+stack "a" "b" {
+           ^ workspace-file: `stack` takes one label.
+  tool      = "terragrunt"
+               ^^^^^^^^^^ workspace-file: `tool` has an invalid value: it takes "tofu" or "terraform", not "terragrunt". Note: it is ignored.
+  variables = ["alice"]
+              ^^^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `["alice"]`.
+}
+variables {
+^^^^^^^^^ workspace-file: `variables` must be set with `=`.
+  developer = "alice"
+}
+#- a/main.tf
+"#,
+    );
+    check(
+        r#"
+#- gantrycd.hcl
+checks = { syntax = "off" }
+         ^^^^^^^^^^^^^^^^^^ workspace-file: `checks` is a block: write it without `=`.
+states {
+  max_age_days = "7"
+                  ^ workspace-file: not "7"
+  external "a" {
+    path = 7
+           ^ workspace-file: `path` has an invalid value: it takes a glob in quotes, not `7`.
+  }
+}
+stack "." {
+  tool = "/usr/bin/tofu"
+          ^^^^^^^^^^^^^ workspace-file
+}
+#- main.tf
+"#,
+    );
+}
+
+#[test]
+fn invalid_globs() {
+    check(
+        r#"
+#- gantrycd.hcl
+checks {
+  syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
+                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs still apply.
+                                        ^^^^ workspace-file: "{a,b" is not a valid glob
+                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". Note: the other globs still apply.
+                                                         ^^^^^^ workspace-file
+                                                                   ^^^^^^^ workspace-file
+                                                                              ^^ workspace-file
+                                                                                   ^^ workspace-file: "" matches no file
+                                                                                       ^ workspace-file: A glob must be in quotes. Note: the other globs still apply.
+}
+states {
+  external "a" { path = "[" }
+                         ^ workspace-file: "[" is not a valid glob: unclosed character class; missing ']'. Note: it is ignored.
+}
+"#,
+    );
+}
+
+#[test]
+fn labels() {
+    check(
+        r#"
+#- gantrycd.hcl
+stack "live/acount" {}
+       ^^^^^^^^^^^ workspace-file: No stack of this workspace is called "live/acount". Note: it is ignored. Help: did you mean "live/account"?
+stack "account" {}
+       ^^^^^^^ workspace-file: did you mean "live/account"?
+stack "elsewhere@prod" {}
+       ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". Note: it is ignored.
+stack "{live/account@dev,live/other@dev}" {}
+stack "live/account" { var_files = [] }
+stack "live/account" { tool = "tofu" }
+stack "live/account" { tool = "tofu" }
+^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` is in this file twice. Note: if both set a key, the last one counts.
+stack {}
+^^^^^ workspace-file: `stack` needs a name in quotes. Note: it is ignored.
+stack "" {}
+      ^^ workspace-file: `stack` needs a name in quotes.
+states {
+  external "a" {}
+  ^^^^^^^^^^^^ workspace-file: `path` is missing here. Note: the block is ignored.
+  external "b" {
+    path = "b/**"
+  }
+  external "b" {
+  ^^^^^^^^^^^^ workspace-file: `external "b"` is in this file twice.
+    path = "c/**"
+  }
+  external {
+  ^^^^^^^^ workspace-file: `external` needs a name in quotes.
+    path = "d/**"
+  }
+}
+states {}
+^^^^^^ workspace-file: `states` is in this file twice.
+#- live/account/main.tf
+"#,
+    );
+}
+
+#[test]
+fn values_that_are_not_constant() {
+    check(
+        r#"
+#- gantrycd.hcl
+variables = {
+  who   = var.developer
+          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable is unknown to gantrycd-ls.
+  where = "eu-${local.zone}"
+                ^^^^^^^^^^ workspace-file: The value of `where` must be constant, but `local.zone` is not.
+  list  = ["a", data.x.y]
+                ^^^^^^^^ workspace-file
+  now   = timestamp()
+          ^^^^^^^^^^^ workspace-file
+  (x)   = 1
+  ^^^ workspace-file: A key must be a constant name. Note: it is ignored.
+  fine  = upper("a")
+}
+stack "." {
+  variables = var.all
+              ^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `var.all`.
+}
+#- main.tf
+"#,
+    );
+}
+
+#[test]
+fn syntax_errors_are_reported_once() {
+    check(
+        r#"
+#- gantrycd.hcl
+checks {
+  malformed-realm = "off
+                    ^^^^ error workspace-file: This quote is not closed on its line. Note: this block is ignored.
+}
+stack "." {
+  tool = "tofu"
+  tool = "terraform"
+  ^^^^ workspace-file: This argument is already set. Note: this block is ignored.
+}
+whatever
+^^^^^^^^ workspace-file: Note: it is ignored.
+variables = { a = 1 }
+variables = { b = 1 }
+^^^^^^^^^ workspace-file: This argument is already set. Note: the last one counts.
+#- main.tf
+locals {
+  x = "
+      ^ warning syntax
+}
+"#,
+    );
+}
+
+#[test]
+fn only_the_file_at_the_root_is_read() {
+    check(
+        r#"
+#- sub/gantrycd.hcl
+checks {
+  syntax = "off"
+  nothing = true
+}
+= = =
+#- sub/main.tf
+locals {
+  x = "
+      ^ warning syntax
+}
+#- gantrycd.hcl
+"#,
+    );
+}
+
+#[test]
+fn a_misspelt_word_is_corrected() {
+    let fixed = |before: &str, title: &str, after: &str| {
+        check_action(
+            &format!("#- a/main.tf\nresource \"a\" \"b\" {{}}\n#- gantrycd.hcl\n{before}"),
+            title,
+            after,
+        );
+    };
+    fixed(
+        "check$0 {\n}\n",
+        "Change `check` to `checks`",
+        "checks {\n}\n",
+    );
+    fixed(
+        "checks {\n  duplicate-identiy$0 = \"off\"\n}\n",
+        "Change `duplicate-identiy` to `duplicate-identity`",
+        "checks {\n  duplicate-identity = \"off\"\n}\n",
+    );
+    fixed(
+        "checks {\n  syntax = \"$0Warn\"\n}\n",
+        "Change `Warn` to `warning`",
+        "checks {\n  syntax = \"warning\"\n}\n",
+    );
+    fixed(
+        "checks {\n  syntax = $0off\n}\n",
+        "Change `off` to `\"off\"`",
+        "checks {\n  syntax = \"off\"\n}\n",
+    );
+    fixed(
+        "checks {\n  syntax = { $0sevrity = \"off\" }\n}\n",
+        "Change `sevrity` to `severity`",
+        "checks {\n  syntax = { severity = \"off\" }\n}\n",
+    );
+    fixed(
+        "stack \"$0b\" {\n}\n",
+        "Change `b` to `a`",
+        "stack \"a\" {\n}\n",
+    );
+    fixed(
+        "variables$0 {\n  realm = \"a\"\n}\n",
+        "Write `variables = {`",
+        "variables = {\n  realm = \"a\"\n}\n",
+    );
+}
+
+#[test]
+fn no_fix_if_several_words_are_similar() {
+    // one of the two is already set
+    check_no_action("#- gantrycd.hcl\nchecks {\n  syntax = \"off\"\n  $0sintax = \"off\"\n}\n");
+    check_no_action(
+        "#- a/main.tf\nresource \"a\" \"b\" {}\n#- b/main.tf\nresource \"a\" \"b\" {}\n#- gantrycd.hcl\nstack \"$0c\" {}\n",
+    );
+    check_no_action("#- gantrycd.hcl\nchecks {\n  $0everything = \"off\"\n}\n");
+}
+
+/// The number of fixes for the mistakes in a settings file.
+fn count_fixes(text: &str) -> usize {
+    let fixture = Fixture::new(&format!("#- gantrycd.hcl\n{text}\n"));
+    let snapshot = fixture.snapshot();
+    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    assert!(!findings.is_empty(), "{text}");
+    let fixes = findings.iter().flat_map(|it| it.fixes(&snapshot));
+    fixes.count()
+}
+
+#[test]
+fn no_fix_that_causes_another_mistake() {
+    for text in [
+        // the end of the line belongs to a heredoc
+        "checks {\n  untaggable-type = <<E\nOff\nE\n}",
+        // two typos of the same key
+        "checks {\n  untagable-type = \"off\"\n  untaggable-typ = \"hint\"\n}",
+        "chekcs {}\ncheks {}",
+        // the key is already set
+        "variables = {}\nvariables {}",
+        // a block is no value, and has the labels that it takes
+        "variable \"realm\" {}",
+        "check \"x\" {}",
+        "state \"x\" {}",
+        "cheks = {}",
+    ] {
+        assert_eq!(count_fixes(text), 0, "{text}");
+    }
+    assert_eq!(count_fixes("cheks {\n  untagable-type = \"of\"\n}"), 1);
+    assert_eq!(count_fixes("checks {\n  untagable-type = \"of\"\n}"), 1);
+}
+
+#[cfg(unix)]
+#[test]
+fn an_unreadable_file_is_reported() {
+    let fixture = Fixture::new("#- main.tf\nlocals {}\n");
+    std::os::unix::fs::symlink("missing", fixture.path("gantrycd.hcl")).unwrap();
+    let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
+    let messages: Vec<_> = findings
+        .iter()
+        .map(|finding| (finding.code, finding.message()))
+        .collect();
+    let expected = "The settings cannot be read: it links to missing, which does not exist. \
+                    Note: all settings in it are ignored."
+        .to_owned();
+    assert_eq!(messages, [("workspace-file", expected)]);
+}

@@ -1,0 +1,341 @@
+//! Objects that another stack knows by a unique name, or that a new object with the same id does not
+//! replace.
+
+use gantrycd_checks::Finding;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+
+const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
+const ADDRESS: &str = "api@shop-4821.iam.gserviceaccount.com";
+const PRINCIPAL: &str = "7a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6";
+const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
+const BALANCER: &str = "aws_lb.old .dns_name=web-1.eu-west-1.elb.amazonaws.com \
+    arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/0a1b";
+const RECORD: &str =
+    "aws_route53_record.www .alias.name=dualstack.web-1.eu-west-1.elb.amazonaws.com";
+
+const PROVIDERS: &str = r#"
+provider "aws" {
+  region              = "eu-west-1"
+  allowed_account_ids = ["111122223333"]
+}
+provider "google" {
+  project = "shop-4821"
+  region  = "europe-west1"
+}
+provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
+"#;
+
+/// Each stack is its state and its configuration. The second one is below `prefix`.
+fn find(prefix: &str, (a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Vec<Finding> {
+    let fixture = Fixture::new(&format!(
+        "#- a/terraform.tfstate\n{a_state}\n#- a/main.tf\n{PROVIDERS}{a}\n\
+         #- {prefix}b/terraform.tfstate\n{b_state}\n#- {prefix}b/main.tf\n{PROVIDERS}{b}\n"
+    ));
+    run_without_data_loss(&fixture.snapshot(), &Default::default())
+}
+
+/// The verb of the only finding, or nothing. It is the same if the user is in another repository.
+#[track_caller]
+fn verb(owner: (&str, &str), user: &str) -> String {
+    let (resource_type, rest) = user.split_once('.').unwrap();
+    let (label, values) = rest.split_once(' ').unwrap();
+    let names = values.split(' ').filter_map(|it| it.strip_prefix('.'));
+    let names = names.map(|it| it.split(['.', '=', '[']).next().unwrap());
+    let body = String::from_iter(names.map(|name| format!("{name} = var.unknown\n")));
+    let block =
+        format!("variable \"unknown\" {{}}\nresource \"{resource_type}\" \"{label}\" {{\n{body}}}");
+    let [here, elsewhere] = ["", OTHER_REPOSITORY].map(|prefix| {
+        let findings = find(prefix, owner, (user, &block));
+        let verbs = findings
+            .iter()
+            .map(|it| it.title.split(' ').nth(3).unwrap());
+        String::from_iter(verbs)
+    });
+    assert_eq!(here, elsewhere, "{user}");
+    here
+}
+
+fn service_account() -> String {
+    format!(
+        "google_service_account.old .id=projects/shop-4821/serviceAccounts/{ADDRESS} .email={ADDRESS}"
+    )
+}
+
+#[test]
+fn a_unique_name_is_a_use() {
+    let repository = "aws_ecr_repository.old arn=arn:aws:ecr:eu-west-1:111122223333:repository/api \
+        .repository_url=111122223333.dkr.ecr.eu-west-1.amazonaws.com/api";
+    let task = |image| {
+        format!(
+            r#"aws_ecs_task_definition.t .container_definitions=[{{"image":"111122223333.dkr.ecr.eu-west-1.amazonaws.com/{image}"}}]"#
+        )
+    };
+    let app = format!(
+        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web .identity.principal_id={PRINCIPAL}"
+    );
+    let group = format!("azuread_group.old .object_id={PRINCIPAL}");
+    let assignment = format!("azurerm_role_assignment.r .principal_id={PRINCIPAL}");
+    let bucket = "aws_s3_bucket.old arn=arn:aws:s3:::shop-logs";
+    let account = service_account();
+    for (owner, user, expected) in [
+        (BALANCER, RECORD, "destroys"),
+        (BALANCER, &RECORD.replace("web-1", "web-2"), ""),
+        (repository, &task("api:1.2"), "destroys"),
+        (repository, &task("api-docs:1.2"), ""),
+        (&app, &assignment, "destroys"),
+        (&group, &assignment, "destroys"),
+        (&app, &format!("azurerm_x.r .token={PRINCIPAL}"), ""),
+        (
+            bucket,
+            "aws_athena_database.d .output=s3://shop-logs/a",
+            "destroys",
+        ),
+        (
+            &account,
+            &format!("google_x.s .template.service_account={ADDRESS}"),
+            "destroys",
+        ),
+        (
+            &account,
+            &format!("google_x.s .members[]=serviceAccount:{ADDRESS}"),
+            "destroys",
+        ),
+        (
+            &account,
+            &format!("google_x.s .annotations.run/creator={ADDRESS}"),
+            "",
+        ),
+        (
+            &account,
+            &format!("google_bigquery_job.j .user_email={ADDRESS}"),
+            "",
+        ),
+    ] {
+        assert_eq!(verb((owner, ""), user), expected, "{user}");
+    }
+}
+
+#[test]
+fn a_name_counts_in_the_configuration_and_ends_there() {
+    let record = |name| {
+        format!("resource \"aws_route53_record\" \"www\" {{\nalias {{ name = \"{name}\" }}\n}}")
+    };
+    let codes = |state, name| {
+        let findings = find("", (BALANCER, ""), (state, &record(name)));
+        String::from_iter(findings.iter().map(|it| it.code))
+    };
+    let host = "web-1.eu-west-1.elb.amazonaws.com";
+    assert_eq!(codes("aws_route53_record.www", host), "breaks-reader");
+    assert_eq!(codes(RECORD, "static.shop.example"), "apply-order");
+
+    let cname = "aws_route53_record.www .records[]=web-1.eu-west-1.elb.amazonaws.com";
+    let edited = r#"resource "aws_route53_record" "www" { records = ["static.shop.example"] }"#;
+    let findings = find("", (BALANCER, ""), (cname, edited));
+    assert_eq!(findings[0].code, "apply-order");
+}
+
+#[test]
+fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
+    let role = (
+        "aws_iam_role.old arn=arn:aws:iam::111122223333:role/ci",
+        r#"resource "aws_iam_role" "new" { name = "ci" }"#,
+    );
+    let policy = |statement: &str| {
+        let statement = statement.replace("ROLE", "arn:aws:iam::111122223333:role/ci");
+        format!(r#"aws_x.p .policy={{"Statement":[{{"Effect":"Allow",{statement}}}]}}"#)
+    };
+    let account = service_account();
+    let account = (
+        &*account,
+        r#"resource "google_service_account" "new" { account_id = "api" }"#,
+    );
+    let topic = (
+        "google_pubsub_topic.old .id=projects/shop-4821/topics/orders",
+        r#"resource "google_pubsub_topic" "new" { name = "orders" }"#,
+    );
+    let id = format!("{GROUP}/providers/Microsoft.Network/virtualNetworks/v/subnets/app");
+    let subnet = format!("azurerm_subnet.old .id={id}");
+    let subnet = (
+        &*subnet,
+        "resource \"azurerm_subnet\" \"new\" {\nname = \"app\"\nresource_group_name = \"g\"\n\
+         virtual_network_name = \"v\"\n}",
+    );
+    let network = (
+        "google_compute_subnetwork.old .id=projects/shop-4821/regions/europe-west1/subnetworks/app",
+        r#"resource "google_compute_subnetwork" "new" { name = "app" }"#,
+    );
+    let app = format!(
+        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web .name=web \
+         .default_hostname=web.azurewebsites.net"
+    );
+    let [same_app, other_app] = ["web", "shop"]
+        .map(|name| format!(r#"resource "azurerm_linux_web_app" "new" {{ name = "{name}" }}"#));
+    for (owner, user, expected) in [
+        (
+            (&*app, &*same_app),
+            "azurerm_x.r .record=web.azurewebsites.net",
+            "",
+        ),
+        (
+            (&app, &other_app),
+            "azurerm_x.r .record=web.azurewebsites.net",
+            "destroys",
+        ),
+        (
+            account,
+            &format!("google_x.s .service_account={ADDRESS}"),
+            "replaces",
+        ),
+        (account, &format!("google_x.s .env.value={ADDRESS}"), ""),
+        (role, &*policy(r#""Principal":{"AWS":"ROLE"}"#), "replaces"),
+        (
+            role,
+            &policy(r#""Condition":{"ArnEquals":{"aws:PrincipalArn":"ROLE"}}"#),
+            "",
+        ),
+        (role, "aws_x.f .role=arn:aws:iam::111122223333:role/ci", ""),
+        (
+            account,
+            &format!("google_project_iam_member.m .member=serviceAccount:{ADDRESS}"),
+            "replaces",
+        ),
+        (
+            topic,
+            "google_pubsub_topic_iam_member.m .topic=projects/shop-4821/topics/orders",
+            "replaces",
+        ),
+        (
+            topic,
+            "google_x.job .topic=projects/shop-4821/topics/orders",
+            "",
+        ),
+        (
+            subnet,
+            &format!("azurerm_network_interface.n .ip_configuration.subnet_id={id}"),
+            "destroys",
+        ),
+        (
+            subnet,
+            &format!("azurerm_x.s .network_rules.subnet_ids[]={id}"),
+            "",
+        ),
+        (
+            network,
+            "google_compute_instance.i .network_interface.subnetwork=projects/shop-4821/regions/europe-west1/subnetworks/app",
+            "destroys",
+        ),
+    ] {
+        assert_eq!(verb(owner, user), expected, "{user}");
+    }
+}
+
+#[test]
+fn a_recreated_principal_gets_a_moved_block_and_no_advice_to_apply_it() {
+    let reader = r#"
+data "google_service_account" "api" { account_id = "api" }
+resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#;
+    let rows = format!(
+        "data.{}\ngoogle_project_iam_member.m .member=serviceAccount:{ADDRESS}",
+        service_account().replace(".old", ".api")
+    );
+    let owner = r#"resource "google_service_account" "new" { account_id = "api" }"#;
+    let findings = find("", (&service_account(), owner), (&rows, reader));
+    let [finding] = &findings[..] else {
+        panic!("{findings:#?}");
+    };
+    let help = finding.help.as_deref();
+    assert_eq!(
+        help,
+        Some("keep it with a `moved` block to its new address"),
+        "{finding:#?}"
+    );
+}
+
+#[test]
+fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
+    let row = format!("google_project_iam_member.m .member=serviceAccount:{ADDRESS}");
+    let owner = r#"resource "google_service_account" "old" { account_id = "next" }"#;
+    for (member, expected) in [
+        ("${google_service_account.own.email}", "Apply b first"),
+        ("next@shop-4821.iam.gserviceaccount.com", "No order"),
+    ] {
+        let user = format!(
+            "resource \"google_service_account\" \"own\" {{ account_id = \"own\" }}\n\
+             resource \"google_project_iam_member\" \"m\" {{ member = \"serviceAccount:{member}\" }}"
+        );
+        let findings = find("", (&service_account(), owner), (&row, &user));
+        assert!(findings[0].title.starts_with(expected), "{findings:#?}");
+    }
+}
+
+#[test]
+fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for() {
+    let function = "arn:aws:lambda:eu-west-1:111122223333:function:api";
+    let alias = format!("aws_lambda_alias.old arn={function}:live .function_name=api .name=live");
+    let secret = "google_secret_manager_secret.old .id=projects/shop-4821/secrets/key";
+    let name = "projects/4821/secrets/key/versions/2";
+    let version = format!("google_secret_manager_secret_version.old .id={name} .name={name}");
+    let access =
+        format!("data.google_secret_manager_secret_version_access.d .id={name} .name={name}");
+    let repository = "aws_ecr_repository.old arn=arn:aws:ecr:eu-west-1:111122223333:repository/api";
+    let read_function = format!("data.aws_lambda_function.d arn={function} .function_name=api");
+    let image = "data.aws_ecr_image.d";
+    let parameter =
+        "aws_ssm_parameter.d arn=arn:aws:ssm:eu-west-1:111122223333:parameter/url .name=/url";
+    let vault = format!("{GROUP}/providers/Microsoft.KeyVault/vaults/v");
+    let item = format!("azurerm_key_vault_secret.d .key_vault_id={vault} .name=url");
+    for (owner, row, arguments, is_found) in [
+        (
+            parameter,
+            &*format!("data.{parameter}"),
+            r#"name = "/url:3""#,
+            true,
+        ),
+        (
+            &item,
+            &format!("data.{item}"),
+            &format!("name = \"url\"\nkey_vault_id = \"{vault}\""),
+            true,
+        ),
+        (
+            &*alias,
+            &*read_function,
+            "function_name = \"api\"\nqualifier = \"live\"",
+            true,
+        ),
+        (&alias, &read_function, r#"function_name = "api""#, false),
+        (&version, &access, "secret = \"key\"\nversion = \"2\"", true),
+        (&version, &access, r#"secret = "key""#, false),
+        (secret, &access, r#"secret = "key""#, true),
+        (secret, &access, r#"secret = "other""#, false),
+        (repository, image, r#"repository_name = "api""#, true),
+        (
+            repository,
+            image,
+            "repository_name = \"api\"\nregistry_id = \"444455556666\"",
+            false,
+        ),
+    ] {
+        let data_type = row.split('.').nth(1).unwrap();
+        let block = format!("data \"{data_type}\" \"d\" {{\n{arguments}\n}}");
+        let findings = find("", (owner, ""), (row, &block));
+        let codes = Vec::from_iter(findings.iter().map(|it| it.code));
+        let expected: &[_] = if is_found { &["breaks-reader"] } else { &[] };
+        assert_eq!(codes, expected, "{block}");
+    }
+}
+
+#[test]
+fn an_instance_uses_a_profile_by_its_name() {
+    let profile =
+        "aws_iam_instance_profile.old arn=arn:aws:iam::111122223333:instance-profile/web .name=web";
+    let instance = |account| {
+        format!(
+            "aws_instance.i arn=arn:aws:ec2:eu-west-1:{account}:instance/i-0123abcd .iam_instance_profile=web"
+        )
+    };
+    let again = r#"resource "aws_iam_instance_profile" "new" { name = "web" }"#;
+    assert_eq!(verb((profile, ""), &instance("111122223333")), "destroys");
+    assert_eq!(verb((profile, again), &instance("111122223333")), "");
+    assert_eq!(verb((profile, ""), &instance("444455556666")), "");
+}

@@ -1,0 +1,156 @@
+//! Readers that the state lacks, or has at another address.
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks::Findings;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+
+const BREAKS: &str = "error breaks-reader";
+const OWN_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+const STREAM: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
+
+/// `a` deletes all its objects. `b` has these rows and blocks.
+fn stacks(rows: &str, blocks: &str) -> Fixture {
+    Fixture::new(&format!(
+        r#"
+#- a/main.tf
+locals {{}}
+#- a/terraform.tfstate
+aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs
+aws_s3_bucket.b arn=arn:aws:s3:::logs .bucket=logs
+aws_iam_role.r arn=arn:aws:iam::111122223333:role/tasks/run
+aws_ecs_cluster.c arn=arn:aws:ecs:eu-west-1:111122223333:cluster/web
+aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/db
+aws_secretsmanager_secret.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop/db-AbCdEf
+aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1
+#- b/provider.tf
+provider "aws" {{ region = "eu-west-1" }}
+resource "aws_sqs_queue" "q" {{}}
+#- b/main.tf
+{blocks}
+#- b/terraform.tfstate
+{rows}
+"#
+    ))
+}
+
+fn outcome(rows: &str, blocks: &str) -> String {
+    let findings = run_without_data_loss(&stacks(rows, blocks).snapshot(), &Default::default());
+    findings
+        .iter()
+        .map(|it| format!("{} {}", it.severity.as_str(), it.code))
+        .collect()
+}
+
+#[test]
+fn a_block_with_a_known_name_and_scope_is_a_reader() {
+    for (header, argument, name) in [
+        (r#"data "aws_kinesis_stream""#, "name", "jobs"),
+        (r#"data "aws_s3_bucket""#, "bucket", "logs"),
+        (r#"data "aws_iam_role""#, "name", "run"),
+        (r#"data "aws_ecs_cluster""#, "cluster_name", "web"),
+        (r#"data "aws_secretsmanager_secret""#, "name", "shop/db"),
+        (
+            r#"data "aws_secretsmanager_secret_version""#,
+            "secret_id",
+            "shop/db",
+        ),
+        (
+            r#"ephemeral "aws_secretsmanager_secret_version""#,
+            "secret_id",
+            "shop/db",
+        ),
+        (
+            r#"ephemeral "aws_ssm_parameter""#,
+            "arn",
+            "arn:aws:ssm:eu-west-1:111122223333:parameter/db",
+        ),
+    ] {
+        for (suffix, more, expected) in [
+            ("", "", BREAKS),
+            ("", "count = 1", BREAKS),
+            ("", "count = 0", ""),
+            ("2", "", ""),
+        ] {
+            let block = format!("{header} \"x\" {{\n{argument} = \"{name}{suffix}\"\n{more}\n}}");
+            assert_eq!(outcome(OWN_ROW, &block), expected, "{block}");
+        }
+    }
+}
+
+#[test]
+fn another_account_or_region_has_other_objects() {
+    assert_eq!(outcome(&OWN_ROW.replace("1111", "4444"), STREAM), "");
+    let far = r#"
+provider "aws" {
+  alias  = "far"
+  region = "us-east-1"
+}
+data "aws_kinesis_stream" "s" {
+  provider = aws.far
+  name     = "jobs"
+}"#;
+    let old = "data.aws_kinesis_stream.old arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
+    assert_eq!(outcome(old, far), "");
+    assert_eq!(outcome(old, STREAM), BREAKS);
+}
+
+#[test]
+fn an_edited_data_source_asks_in_the_account_of_its_last_result() {
+    for (account, expected) in [("111122223333", BREAKS), ("444455556666", "")] {
+        let row = format!(
+            "data.aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:{account}:stream/other"
+        );
+        assert_eq!(outcome(&row, STREAM), expected);
+    }
+}
+
+#[test]
+fn a_new_label_changes_no_verdict() {
+    let row = "data.aws_route53_zone.old arn=arn:aws:route53:::hostedzone/Z1 .name=shop.example";
+    for (name, expected) in [
+        (r#""shop.example""#, BREAKS),
+        ("var.unset", "warning breaks-reader"),
+        (r#""blog.example""#, ""),
+    ] {
+        for label in ["old", "new"] {
+            let block = format!(r#"data "aws_route53_zone" "{label}" {{ name = {name} }}"#);
+            assert_eq!(outcome(row, &block), expected, "{block}");
+        }
+    }
+}
+
+#[test]
+fn a_new_setting_needs_its_parent() {
+    let setting = r#"resource "aws_s3_bucket_notification" "n" { bucket = "logs" }"#;
+    assert_eq!(outcome(OWN_ROW, setting), "warning destroys-parent");
+    assert_eq!(outcome(OWN_ROW, &setting.replace("logs", "other")), "");
+    let successor = r#"resource "aws_s3_bucket" "new" { bucket = "logs" }"#;
+    assert_eq!(
+        outcome(OWN_ROW, &format!("{setting}\n#- a/new.tf\n{successor}")),
+        ""
+    );
+}
+
+#[test]
+fn an_edit_of_the_reader_updates_the_finding() {
+    let fixture = stacks(OWN_ROW, "");
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    for (text, offset) in [
+        (STREAM, Some(0)),
+        (&format!("\n{STREAM}"), Some(1)),
+        ("", None),
+    ] {
+        workspace.open_document(&fixture.path("b/main.tf"), Source::new(text));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &Default::default());
+        findings.update_cross_stack(&snapshot);
+        let start = findings
+            .by_file()
+            .all()
+            .find(|it| it.code == "breaks-reader")
+            .map(|it| it.related[0].location.span.start);
+        assert_eq!(start, offset);
+    }
+}

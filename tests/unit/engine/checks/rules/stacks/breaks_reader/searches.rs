@@ -1,0 +1,370 @@
+use std::fs;
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_checks as checks;
+use gantrycd_checks::{Finding, Findings, Severity};
+use gantrycd_fixture::{Fixture, check};
+use serde_json::{Value, json};
+
+const EC2: &str = "arn:aws:ec2:eu-west-1:111122223333";
+const VPC: &str = "vpc-0123456789abcdef0";
+
+fn findings(text: &str) -> Vec<Finding> {
+    checks::run(&Fixture::new(text).snapshot(), &Default::default())
+}
+
+fn titles(text: &str) -> Vec<String> {
+    findings(text).into_iter().map(|it| it.title).collect()
+}
+
+fn vpc_row(address: &str, id: &str, tags: &str) -> String {
+    format!("{address} arn={EC2}:vpc/{id} .id={id} .cidr_block=10.0.0.0/16 {tags}\n")
+}
+
+fn vpc(name: &str, body: &str) -> String {
+    format!("resource \"aws_vpc\" \"{name}\" {{\n{body}\n}}\n")
+}
+
+const MAIN: &str = "tags = { Name = \"main\" }";
+const CORE: &str = "tags = { Name = \"core\" }";
+const FILTER: &str = "filter {\nname = \"tag:Name\"\nvalues = [\"main\"]\n}";
+const HIDES: &str = "After the next apply, b cannot find this VPC";
+const DESTROYS: &str = "The next apply destroys a VPC that b reads";
+
+/// `a` has applied a VPC with the tag `Name = "main"`, and `b` has found it. More rows of `a` can
+/// follow.
+fn single(owner: &str, search: &str, recorded_search: &str) -> String {
+    format!(
+        "#- b/main.tf\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"x\" {{\n{search}\n}}\n#- b/terraform.tfstate\n{}\
+         #- a/main.tf\nvariable \"unset\" {{}}\n{owner}\n#- a/terraform.tfstate\n{}",
+        vpc_row(
+            "data.aws_vpc.x",
+            VPC,
+            &format!("tag:Name=main tag:Env=prod {recorded_search}")
+        ),
+        vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod"),
+    )
+}
+
+#[test]
+fn a_changed_tag_is_reported_at_the_owner() {
+    let owner = "resource \"aws_vpc\" \"x\" {\n\
+        ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: a changes the tag `Name` of aws_vpc.x\n\
+        tags = { Name = \"core\" }\n}";
+    check(&single(owner, MAIN, ""));
+}
+
+#[test]
+fn a_search_breaks_without_its_object_or_its_tag() {
+    let provider = "provider \"aws\" {\ndefault_tags {\ntags = { Env = \"dev\" }\n}\n}\n";
+    for (owner, search, recorded, title) in [
+        (String::new(), MAIN, "", DESTROYS),
+        (String::new(), FILTER, "filter:tag:Name=main", DESTROYS),
+        (String::new(), "tags = { Name = \"ma*\" }", "", DESTROYS),
+        (vpc("new", CORE), MAIN, "", DESTROYS),
+        (vpc("x", CORE), FILTER, "filter:tag:Name=main", HIDES),
+        (vpc("x", ""), MAIN, "", HIDES),
+        (vpc("x", "tags = { Name = null }"), MAIN, "", HIDES),
+        (vpc("x", CORE), "tags = { Name = var.unset }", "", HIDES),
+        (
+            vpc("x", MAIN) + provider,
+            "tags = { Env = \"prod\" }",
+            "",
+            HIDES,
+        ),
+        (
+            vpc("x", &format!("{MAIN}\ncidr_block = \"10.1.0.0/16\"")),
+            "cidr_block = \"10.0.0.0/16\"",
+            "",
+            DESTROYS,
+        ),
+        (
+            vpc(
+                "x",
+                &format!("{CORE}\nlifecycle {{\nignore_changes = [tags[\"Owner\"]]\n}}"),
+            ),
+            MAIN,
+            "",
+            HIDES,
+        ),
+    ] {
+        let found = findings(&single(&owner, search, recorded));
+        let found = Vec::from_iter(found.iter().map(|it| (it.severity, &*it.title)));
+        assert_eq!(found, [(Severity::Warning, title)], "{owner} {search}");
+    }
+}
+
+#[test]
+fn a_search_that_may_still_find_an_object_has_no_finding() {
+    let ignoring = |entry| {
+        vpc(
+            "x",
+            &format!("{CORE}\nlifecycle {{\nignore_changes = {entry}\n}}"),
+        )
+    };
+    let removed = "removed {\nfrom = aws_vpc.x\nlifecycle {\ndestroy = false\n}\n}";
+    let unknown_count = vpc("new", &format!("count = var.unset\n{MAIN}"));
+    for owner in [
+        vpc("x", MAIN),
+        vpc("x", "tags = { Name = \"main\", Team = \"net\" }"),
+        vpc("x", "tags = { Name = var.unset }"),
+        vpc("x", "tags = var.unset"),
+        vpc("x", "tags = merge({ Name = \"core\" }, var.unset)"),
+        vpc("x", "tags = { Name = var.name }") + "variable \"name\" { default = \"core\" }",
+        vpc("x", "") + "provider \"aws\" {\ndefault_tags {\ntags = { Name = \"main\" }\n}\n}",
+        ignoring("[tags]"),
+        ignoring("[tags[\"Name\"]]"),
+        ignoring("all"),
+        vpc("new", MAIN),
+        vpc("x", CORE) + &vpc("new", MAIN),
+        vpc("new", "tags = { Name = var.unset }"),
+        unknown_count,
+        "module \"vpc\" { source = \"acme/vpc/aws\" }".to_owned(),
+        removed.to_owned(),
+    ] {
+        assert_eq!(titles(&single(&owner, MAIN, "")), [""; 0], "{owner}");
+    }
+    // A generated provider block may have the default tag.
+    let by_default_tag = single(&vpc("x", MAIN), "tags = { Env = \"prod\" }", "");
+    assert_eq!(titles(&by_default_tag), [""; 0]);
+    let by_pattern = single(&vpc("x", CORE), "tags = { Name = \"ma*\" }", "");
+    assert_eq!(titles(&by_pattern), [""; 0]);
+}
+
+#[test]
+fn an_edited_search_no_longer_counts() {
+    let other_filter = FILTER.replace("main", "other");
+    for (search, recorded) in [
+        ("tags = { Name = \"other\" }", ""),
+        ("tags = { Role = \"main\" }", ""),
+        ("tags = { Env = \"prod\" }", "filter:tag:Name=main"),
+        (&other_filter, "filter:tag:Name=main"),
+        (&other_filter, ""),
+        ("id = \"vpc-0000000000000000f\"", ""),
+        ("default = true", ""),
+        (&format!("{MAIN}\ncount = 0"), ""),
+        (&format!("{MAIN}\nmost_recent = true"), ""),
+        (
+            &format!("{MAIN}\n# gantrycd:resource-identity: ignore=true"),
+            "",
+        ),
+    ] {
+        assert_eq!(titles(&single("", search, recorded)), [""; 0], "{search}");
+    }
+}
+
+#[test]
+fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
+    let kept = vpc_row("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
+    let provider =
+        "provider \"aws\" {\nregion = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]\n}";
+    for other in [
+        format!("#- c/terraform.tfstate\n{kept}"),
+        format!(
+            "#- c/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\n{provider}\n{}",
+            vpc("y", MAIN)
+        ),
+    ] {
+        assert_eq!(titles(&(single("", MAIN, "") + &other)), [""; 0], "{other}");
+        let other = other.replace("111122223333", "444455556666");
+        assert_eq!(
+            titles(&(single("", MAIN, "") + &other)),
+            [DESTROYS],
+            "{other}"
+        );
+    }
+}
+
+#[test]
+fn a_search_and_a_use_of_one_object_share_a_finding() {
+    let user = format!("#- c/terraform.tfstate\naws_flow_log.f .vpc_id={VPC}\n");
+    let found = findings(&(single("", MAIN, "") + &user));
+    let [finding] = &found[..] else {
+        panic!("{found:?}")
+    };
+    assert_eq!(finding.severity, Severity::Warning);
+    let message = finding.message();
+    assert!(
+        message.contains("searches for it") && message.contains("`vpc_id`"),
+        "{message}"
+    );
+}
+
+const SUBNETS: [&str; 3] = [
+    "subnet-0000000000000000a",
+    "subnet-0000000000000000b",
+    "subnet-0000000000000000c",
+];
+
+fn subnet_row(index: usize, tier: &str) -> String {
+    let id = SUBNETS[index];
+    format!("aws_subnet.x[{index}] arn={EC2}:subnet/{id} .id={id} .vpc_id={VPC} tag:Tier={tier}\n")
+}
+
+/// `b` has listed the first two subnets of `a`. The third had the tier `third`.
+fn list(tiers: &str, third: &str) -> String {
+    format!(
+        r#"#- a/main.tf
+locals {{ tiers = {tiers} }}
+resource "aws_subnet" "x" {{
+  count = length(local.tiers)
+  tags  = {{ Tier = local.tiers[count.index] }}
+}}
+#- a/terraform.tfstate
+{}{}{}#- b/terraform.tfstate
+data.aws_subnets.x .id=eu-west-1 .ids[]={},{} tag:Tier=app filter:vpc-id={VPC}
+#- b/main.tf
+variable "vpc" {{}}
+data "aws_subnets" "x" {{
+  tags = {{ Tier = "app" }}
+  filter {{
+    name   = "vpc-id"
+    values = [var.vpc]
+  }}
+}}
+"#,
+        subnet_row(0, "app"),
+        subnet_row(1, "app"),
+        subnet_row(2, third),
+        SUBNETS[0],
+        SUBNETS[1],
+    )
+}
+
+const EMPTIES: &str = "The next apply empties a list that b reads";
+
+#[test]
+fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
+    for (tiers, third, is_emptied) in [
+        (r#"["web", "web", "db"]"#, "db", true),
+        (r#"["web"]"#, "db", true),
+        ("[]", "db", true),
+        (r#"["app", "app", "db"]"#, "db", false),
+        (r#"["web", "app", "db"]"#, "db", false),
+        (r#"["app"]"#, "db", false),
+        (r#"["web", "web", "app"]"#, "db", false),
+        (r#"["web", "web", "db", "app"]"#, "db", false),
+        // `b` was last applied before the third subnet was created.
+        (r#"["web", "web", "app"]"#, "app", false),
+    ] {
+        let expected = &[EMPTIES][..usize::from(is_emptied)];
+        assert_eq!(titles(&list(tiers, third)), expected, "{tiers} {third}");
+    }
+    let in_other_vpc = list(r#"["web", "web", "app"]"#, "app").replace(
+        &format!("{} .vpc_id={VPC}", SUBNETS[2]),
+        &format!("{} .vpc_id=vpc-0000000000000000f", SUBNETS[2]),
+    );
+    assert_eq!(titles(&in_other_vpc), [EMPTIES]);
+}
+
+#[test]
+fn the_state_has_the_search_of_a_module_that_is_not_installed() {
+    let text = list(r#"["web", "web", "db"]"#, "db");
+    let (text, _) = text.split_once("variable \"vpc\"").unwrap();
+    let text = text.replace("data.aws_subnets", "module.m.data.aws_subnets");
+    let found = findings(&format!(
+        "{text}module \"m\" {{ source = \"acme/web/aws\" }}\n"
+    ));
+    assert!(
+        found[0].message().contains("module.m is not installed"),
+        "{found:?}"
+    );
+    assert_eq!(titles(&format!("{text}locals {{}}\n")), [""; 0]);
+}
+
+#[test]
+fn a_list_depends_on_the_owner_of_each_object() {
+    let snapshot = Fixture::new(&list(r#"["app", "app", "db"]"#, "db")).snapshot();
+    let owners = snapshot.dependencies().map(|it| it.owner.row().unwrap());
+    let owners = Vec::from_iter(owners);
+    let addresses = Vec::from_iter(owners.iter().map(|it| snapshot.address(*it).to_string()));
+    assert_eq!(addresses, ["aws_subnet.x[0]", "aws_subnet.x[1]"]);
+    assert_eq!(snapshot.dependencies_on(owners[0]).len(), 1);
+}
+
+/// The titles if the VPC of `a` is in a module that is not installed, and a real plan changes it.
+fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<String> {
+    let tags = json!({ "Name": "main" });
+    let before =
+        json!({ "id": VPC, "arn": format!("{EC2}:vpc/{VPC}"), "tags": tags, "tags_all": tags });
+    let resource = json!({
+        "address": "module.m.aws_vpc.x", "mode": "managed", "type": "aws_vpc", "name": "x",
+        "provider_name": "registry.terraform.io/hashicorp/aws", "values": before,
+        "sensitive_values": { "tags": {}, "tags_all": {} },
+        "change": { "actions": actions, "before": before, "after": after, "after_unknown": unknown },
+    });
+    let module = json!({ "address": "module.m", "resources": [resource] });
+    let plan = json!({
+        "format_version": "1.2", "planned_values": {}, "resource_changes": [resource],
+        "prior_state": { "values": { "root_module": { "child_modules": [module] } } },
+    });
+    let text = single("module \"m\" { source = \"acme/vpc/aws\" }", MAIN, "");
+    let text = text.replace("\naws_vpc.x", "\nmodule.m.aws_vpc.x");
+    let snapshot = Fixture::new(&text).snapshot_with_plan("a", &plan);
+    let findings = checks::run(&snapshot, &Default::default());
+    findings.into_iter().map(|it| it.title).collect()
+}
+
+#[test]
+fn a_real_plan_has_the_tags_after_the_apply() {
+    let tagged = |name| json!({ "tags": { "Name": name }, "tags_all": { "Name": name } });
+    let (update, replace) = (&["update"][..], &["delete", "create"][..]);
+    let new_id = json!({ "id": true, "arn": true });
+    for (actions, after, unknown, expected) in [
+        (update, tagged("core"), json!({}), &[HIDES][..]),
+        (
+            update,
+            json!({ "tags": null }),
+            json!({ "tags_all": true }),
+            &[HIDES],
+        ),
+        (update, tagged("main"), json!({}), &[]),
+        (
+            update,
+            json!({ "tags": {} }),
+            json!({ "tags": { "Name": true }, "tags_all": true }),
+            &[],
+        ),
+        (replace, tagged("main"), new_id.clone(), &[]),
+        (replace, tagged("core"), new_id.clone(), &[DESTROYS]),
+        (&["delete"], Value::Null, json!({}), &[DESTROYS]),
+    ] {
+        let case = format!("{actions:?} {after} {unknown}");
+        assert_eq!(
+            titles_with_plan(actions, after, unknown),
+            expected,
+            "{case}"
+        );
+    }
+}
+
+#[test]
+fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
+    let from_file = vpc("x", "tags = { Name = file(\"name.txt\") }");
+    let fixture = Fixture::new(&single(&vpc("x", MAIN), MAIN, ""));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let settings = Default::default();
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
+    for (file, text, is_hidden) in [
+        ("a/main.tf", &*vpc("x", CORE), true),
+        ("a/name.txt", "main", true),
+        ("a/main.tf", &from_file, false),
+        ("a/name.txt", "another", true),
+        ("b/terraform.tfstate", r#"{"version": 4}"#, false),
+        ("b/terraform.tfstate", &state, true),
+        ("a/main.tf", &vpc("x", MAIN), false),
+    ] {
+        fs::write(fixture.path(file), text).unwrap();
+        workspace.reload();
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &settings);
+        findings.update_cross_stack(&snapshot);
+        let mut found = findings.by_file().all();
+        assert_eq!(
+            found.any(|it| it.title == HIDES),
+            is_hidden,
+            "{file}: {text}"
+        );
+    }
+}

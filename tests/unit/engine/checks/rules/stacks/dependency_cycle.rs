@@ -1,0 +1,250 @@
+mod unused_reads;
+
+use gantrycd_fixture::{Fixture, check};
+
+fn arn(name: &str) -> String {
+    format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
+}
+
+/// A stack with a queue of its name that reads the queues of others.
+fn stack(name: &str, reads: &[&str], mark: &str) -> String {
+    let mut configuration = format!("#- {name}/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let mut state = format!(
+        "#- {name}/terraform.tfstate\naws_sqs_queue.q {}\n",
+        arn(name)
+    );
+    for other in reads {
+        let block = format!("data \"aws_sqs_queue\" \"{other}\"");
+        let under = "^".repeat(block.chars().count());
+        let mark = if mark.is_empty() {
+            String::new()
+        } else {
+            format!("{under} {mark}\n")
+        };
+        configuration += &format!("{block} {{}}\n{mark}");
+        state += &format!("data.aws_sqs_queue.{other} {}\n", arn(other));
+    }
+    configuration + &state
+}
+
+#[test]
+fn two_stacks_that_read_from_each_other() {
+    let text = [
+        stack(
+            "a",
+            &["b"],
+            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.",
+        ),
+        stack("b", &["a"], "dependency-cycle: b → a → b"),
+    ]
+    .concat();
+    check(&text);
+    let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    assert_eq!(findings[0].related.len(), 1);
+    assert_eq!(
+        findings[0].related[0].message,
+        "data.aws_sqs_queue.a of b reads an object of a"
+    );
+}
+
+#[test]
+fn only_stacks_on_the_cycle_are_reported() {
+    let text = [
+        stack("a", &["b"], "dependency-cycle: a → b → c → a"),
+        stack("b", &["c"], "dependency-cycle: b → c → a → b"),
+        stack("c", &["a"], "dependency-cycle: c → a → b → c"),
+        // reads from the cycle, but no stack of the cycle reads from it
+        stack("outside", &["a"], ""),
+        stack("line", &["outside"], ""),
+    ]
+    .concat();
+    check(&text);
+}
+
+#[test]
+fn every_instance_and_module_once() {
+    check(&format!(
+        r#"
+#- a/main.tf
+module "m" {{
+  source = "../m"
+}}
+resource "aws_sqs_queue" "q" {{}}
+#- a/terraform.tfstate
+aws_sqs_queue.q {a}
+module.m.data.aws_sqs_queue.é[0] {b}
+module.m.data.aws_sqs_queue.é[1] {b}
+#- m/main.tf
+data "aws_sqs_queue" "é" {{
+^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: module.m.data.aws_sqs_queue.é[0] reads an object of b
+  count = 2
+}}
+#- b/main.tf.json
+{{"data": {{"aws_sqs_queue": {{"q": {{}}}}}}}}
+                            ^^^ dependency-cycle
+#- b/terraform.tfstate
+aws_sqs_queue.q {b}
+data.aws_sqs_queue.q {a}
+"#,
+        a = arn("a"),
+        b = arn("b")
+    ));
+}
+
+#[test]
+fn silent_without_a_cycle() {
+    check(
+        &[
+            stack("a", &["b", "c"], ""),
+            stack("b", &["c"], ""),
+            stack("c", &[], ""),
+        ]
+        .concat(),
+    );
+    // an ignore comment removes the dependency
+    let ignored = stack("b", &["a"], "").replace(
+        "data \"",
+        "# gantrycd:resource-identity: ignore=true\ndata \"",
+    );
+    check(&[stack("a", &["b"], ""), ignored].concat());
+    // different realms
+    let apart = stack("b", &["a"], "").replace(
+        &format!("a {}\n", arn("a")),
+        &format!("a {} realm=x\n", arn("a")),
+    );
+    check(&[stack("a", &["b"], ""), apart].concat());
+    // a stack that reads its own object
+    check(&stack("a", &["a"], ""));
+}
+
+/// The stack `a` reads from `b`. The configuration of `b` decides whether it reads from `a`.
+fn with_edited_b(b: &str, row: &str) -> String {
+    let read = format!(
+        "#- b/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n{b}\n\
+         #- b/terraform.tfstate\naws_sqs_queue.q {}\n{row}\n",
+        arn("b")
+    );
+    [stack("a", &["b"], ""), read].concat()
+}
+
+/// `severity: message`, sorted.
+fn finding_lines(text: &str) -> Vec<String> {
+    let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
+    let findings = findings.iter();
+    findings
+        .map(|finding| format!("{}: {}", finding.severity.as_str(), finding.message()))
+        .collect()
+}
+
+#[test]
+fn edits_close_and_open_a_cycle() {
+    let reads = |arn: &str| format!("data \"aws_sqs_queue\" \"x\" {{\n  {arn}\n}}");
+    let reads_from = |name: &str| reads(&format!("arn = \"{}\"", &arn(name)["arn=".len()..]));
+    let row = format!("data.aws_sqs_queue.x {}", arn("a"));
+    let cycle = |title: &str, ending: &str| {
+        [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
+            format!(
+                "{}: data.aws_sqs_queue.{name} reads an object of {owner}, which depends on \
+                 {reader}: {reader} → {owner} → {reader}.{ending}",
+                title.replace("OWNER", owner)
+            )
+        })
+    };
+    let advice = " Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.";
+    let stays = cycle("This stack and OWNER depend on each other", advice);
+    let closes = cycle("The next apply causes a cycle with OWNER", advice);
+    let opens = cycle("The next apply resolves the cycle with OWNER", "");
+    let warning = |message: [String; 2]| message.map(|it| format!("warning: {it}"));
+    assert_eq!(
+        finding_lines(&with_edited_b(&reads_from("a"), "")),
+        warning(closes)
+    );
+    assert_eq!(
+        finding_lines(&with_edited_b(&reads_from("a"), &row)),
+        warning(stays.clone())
+    );
+    assert_eq!(
+        finding_lines(&with_edited_b(&reads(""), &row)),
+        warning(stays.clone())
+    );
+    assert_eq!(finding_lines(&with_edited_b("", "")), [""; 0]);
+    let information = opens.map(|it| format!("information: {it}"));
+    assert_eq!(
+        finding_lines(&with_edited_b(&reads_from("c"), &row)),
+        information
+    );
+    assert_eq!(finding_lines(&with_edited_b("", &row)), information);
+
+    // One block removes the dependency, another keeps it.
+    let both = format!(
+        "{}\n{}",
+        reads_from("c"),
+        reads("").replace("\"x\"", "\"y\"")
+    );
+    let rows = format!("{row}\n{}", row.replace(".x", ".y"));
+    let found = finding_lines(&with_edited_b(&both, &rows));
+    let severities: Vec<_> = found
+        .iter()
+        .map(|line| line.split_once(": ").unwrap())
+        .collect();
+    let severities: Vec<_> = severities
+        .iter()
+        .map(|(severity, message)| {
+            (
+                *severity,
+                message
+                    .split(' ')
+                    .find(|it| it.starts_with("data."))
+                    .unwrap(),
+            )
+        })
+        .collect();
+    assert_eq!(
+        severities,
+        [
+            ("warning", "data.aws_sqs_queue.b"),
+            ("information", "data.aws_sqs_queue.x"),
+            ("warning", "data.aws_sqs_queue.y"),
+        ]
+    );
+}
+
+#[test]
+fn path_prefers_recorded_dependencies() {
+    // From b there is a short planned path and a long recorded one.
+    let short = format!(
+        "data \"aws_sqs_queue\" \"x\" {{\n  arn = \"{}\"\n}}\n#- b/terraform",
+        &arn("a")["arn=".len()..]
+    );
+    let text = [
+        stack("a", &["b"], ""),
+        stack("b", &["c"], "").replace("#- b/terraform", &short),
+        stack("c", &["a"], ""),
+    ]
+    .concat();
+    let found = finding_lines(&text);
+    assert_eq!(found.len(), 4);
+    assert!(found[0].contains("a → b → c → a. Note"), "{found:#?}");
+    assert!(
+        found[2].contains("causes a cycle with a") && found[2].contains("b → a → b"),
+        "{found:#?}"
+    );
+}
+
+#[test]
+fn long_cycle_is_shortened() {
+    let names: Vec<String> = (0..30).map(|it| format!("s{it:02}")).collect();
+    let text: String = names
+        .iter()
+        .enumerate()
+        .map(|(at, name)| stack(name, &[&names[(at + 1) % 30]], ""))
+        .collect();
+    let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    assert_eq!(findings.len(), 30);
+    assert!(
+        findings[0].message().contains("s05 → s06 → 23 more → s00."),
+        "{}",
+        findings[0].message()
+    );
+    assert_eq!(findings[0].related.len(), 20);
+}

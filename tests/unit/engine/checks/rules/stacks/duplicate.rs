@@ -1,0 +1,669 @@
+//! Tests what the findings of duplicates say before an apply, and their fixes.
+
+mod keep_fix;
+mod read_fix;
+mod server_tests;
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks::Finding;
+use gantrycd_claims::RowRef;
+use gantrycd_fixture::{Fixture, actions, check, check_action, run_without_data_loss};
+use serde_json::json;
+
+/// A stack that manages a bucket, a queue, a role and a parameter.
+const OWNER: &str = r#"#- owner/terraform.tfstate
+aws_s3_bucket.shop arn=arn:aws:s3:::shop
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:shop
+aws_iam_role.shop arn=arn:aws:iam::111122223333:role/shop
+aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/shop
+"#;
+const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
+/// A row that proves the account.
+const VPC: &str = "aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v";
+const PROVIDER: &str = "provider 'aws' {\n  region = 'eu-west-1'\n}\n";
+const BACKEND: &str = "terraform {\n  backend 's3' {}\n}\n";
+const REMOVED: &str =
+    "removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
+
+const DESTROYS: &str = "error: The next apply destroys a bucket of owner";
+const RESOLVES: &str = "information: owner also manages this bucket until the next apply";
+
+/// The stack `a` beside [`OWNER`]. `'` stands for `"`.
+fn workspace(main: &str, rows: &str) -> String {
+    format!("{OWNER}#- a/terraform.tfstate\n{rows}\n#- a/main.tf\n{main}").replace('\'', "\"")
+}
+
+fn resource(address: &str, body: &str) -> String {
+    format!(
+        "resource '{}' {{\n  {body}\n}}\n",
+        address.replace('.', "' '")
+    )
+}
+
+fn bucket(body: &str) -> String {
+    resource("aws_s3_bucket.b", body)
+}
+
+fn findings(fixture: &Fixture) -> Vec<Finding> {
+    run_without_data_loss(&fixture.snapshot(), &Default::default())
+}
+
+/// A line for each finding: its severity and its title.
+fn consequences(main: &str, rows: &str) -> String {
+    let describe = |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.title);
+    let findings = findings(&Fixture::new(&workspace(main, rows)));
+    findings.iter().map(describe).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn a_deleted_block_is_reported_in_all_stacks() {
+    check(
+        r#"
+#- a/main.tf
+terraform {
+  backend "s3" {}
+  ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket of b and c: a destroys aws_s3_bucket.b, because its block is gone.
+}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::shop
+#- b/main.tf
+resource "aws_s3_bucket" "b" {}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: The next apply of a destroys
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::shop
+#- c/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::shop
+"#,
+    );
+}
+
+/// The stack `a` has a bucket in its state, and `b` has a new block for it.
+fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
+    let block = bucket("bucket = 'logs'");
+    workspace(
+        &format!("{in_a}#- b/terraform.tfstate\n{VPC}\n#- b/main.tf\n{block}{in_b}"),
+        &BUCKET.replace("shop", "logs"),
+    )
+}
+
+#[test]
+fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
+    let import = "import {\n  to = aws_s3_bucket.b\n  id = 'logs'\n}\n";
+    let found = findings(&Fixture::new(&handed_over_bucket("", import)));
+    assert_eq!(
+        found[0].message(),
+        "The next apply destroys a bucket of b: a destroys aws_s3_bucket.b, because its block is gone. \
+         Note: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
+         arn:aws:s3:::logs (aws_s3_bucket, no realm). \
+         Help: keep it with a `removed` block and `destroy = false`."
+    );
+    assert_eq!(
+        found[0].related[0].message,
+        "aws_s3_bucket.b of b imports the same object"
+    );
+    assert_eq!(found[1].title, "The next apply of a destroys this bucket");
+
+    check_action(
+        &handed_over_bucket("$0locals {}\n", import),
+        "Keep the object",
+        &format!("locals {{}}\n\n{REMOVED}"),
+    );
+    let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    assert_eq!(titles, ["Apply b first: it imports this bucket"]);
+    // Without the import, b creates a new object after a has destroyed its own.
+    let found = findings(&Fixture::new(&handed_over_bucket("", "")));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    assert_eq!(
+        titles,
+        ["a destroys this bucket, and b creates an empty one"; 2]
+    );
+}
+
+#[test]
+fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
+    let stack = bucket("bucket = var.name")
+        + "variable 'name' {\n  default = 'shop'\n}\n\
+           terraform {\n  backend 's3' {\n    bucket = 'b'\n    key = 'k'\n  }\n}\n";
+    let files = format!("{OWNER}#- a/main.tf\n{stack}#- values/a.tfvars\nother = 1\n");
+    let fixture = Fixture::new(&files.replace('\'', "\""));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
+    workspace.open_document(&fixture.path("values/a.tfvars"), Source::new("name = 1\n"));
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 0);
+}
+
+#[test]
+fn in_one_stack_only_the_other_address_has_a_finding() {
+    check(
+        r#"
+#- main.tf
+locals {}
+resource "aws_s3_bucket" "b" {}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-in-stack: The next apply destroys this bucket
+#- terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::shop
+aws_s3_bucket.deleted arn=arn:aws:s3:::shop
+"#,
+    );
+}
+
+#[test]
+fn destruction_without_a_fix_has_no_advice() {
+    let reference = "output 'o' {\n  value = aws_s3_bucket.b[*].id\n}\n";
+    for (main, row) in [
+        (
+            bucket("for_each = toset(['x'])"),
+            BUCKET.replace(".b", ".b['y']"),
+        ),
+        (bucket("count = 0") + reference, BUCKET.into()),
+        (
+            bucket("count = 0") + "import {\n  to = aws_s3_bucket.b[0]\n}\n",
+            BUCKET.into(),
+        ),
+        (bucket("bucket = 'other'"), BUCKET.into()),
+        (
+            "#- .terraform-version\n1.6.6\n#- a/cdk.tf.json\n{'//': {'metadata': {}}}".into(),
+            BUCKET.into(),
+        ),
+        (bucket("bucket = 'shop'"), format!("{BUCKET} tainted")),
+        (bucket(""), format!("{BUCKET} deposed=abcd1234")),
+        ("#- .terraform-version\n1.6.6\n".into(), BUCKET.into()),
+        ("#- .opentofu-version\n1.9.1\n".into(), BUCKET.into()),
+    ] {
+        assert_eq!(consequences(&main, &row), DESTROYS, "{main}");
+    }
+}
+
+#[test]
+fn objects_that_survive_are_information() {
+    for (main, row) in [
+        (REMOVED.to_owned(), BUCKET),
+        (
+            bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
+            BUCKET,
+        ),
+        // Both stacks agree.
+        ("#- owner/main.tf\n".into(), BUCKET),
+    ] {
+        assert_eq!(consequences(&main, row), RESOLVES, "{main}");
+    }
+}
+
+#[test]
+fn without_proof_the_next_apply_resolves_nothing() {
+    for (main, severity, note) in [
+        // Only `PATH` decides which tool runs.
+        (
+            "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
+            "error",
+            "each apply",
+        ),
+        (
+            bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
+            "information",
+            "`prevent_destroy`",
+        ),
+    ] {
+        let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
+        assert_eq!(found.severity.as_str(), severity);
+        assert_eq!(found.title, "owner also manages this bucket");
+        assert!(found.message().contains(note), "{found:?}");
+    }
+}
+
+#[test]
+fn a_new_name_of_a_shared_user_is_an_error() {
+    let row = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
+    let main =
+        resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
+    assert_eq!(
+        consequences(&main, row),
+        "error: The next apply renames a user of b"
+    );
+}
+
+#[test]
+fn uncertain_changes_destroy_nothing() {
+    let default = "variable 'v' {\n  default = 0\n}\n";
+    let counted = format!(
+        "module 'm' {{\n  source = '../m'\n  count = 1\n}}\n#- m/main.tf\n{}",
+        bucket("bucket = 'shop'")
+    );
+    for (main, row) in [
+        (
+            bucket("bucket = 'shop${var.v}'") + default,
+            BUCKET.to_owned(),
+        ),
+        (bucket("count = var.v") + default, BUCKET.into()),
+        (
+            bucket("bucket = 'other'\n  lifecycle {\n    ignore_changes = [bucket]\n  }"),
+            BUCKET.into(),
+        ),
+        (bucket("").replace("resource", "resourc"), BUCKET.into()),
+        (bucket("").replace(" 'b'", ""), BUCKET.into()),
+        (
+            "moved {\n  from = aws_s3_bucket.b\n}\n".into(),
+            BUCKET.into(),
+        ),
+        (counted, format!("module.m.{BUCKET}")),
+    ] {
+        let expected = "error: owner also manages this bucket";
+        assert_eq!(consequences(&main, &row), expected, "{main}");
+    }
+}
+
+#[test]
+fn a_fix_keeps_the_object() {
+    let in_module = format!("module.m['k'].{BUCKET}");
+    let without_destroy = "removed {\n  from = aws_s3_bucket.b\n}\n#- .terraform-version\n1.7.0\n";
+    for (before, row, after) in [
+        (String::new(), BUCKET, REMOVED.to_owned()),
+        (
+            "locals {}".into(),
+            BUCKET,
+            format!("locals {{}}\n\n{REMOVED}"),
+        ),
+        (
+            String::new(),
+            &in_module,
+            REMOVED.replace("aws_s3_bucket.b", "module.m"),
+        ),
+        (bucket("count = 0"), BUCKET, REMOVED.into()),
+        (REMOVED.replace("false", "true"), BUCKET, REMOVED.into()),
+        (
+            without_destroy.into(),
+            BUCKET,
+            REMOVED.replace("  life", "\n  life"),
+        ),
+    ] {
+        // The first line shows which line ends the file has.
+        let first = if before.starts_with("re") {
+            "# first\n$0"
+        } else {
+            "$0# first\n\n"
+        };
+        let after = first.replace("$0", "") + &after;
+        check_action(
+            &workspace(&format!("{first}{before}"), row),
+            "Keep the object",
+            &after,
+        );
+    }
+}
+
+#[test]
+fn a_new_resource_is_compared_before_its_first_apply() {
+    let fails = |noun: &str| format!("error: The next apply fails, because owner has this {noun}");
+    let adopts = |noun: &str| format!("error: The next apply takes over this {noun} from owner");
+    let named = |address: &str, more: &str| resource(address, &format!("name = 'shop'\n  {more}"));
+    let role = "provider 'aws' {\n  assume_role {\n    role_arn = 'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
+    for (main, rows, expected) in [
+        (bucket("bucket = 'shop'") + BACKEND, "", fails("bucket")),
+        (
+            bucket("bucket = var.v") + "variable 'v' {\n  default = 'shop'\n}\n",
+            VPC,
+            fails("bucket"),
+        ),
+        (
+            bucket("bucket = 'shop'"),
+            "aws_s3_bucket.b arn=arn:aws:s3:::old",
+            fails("bucket"),
+        ),
+        (named("aws_iam_role.r", ""), VPC, fails("role")),
+        (
+            named("aws_iam_role.r", "") + role + BACKEND,
+            "",
+            fails("role"),
+        ),
+        (
+            named("aws_sqs_queue.q", "") + PROVIDER,
+            VPC,
+            adopts("queue"),
+        ),
+        (
+            named("aws_sqs_queue.q", "region = 'eu-west-1'"),
+            VPC,
+            adopts("queue"),
+        ),
+        (
+            named("aws_ssm_parameter.p", "") + PROVIDER,
+            VPC,
+            fails("parameter"),
+        ),
+        (
+            named("aws_ssm_parameter.p", "overwrite = true") + PROVIDER,
+            VPC,
+            adopts("parameter"),
+        ),
+    ] {
+        assert_eq!(consequences(&main, rows), expected, "{main}");
+    }
+}
+
+const UNKNOWN_SCOPE: &str = "information: 1 new resource may collide with owner";
+
+#[test]
+fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
+    let role = |more: &str| resource("aws_iam_role.r", &format!("name = 'shop'\n  {more}"));
+    let two_accounts = format!("{VPC}\naws_vpc.w arn=arn:aws:ec2:eu-west-1:444455556666:vpc/w");
+    let alias = resource("aws_vpc.v", "") + "provider 'aws' {\n  alias = 'other'\n}\n";
+    let default = bucket("bucket = var.v") + "variable 'v' {\n  default = 'shop'\n}\n";
+    let checkout =
+        bucket("bucket = 'new'") + "terraform {\n  backend 's3' {\n    key = 'k'\n  }\n}\n";
+    for (main, rows) in [
+        (bucket("bucket = 'shop'") + PROVIDER, ""),
+        (
+            bucket("bucket = 'shop'") + &BACKEND.replace("s3", "local"),
+            "",
+        ),
+        (bucket("bucket = sensitive('shop')"), VPC),
+        (bucket("bucket = 'shop'\n  count = var.unknown"), VPC),
+        (bucket("bucket = 'shop'\n  tags = var.unknown"), VPC),
+        (resource("aws_sqs_queue.q", "name = 'shop'"), VPC),
+        (role("") + BACKEND, ""),
+        (role(""), &two_accounts),
+        (role("path = var.unknown"), VPC),
+        (role("provider = aws.other") + &alias, VPC),
+        (
+            role(""),
+            "aws_sns_topic_subscription.s arn=arn:aws:sns:eu-west-1:111122223333:t:1",
+        ),
+        (
+            role("") + "provider 'aws' {\n  endpoints {\n    iam = 'https://example.com'\n  }\n}\n",
+            VPC,
+        ),
+        (default.clone() + BACKEND, ""),
+        (
+            default.clone()
+                + "terraform {\n  cloud {\n    organization = 'o'\n    workspaces { name = 'w' }\n  }\n}\n",
+            "",
+        ),
+        // The state shows that the variable has another value.
+        (
+            default + &resource("aws_s3_bucket.logs", "bucket = '${var.v}-logs'"),
+            "aws_s3_bucket.logs arn=arn:aws:s3:::blog-logs",
+        ),
+        (format!("{checkout}#- copy/main.tf\n{checkout}"), ""),
+    ] {
+        let found = consequences(&main, rows);
+        assert!(found.is_empty() || found == UNKNOWN_SCOPE, "{main}{found}");
+    }
+}
+
+#[test]
+fn each_module_instance_has_the_region_of_its_provider_instance() {
+    let count_findings = |regions: &str| {
+        let main = format!(
+            "provider 'aws' {{\n  alias = 'in'\n  for_each = toset({regions})\n  region = each.key\n  \
+             allowed_account_ids = ['111122223333']\n}}\n\
+             module 'm' {{\n  source = '../m'\n  for_each = toset({regions})\n  \
+             providers = {{ aws = aws.in[each.key] }}\n}}\n#- m/main.tf\n{}",
+            resource("aws_sqs_queue.q", "name = 'shop'")
+        );
+        consequences(&main, VPC).lines().count()
+    };
+    assert_eq!(count_findings("['us-east-1', 'eu-west-1']"), 1);
+    assert_eq!(count_findings("['us-east-1', 'eu-west-2']"), 0);
+}
+
+#[test]
+fn an_edit_in_one_module_changes_the_account_of_a_new_resource_in_another() {
+    let main = format!(
+        "{}provider 'aws' {{\n  alias = 'other'\n}}\nmodule 'm' {{\n  source = '../m'\n}}\n#- m/main.tf\n{}",
+        resource("aws_iam_role.r", "name = 'shop'"),
+        resource("aws_vpc.v", "")
+    );
+    let fixture = Fixture::new(&workspace(&main, &format!("module.m.{VPC}")));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
+    let edited = Source::new("resource \"aws_vpc\" \"v\" {\n  provider = aws.other\n}\n");
+    workspace.open_document(&fixture.path("m/main.tf"), edited);
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 0);
+}
+
+#[test]
+fn an_import_uses_no_default_that_its_stack_may_override() {
+    let main = "variable 'id' { default = 'arn:aws:s3:::shop' }\n\
+                import {\n  to = aws_s3_bucket.b\n  id = var.id\n}\n";
+    for (directory, expected) in [("a", 1), ("a/terraform.tfstate.d/dev", 0)] {
+        let files = format!("{OWNER}#- a/main.tf\n{main}#- {directory}/terraform.tfstate\n{VPC}\n");
+        let snapshot = Fixture::new(&files.replace('\'', "\"")).snapshot();
+        let stack = snapshot
+            .stacks
+            .plan_all()
+            .find(|it| it.state.is_some())
+            .unwrap();
+        assert_eq!(
+            stack.rows.len() - stack.records().len(),
+            expected,
+            "{directory}"
+        );
+    }
+}
+
+#[test]
+fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
+    let stack = |name: &str, arguments: &str| {
+        let backend = format!(
+            "terraform {{\n  backend 's3' {{\n    bucket = 'b'\n    {arguments}\n  }}\n}}\n"
+        );
+        let state = gantrycd_fixture::state_json("same", BUCKET);
+        format!(
+            "#- {name}/main.tf\n{backend}{}#- {name}/terraform.tfstate\n{state}\n",
+            bucket("")
+        )
+        .replace('\'', "\"")
+    };
+    for (arguments, expected) in [("key = 'a'\n    encrypt = true", 0), ("key = 'b'", 1)] {
+        let snapshot = Fixture::new(&(stack("a", "key = 'a'") + &stack("b", arguments))).snapshot();
+        assert_eq!(snapshot.duplicate_count(), expected, "{arguments}");
+    }
+}
+
+#[test]
+fn a_stack_is_no_duplicate_of_itself() {
+    let main = bucket("bucket = 'shop'") + BACKEND;
+    let empty = "{'version': 4, 'serial': 1, 'lineage': 'empty', 'resources': []}";
+    for more in [
+        format!("#- a/downloaded.tfstate\n{BUCKET}"),
+        format!("#- a/terraform.tfstate\n{BUCKET}\n#- a/prod.tfbackend\nkey = 'k'"),
+        format!(
+            "#- a/terraform.tfstate\n{empty}\n#- a/terraform.tfstate.d/prod/terraform.tfstate\n{BUCKET}"
+        ),
+        format!("#- caller/main.tf\n{BACKEND}module 'a' {{\n  source = '../a'\n}}"),
+        format!("#- worktree/a/main.tf\n{main}#- worktree/.git\ngitdir: ../.git/worktrees/w"),
+    ] {
+        check(&format!("#- a/main.tf\n{main}{more}\n").replace('\'', "\""));
+    }
+}
+
+#[test]
+fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
+    let main =
+        bucket("bucket = 'shop'") + "terraform {\n  backend 'local' { path = '../s.tfstate' }\n}\n";
+    let renamed = main.replace("'b'", "'c'");
+    let files = format!("#- a/main.tf\n{main}#- b/main.tf\n{renamed}#- s.tfstate\n{BUCKET}\n");
+    let found = findings(&Fixture::new(&files.replace('\'', "\"")));
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|finding| finding.code)),
+        ["shared-state"; 2]
+    );
+}
+
+#[test]
+fn a_default_vpc_is_not_destroyed() {
+    let row = VPC.replace("aws_vpc", "aws_default_vpc");
+    assert_eq!(
+        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
+        "error: b also manages this VPC"
+    );
+}
+
+#[test]
+fn an_object_can_be_new_in_two_stacks() {
+    let stack = bucket("bucket = 'new'") + BACKEND;
+    let expected = "error: The second apply fails: this bucket is also in";
+    assert_eq!(
+        consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
+        format!("{expected} b\n{expected} a")
+    );
+}
+
+#[test]
+fn a_duplicate_that_changes_its_realm_is_reported_once() {
+    let stack = |name: &str| {
+        format!(
+            r#"#- {name}/main.tf
+resource "aws_s3_bucket" "b" {{
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm green). Note: each apply
+  tags = {{ "gantrycd:resource-identity-realm" = "green" }}
+}}
+#- {name}/terraform.tfstate
+{BUCKET} realm=blue
+"#
+        )
+    };
+    check(&(stack("a") + &stack("b")));
+}
+
+#[test]
+fn a_removed_block_does_not_go_into_a_generated_file() {
+    let main = format!("locals {{}}\n#- a/backend.tf\n# generated, do not edit\n{BACKEND}");
+    let fixture = Fixture::new(&workspace(&main, BUCKET));
+    let snapshot = fixture.snapshot();
+    let fix = gantrycd_checks::internals::keep_fix(
+        &snapshot,
+        RowRef {
+            stack: snapshot.stacks[0].id,
+            row: 0.into(),
+        },
+    )
+    .unwrap();
+    assert_eq!(*fix.edits[0].location.path, fixture.path("a/main.tf"));
+}
+
+#[test]
+fn rows_prove_no_account_that_another_provider_names() {
+    let findings = |account: &str| {
+        let other = format!(
+            "provider 'aws' {{\n  alias = 'x'\n  allowed_account_ids = ['{account}']\n}}\n"
+        );
+        let main =
+            other + &resource("aws_vpc.v", "") + &resource("aws_iam_role.r", "name = 'shop'");
+        consequences(&main, VPC)
+    };
+    let proven = findings("444455556666");
+    assert!(
+        proven.starts_with("error") && proven.lines().count() == 1,
+        "{proven}"
+    );
+    assert_eq!(findings("111122223333"), UNKNOWN_SCOPE);
+}
+
+#[test]
+fn a_realm_is_offered_only_for_emulators() {
+    let is_offered = |more: &str| {
+        let main = format!("$0{}{more}", bucket("bucket = 'shop'"));
+        actions(&workspace(&main, BUCKET))
+            .iter()
+            .any(|it| it.starts_with("Set the realm"))
+    };
+    assert!(!is_offered(PROVIDER));
+    assert!(is_offered(
+        "provider 'aws' {\n  endpoints {\n    s3 = 'http://localhost:4566'\n  }\n}\n"
+    ));
+}
+
+#[test]
+fn a_fetched_schema_changes_the_claims_of_new_resources() {
+    let provider = "registry.terraform.io/hashicorp/aws";
+    let main = resource(
+        "aws_sqs_queue.q",
+        "count = 2\n  tags = { 'gantrycd:resource-identity' = 'x' }",
+    ) + &format!(
+        "#- a/.terraform.lock.hcl\nprovider '{provider}' {{\n  version = '1.0.0'\n}}\n"
+    );
+    let fixture = Fixture::new(&workspace(&main, VPC));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
+
+    let resources = json!({ "aws_sqs_queue": { "tags": "none", "arn": true } });
+    let schema = json!({ "version": 1, "provider": provider, "provider_version": "1.0.0", "resources": resources });
+    let directory = fixture.path(&format!(".gantrycd/schemas/{provider}"));
+    std::fs::create_dir_all(&directory).unwrap();
+    std::fs::write(directory.join("1.0.0.json"), schema.to_string()).unwrap();
+    workspace.reload();
+    assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 0);
+}
+
+#[test]
+fn changes_of_the_tool_and_of_listed_files_are_noticed() {
+    let listed = bucket("for_each = fileset('.', 'buckets/*')") + "#- a/buckets/x\n";
+    let only_in_tofu = format!("#- a/bucket.tofu\n{}", bucket(""));
+    for (main, row, new_file, expected) in [
+        (
+            listed,
+            BUCKET.replace(".b", ".b['buckets/y']"),
+            "a/buckets/y",
+            [1, 0, 1],
+        ),
+        (only_in_tofu, BUCKET.into(), ".terraform-version", [0, 1, 0]),
+    ] {
+        let fixture = Fixture::new(&workspace(&main, &row));
+        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+        let mut count_destroyers = || {
+            workspace.reload();
+            let (snapshot, _) = analyzer.update(&mut workspace);
+            // The clock of the file system must advance before the next change.
+            std::thread::sleep(std::time::Duration::from_millis(20));
+            snapshot
+                .duplicates()
+                .flat_map(|it| it.one_sided_conflicts())
+                .map(|it| it.causes.len())
+                .sum::<usize>()
+        };
+        let before = count_destroyers();
+        std::fs::write(fixture.path(new_file), "").unwrap();
+        let with_file = count_destroyers();
+        std::fs::remove_file(fixture.path(new_file)).unwrap();
+        assert_eq!([before, with_file, count_destroyers()], expected, "{main}");
+    }
+}
+
+#[test]
+fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
+    let text = r#"
+#- old/main.tf
+terraform {
+  backend "http" { address = "https://states.example/old" }
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+resource "aws_iam_policy" "p" { name = "uploads" }
+#- new/main.tf
+terraform {
+  backend "http" { address = "https://states.example/new" }
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+resource "aws_iam_policy" "p" { name = "uploads" }
+import {
+  to = aws_iam_policy.p
+  id = "arn:aws:iam::111122223333:policy/uploads"
+}
+"#;
+    for (state, fails) in [
+        ("", false),
+        ("#- old/terraform.tfstate\naws_vpc.other\n", true),
+    ] {
+        let snapshot = gantrycd_fixture::Fixture::new(&[text, state].concat()).snapshot();
+        let findings = run_without_data_loss(&snapshot, &Default::default());
+        let titles = Vec::from_iter(findings.iter().map(|it| &it.title));
+        assert_eq!(titles.len(), 2, "{titles:?}");
+        assert_eq!(
+            titles.iter().any(|it| it.contains("fails")),
+            fails,
+            "{titles:?}"
+        );
+    }
+}

@@ -1,0 +1,105 @@
+//! Tests where the finding of a deleted block appears, and the fixes that keep its object.
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, check_action};
+
+use super::{BACKEND, BUCKET, REMOVED, bucket, consequences, resource, workspace};
+
+/// Edits the open file `a/storage.tf` from one text to the next. Returns the last text with `$0` at
+/// the finding, and the same text after the fix. `None` if the file has no finding.
+fn after_edits(row: &str, texts: &[&str]) -> Option<(String, String)> {
+    let files = format!(
+        "{BACKEND}#- a/m/main.tf\n{}#- a/storage.tf\n{}",
+        bucket(""),
+        texts[0]
+    );
+    let fixture = Fixture::new(&workspace(&files, row));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let path = fixture.path("a/storage.tf");
+    for text in texts {
+        workspace.open_document(&path, Source::new(&text.replace('\'', "\"")));
+        analyzer.update(&mut workspace);
+    }
+    let (snapshot, _) = analyzer.update(&mut workspace);
+    let found = checks::run(&snapshot, &Default::default());
+    let finding = found
+        .iter()
+        .find(|finding| *finding.location.path == path)?;
+    let edit = &finding.fixes(&snapshot)[0].edits[0];
+    assert_eq!(*edit.location.path, path);
+    let (mut marked, mut fixed) = (texts.last()?.to_string(), texts.last()?.to_string());
+    marked.replace_range(finding.location.span.range(), "$0");
+    fixed.replace_range(edit.location.span.range(), &edit.new_text);
+    Some((marked, fixed))
+}
+
+#[test]
+fn the_finding_and_its_fix_stay_where_the_block_was() {
+    let (block, above, below) = (
+        bucket(""),
+        "variable 'a' {}\n\n",
+        "resource 'aws_vpc' 'v' {}\n",
+    );
+    let whole = format!("{above}{block}\n{below}");
+    let deleted = format!("{above}{below}");
+    let commented = format!("# ä\n{deleted}");
+    for texts in [&[&*whole, &deleted, &commented][..], &[&whole, &commented]] {
+        let (marked, fixed) = after_edits(BUCKET, texts).unwrap();
+        assert_eq!(marked, format!("# ä\n{above}$0{below}"));
+        assert_eq!(fixed, format!("# ä\n{above}{REMOVED}\n{below}"));
+    }
+    assert_eq!(
+        after_edits(BUCKET, &[&block, ""]),
+        Some(("$0".into(), REMOVED.into()))
+    );
+    assert_eq!(
+        after_edits(BUCKET, &[&deleted, &commented]),
+        None,
+        "it never had the block"
+    );
+}
+
+#[test]
+fn a_deleted_module_call_has_the_findings_of_its_resources() {
+    let texts = ["module 'm' { source = './m' }\nlocals {}\n", "locals {}\n"];
+    let (marked, fixed) = after_edits(&format!("module.m.{BUCKET}"), &texts).unwrap();
+    assert_eq!(marked, "$0locals {}\n");
+    assert!(
+        fixed.starts_with("removed {\n  from = module.m\n"),
+        "{fixed}"
+    );
+}
+
+#[test]
+fn a_new_address_of_the_object_gets_a_moved_block() {
+    for (block, to) in [
+        (
+            resource("aws_s3_bucket.new", "bucket = 'shop'"),
+            "aws_s3_bucket.new",
+        ),
+        (
+            bucket("for_each = toset(['shop'])\n  bucket = each.key"),
+            "aws_s3_bucket.b['shop']",
+        ),
+    ] {
+        let fixed = format!("{block}\nmoved {{\n  from = aws_s3_bucket.b\n  to   = {to}\n}}\n");
+        check_action(
+            &workspace(&format!("$0{block}"), BUCKET),
+            "Keep the object",
+            &fixed.replace('\'', "\""),
+        );
+        assert_eq!(
+            consequences(&fixed, BUCKET),
+            "error: owner also manages this bucket"
+        );
+    }
+    let other = resource("aws_s3_bucket.new", "bucket = 'other'");
+    let fixed = format!("{other}\n{REMOVED}").replace('\'', "\"");
+    check_action(
+        &workspace(&format!("$0{other}"), BUCKET),
+        "Keep the object",
+        &fixed,
+    );
+}

@@ -1,0 +1,295 @@
+//! `tests/terraform/outputs.txt` has the forms of references, with the real programs as judges.
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks as checks;
+use gantrycd_checks::Findings;
+use gantrycd_fixture as fixture;
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+
+const OWNER: &str =
+    "#- net/main.tf\nterraform {\n  backend \"local\" {}\n}\noutput \"vpc_id\" { value = 1 }\n";
+
+const SOURCE: &str = r#"
+data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+locals { net = data.terraform_remote_state.net.outputs }
+"#;
+
+const READ: &str = "output \"o\" { value = local.net.old }\n";
+const STATE: &str = "#- net/terraform.tfstate\noutput.old\noutput.unread\n";
+const MISSING: &str = "net declares no output old";
+
+fn workspace(reader: &str, more: &str) -> String {
+    format!(
+        "{OWNER}#- app/source.tf\nterraform {{\n  backend \"local\" {{}}\n}}\n{SOURCE}#- app/main.tf\n{reader}\n{more}"
+    )
+}
+
+fn titles(text: &str) -> Vec<String> {
+    let mut findings = checks::run(&Fixture::new(text).snapshot(), &Settings::default());
+    findings.retain(|finding| ["missing-output", "breaks-reader"].contains(&finding.code));
+    findings.into_iter().map(|finding| finding.title).collect()
+}
+
+#[test]
+fn no_comment_decides_whether_a_read_is_required() {
+    let typed = "module \"m\" {\n  source = \"../m\"\n  net = local.net\n}\n#- m/main.tf\n\
+        variable \"net\" {\n  type = map( # nothing is optional\n  any)\n}\n\
+        output \"o\" { value = var.net.old }";
+    let spaced = "#- app/other.tf\noutput \"o\" { value = local /* shared */ .net.old }";
+    for reader in [typed, spaced] {
+        assert_eq!(titles(&workspace(reader, "")), [MISSING], "{reader}");
+    }
+}
+
+#[test]
+fn a_default_that_the_state_contradicts_proves_no_read() {
+    let reader = "variable \"name\" { default = \"old\" }\n\
+        output \"o\" { value = local.net[var.name] }\n\
+        resource \"aws_s3_bucket\" \"b\" { bucket = var.name }";
+    for (bucket, expected) in [("old", &[MISSING][..]), ("other", &[])] {
+        let state = format!("#- app/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::{bucket}");
+        assert_eq!(titles(&workspace(reader, &state)), expected, "{bucket}");
+    }
+}
+
+#[test]
+fn a_recorded_output_is_reported_in_both_stacks() {
+    assert_eq!(
+        titles(&workspace(READ, STATE)),
+        [
+            "The next apply of net removes the output old",
+            "The next apply breaks app: it removes the output old"
+        ]
+    );
+    assert_eq!(
+        titles(&workspace(
+            READ,
+            "#- net/terraform.tfstate\noutput.vpc_id\n"
+        )),
+        [MISSING]
+    );
+    assert!(titles(&workspace("locals { a = try(local.net.old, 1) }", STATE)).is_empty());
+}
+
+#[test]
+fn an_owner_with_unknown_blocks_proves_nothing() {
+    for file in [
+        "#- net/x.tf.json\n{\n",
+        "#- net/x.tf\noutput \"ol\n",
+        "#- net/x.tf\noutpu \"old\" {}\n",
+        "#- net/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
+    ] {
+        assert!(
+            titles(&workspace(READ, &[file, STATE].concat())).is_empty(),
+            "{file}"
+        );
+    }
+    assert!(titles(&workspace(READ, STATE).replace(OWNER, "")).is_empty());
+}
+
+#[test]
+fn own_states_and_ignored_blocks_are_no_reads() {
+    assert!(titles(&[OWNER, SOURCE, READ, STATE].concat()).is_empty());
+    let comment = "# gantrycd:resource-identity: ignore=true\ndata \"";
+    assert!(titles(&workspace(READ, STATE).replace("data \"", comment)).is_empty());
+}
+
+#[test]
+fn one_declaration_among_the_owners_of_a_state_is_enough() {
+    let second = "#- other/main.tf\nterraform {\n  backend \"local\" { path = \"../net/terraform.tfstate\" }\n}\n";
+    assert_eq!(titles(&workspace(READ, second)), [MISSING]);
+    assert!(
+        titles(&workspace(
+            READ,
+            &[second, "output \"old\" { value = 1 }\n"].concat()
+        ))
+        .is_empty()
+    );
+}
+
+#[test]
+fn a_default_that_a_file_may_override_proves_nothing() {
+    let reader = "variable \"on\" { default = true }\nlocals { a = var.on ? local.net.old : 1 }";
+    assert_eq!(titles(&workspace(reader, "")), [MISSING]);
+    assert!(titles(&workspace(reader, "#- prod.tfvars\non = false\n")).is_empty());
+}
+
+#[test]
+fn blocks_count_only_if_terraform_evaluates_them() {
+    let provider = "provider \"aws\" { region = local.net.old }\n";
+    let dynamic = "resource \"aws_lb\" \"l\" {\ndynamic \"logs\" {\nfor_each = EACH\ncontent { name = local.net.old }\n}\n}";
+    for (reader, count) in [
+        (provider.to_owned(), 0),
+        (format!("{provider}resource \"aws_vpc\" \"v\" {{}}"), 1),
+        (dynamic.replace("EACH", "[1]"), 1),
+        (dynamic.replace("EACH", "[]"), 0),
+        (dynamic.replace("EACH", "local.net.vpc_id"), 0),
+        (
+            dynamic
+                .replace("local.net", "logs.value")
+                .replace("EACH", "[local.net]"),
+            1,
+        ),
+        ("locals { a = local.net[sensitive(\"old\")] }".to_owned(), 0),
+    ] {
+        assert_eq!(titles(&workspace(&reader, "")).len(), count, "{reader}");
+    }
+}
+
+#[test]
+fn tfe_outputs_reads_the_workspace_with_equal_host_and_organization() {
+    for (provider, argument, count) in [
+        ("", "organization = \"shop\"", 1),
+        ("organization = \"shop\"", "", 1),
+        ("organization = \"shop\"", "organization = \"other\"", 0),
+        (
+            "hostname = \"tfe.example.com\"",
+            "organization = \"shop\"",
+            0,
+        ),
+        ("hostname = var.unknown", "organization = \"shop\"", 0),
+        ("", "", 0),
+    ] {
+        let text = format!(
+            r#"
+#- net/main.tf
+terraform {{
+  cloud {{
+    organization = "shop"
+    workspaces {{ name = "net" }}
+  }}
+}}
+#- app/main.tf
+provider "tfe" {{ {provider} }}
+data "tfe_outputs" "net" {{
+  workspace = "net"
+  {argument}
+}}
+locals {{ a = [data.tfe_outputs.net.values.old, data.tfe_outputs.net.nonsensitive_values.old] }}
+"#
+        );
+        assert_eq!(titles(&text), [MISSING; 2].repeat(count), "{text}");
+        assert_eq!(Fixture::new(&text).snapshot().dependencies().count(), count);
+    }
+}
+
+#[test]
+fn cycles_long_chains_and_nested_loops_terminate() {
+    let chain: String = (0..500)
+        .map(|at| format!("l{at} = true ? local.l{} : local.net\n", at + 1))
+        .collect();
+    let loops = format!(
+        "{}local.net.vpc_id{}",
+        "[for a in [1, 2, 3, 4, 5, 6] : ".repeat(12),
+        "]".repeat(12)
+    );
+    let reader = format!("locals {{\n{chain}l500 = local.l0\nloops = {loops}\n}}\n{READ}");
+    assert_eq!(titles(&workspace(&reader, "")), [MISSING]);
+}
+
+#[test]
+fn a_misspelt_name_is_fixed_where_it_is_written() {
+    for reference in [".NAME", "[\"NAME\"]"] {
+        let line = format!("locals {{ a = local.net{reference} }}");
+        let before = workspace(&line.replace("NAME", "vp$0cid"), "");
+        fixture::check_action(
+            &before,
+            "Change to vpc_id",
+            &(line.replace("NAME", "vpc_id") + "\n"),
+        );
+    }
+}
+
+#[test]
+fn no_fix_changes_a_computed_name_or_the_read_of_another_state() {
+    let both = r#"
+data "terraform_remote_state" "all" {
+  for_each = toset(["net", "other"])
+  backend  = "local"
+  config   = { path = "../${each.key}/terraform.tfstate" }
+}
+locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld] }"#;
+    for (reader, has_fix) in [
+        (both, false),
+        (&both.replace(", \"other\"", ""), true),
+        ("locals { a = local.net[lower(\"O$0LD\")] }", false),
+    ] {
+        let actions = fixture::actions(&workspace(reader, STATE).replace("vpc_id", "old_id"));
+        assert_eq!(
+            actions.iter().any(|title| title.contains("old_id")),
+            has_fix,
+            "{reader}"
+        );
+    }
+}
+
+#[test]
+fn updated_results_equal_fresh_ones() {
+    let calls = "module \"m\" {\nsource = \"../m\"\nnet = local.net\n}\nmodule \"n\" { source = \"../n\" }\n";
+    let versions = [
+        ("app/main.tf", format!("{calls}{READ}")),
+        (
+            "app/main.tf",
+            format!("{calls}locals {{ a = module.n.out.old }}\n"),
+        ),
+        (
+            "app/main.tf",
+            format!("{calls}locals {{ a = module.n.out ? local.net.old : 1 }}\n"),
+        ),
+        (
+            "app/main.tf",
+            format!("{calls}provider \"aws\" {{ region = local.net.old }}\n"),
+        ),
+        (
+            "m/main.tf",
+            "variable \"net\" {}\nlocals { a = var.net.old }\n".to_owned(),
+        ),
+        (
+            "m/main.tf",
+            "variable \"net\" {}\nresource \"aws_vpc\" \"v\" {}\n".to_owned(),
+        ),
+        (
+            "n/main.tf",
+            format!("{SOURCE}output \"out\" {{ value = local.net }}\n"),
+        ),
+        ("n/main.tf", "output \"out\" { value = true }\n".to_owned()),
+        ("n/main.tf", "output \"out\" { value = false }\n".to_owned()),
+        ("net/more.tf", "output \"old\" { value = 1 }\n".to_owned()),
+        ("net/more.tf", String::new()),
+    ];
+    let fixture = Fixture::new(&workspace(
+        calls,
+        &format!("{STATE}#- m/main.tf\n#- n/main.tf\n#- net/more.tf\n"),
+    ));
+    let (mut edited, mut analyzer, settings) = (
+        fixture.workspace(),
+        Analyzer::default(),
+        Settings::default(),
+    );
+    let mut findings = Findings::new(&analyzer.update(&mut edited).0, &settings);
+    let mut steps_with_findings = 0;
+    let pairs = versions
+        .iter()
+        .flat_map(|first| versions.iter().flat_map(move |second| [first, second]));
+    for (step, (path, text)) in pairs.enumerate() {
+        std::fs::write(fixture.path(path), text).unwrap();
+        edited.open_document(&fixture.path(path), Source::new(text));
+        let (snapshot, diff) = analyzer.update(&mut edited);
+        findings.update_single_stack(&snapshot, &diff, &settings);
+        findings.update_cross_stack(&snapshot);
+        let found: Vec<_> = findings.by_file().all().cloned().collect();
+        assert_eq!(found, checks::run(&snapshot, &settings), "step {step}");
+        for fresh in fixture.snapshot().stacks.plan_all() {
+            let updated = &snapshot.stacks[fresh.id];
+            assert_eq!(updated.output_reads, fresh.output_reads, "step {step}");
+            assert_eq!(updated.outputs, fresh.outputs, "step {step}");
+        }
+        steps_with_findings += usize::from(!found.is_empty());
+    }
+    assert!(steps_with_findings > 20);
+}

@@ -1,0 +1,573 @@
+mod edited_keys;
+mod endpoints;
+mod hidden_values;
+mod other_keys;
+mod readers;
+
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, actions, check_action, hover};
+
+const AWS: &str =
+    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+const NOTIFICATION: &str = "aws_s3_bucket_notification.x .bucket=logs";
+const GROUP: &str =
+    "aws_security_group.x .id=sg-1 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
+const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-1 .ip_protocol=tcp .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
+const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/g";
+
+/// A block with the label `x`. `;` ends a line.
+fn block(resource_type: &str, body: &str) -> String {
+    format!(
+        "resource \"{resource_type}\" \"x\" {{\n{}\n}}\n",
+        body.replace(';', "\n")
+    )
+}
+
+fn forget(resource_type: &str) -> String {
+    format!(
+        "removed {{\n  from = {resource_type}.x\n  lifecycle {{\n    destroy = false\n  }}\n}}\n"
+    )
+}
+
+fn workspace([a, a_state]: [&str; 2], [b, b_state]: [&str; 2]) -> String {
+    format!(
+        "#- a/main.tf\n{a}\n#- a/terraform.tfstate\noutput.x\n{a_state}\n#- b/main.tf\n{b}\n#- b/terraform.tfstate\noutput.x\n{b_state}\n"
+    )
+}
+
+/// Compares the findings that have a harm, as `STACK CODE HARM`. Each stack has a configuration and a state.
+#[track_caller]
+fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
+    let text = workspace(a, b);
+    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    assert!(findings.iter().all(|it| it.code != "syntax"), "{text}");
+    let harms = findings.iter().filter_map(|finding| {
+        Some(format!(
+            "{} {} {}",
+            finding.stack()?,
+            finding.code,
+            finding.harm()?.as_str()
+        ))
+    });
+    assert_eq!(Vec::from_iter(harms).join(", "), expected, "{text}");
+}
+
+#[test]
+fn a_comment_or_an_unused_local_hides_no_overlap() {
+    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let provider = "provider \"aws\" {\n  default_tags {\n    tags = var.tags\n  }\n}\n";
+    let realm = "locals {\n  key = \"gantrycd:resource-identity-realm\"\n}";
+    for (more, expected) in [
+        ("", "b same-slot takes-over"),
+        (
+            "# gantrycd checks this, without yamldecode",
+            "b same-slot takes-over",
+        ),
+        (realm, "b same-slot takes-over"),
+        (
+            "locals {\n  a = jsondecode(\"1\")\n  b = local.a\n}",
+            "b same-slot takes-over",
+        ),
+        // The unknown tags may have a realm.
+        (
+            &format!("{realm}\noutput \"key\" {{\n  value = local.key\n}}"),
+            "",
+        ),
+    ] {
+        let b = format!("{more}\n{provider}{owner}");
+        assert_harm([&owner, NOTIFICATION], [&b, ""], expected);
+    }
+}
+
+#[test]
+fn a_new_setting_is_found_through_references_modules_and_instances() {
+    let setting = |body: &str| block("aws_s3_bucket_notification", body);
+    let owner = setting("bucket = \"logs\"");
+    let module = format!(
+        "module \"m\" {{\n  source = \"../m\"\n  name = \"logs\"\n}}\n#- m/main.tf\nvariable \"name\" {{}}\n{}",
+        setting("bucket = var.name")
+    );
+    let data = "data \"aws_s3_bucket\" \"d\" {\n  bucket = \"logs\"\n}\n";
+    let realm = "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\n";
+    let emulator =
+        "provider \"aws\" {\n  endpoints {\n    s3 = \"http://localhost:4566\"\n  }\n}\n";
+    for (configuration, is_found) in [
+        (owner.clone(), true),
+        (module, true),
+        (
+            setting("for_each = toset([\"other\", \"logs\"]);bucket = each.key"),
+            true,
+        ),
+        (
+            data.to_owned() + &setting("bucket = data.aws_s3_bucket.d.id"),
+            true,
+        ),
+        (setting("bucket = \"logs-2\""), false),
+        (setting("count = 0;bucket = \"logs\""), false),
+        (setting("bucket = sensitive(\"logs\")"), false),
+        (setting("bucket = var.unknown"), false),
+        (block("aws_s3_bucket_policy", "bucket = \"logs\""), false),
+        (realm.to_owned() + &owner, false),
+        (emulator.to_owned() + &owner, false),
+        (
+            format!("# gantrycd:resource-identity: ignore=true\n{owner}"),
+            false,
+        ),
+        (format!("# gantrycd-ls: allow same-slot\n{owner}"), false),
+    ] {
+        let expected = if is_found {
+            "b same-slot takes-over"
+        } else {
+            ""
+        };
+        assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
+    }
+}
+
+#[test]
+fn only_the_endpoints_of_the_cloud_keep_the_keys() {
+    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let with_provider = |body: &str| {
+        format!("variable \"url\" {{ default = null }}\nprovider \"aws\" {{\n{body}\n}}\n{owner}")
+    };
+    for (address, is_found) in [
+        (r#""https://sts.eu-west-1.amazonaws.com""#, true),
+        (r#""https://vpce-1.sts.eu-west-1.vpce.amazonaws.com""#, true),
+        (r#""https://sts.eu-west-1.api.aws""#, true),
+        ("null", true),
+        (r#""http://localhost:4566""#, false),
+        (r#""https://localhost.localstack.cloud:4566""#, false),
+        (r#""https://minio.example.com""#, false),
+        (r#""https://amazonaws.com.example.com""#, false),
+        (
+            r#""http://ec2-1-2-3-4.compute-1.amazonaws.com:4566""#,
+            false,
+        ),
+        ("var.url", false),
+    ] {
+        let configuration = with_provider(&format!("endpoints {{ sts = {address} }}"));
+        let expected = if is_found {
+            "b same-slot takes-over"
+        } else {
+            ""
+        };
+        assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
+    }
+    let dynamic = with_provider("dynamic \"endpoints\" {\nfor_each = [1]\ncontent {}\n}");
+    assert_harm([&owner, NOTIFICATION], [&dynamic, ""], "");
+    let emulated =
+        format!("{NOTIFICATION} @account_id=000000000000 @region=eu-west-1 @bucket=logs");
+    assert_harm([&owner, NOTIFICATION], [&owner, &emulated], "");
+}
+
+#[test]
+fn the_edit_of_a_shared_setting_decides_its_harm() {
+    let setting = |body: &str| block("aws_s3_bucket_notification", body);
+    let owner = setting("bucket = \"logs\"");
+    let overwrites = "a same-slot overwrites, b same-slot overwrites";
+    for (configuration, expected) in [
+        (owner.clone(), overwrites),
+        (
+            setting("bucket = \"new\";lifecycle {;ignore_changes = [bucket];}"),
+            overwrites,
+        ),
+        (setting("bucket = \"new\""), "b same-slot destroys"),
+        (setting("count = 0"), "b same-slot destroys"),
+        (
+            format!("# gantrycd-ls: allow same-slot\n{}", setting("count = 0")),
+            "b same-slot destroys",
+        ),
+        (forget("aws_s3_bucket_notification"), ""),
+    ] {
+        assert_harm(
+            [&owner, NOTIFICATION],
+            [&configuration, NOTIFICATION],
+            expected,
+        );
+    }
+    assert_harm(["", NOTIFICATION], ["", NOTIFICATION], "");
+    let with_identity =
+        format!("{NOTIFICATION} @account_id=111122223333 @region=eu-west-1 @bucket=logs");
+    assert_harm([&owner, &with_identity], [&owner, NOTIFICATION], overwrites);
+    let duplicate = overwrites.replace("same-slot", "duplicate-identity");
+    assert_harm(
+        [&owner, &with_identity],
+        [&owner, &with_identity],
+        &duplicate,
+    );
+}
+
+#[test]
+fn a_name_is_unique_in_its_account() {
+    let role = |path: &str| {
+        AWS.to_owned() + &block("aws_iam_role", &format!("name = \"CI\";path = \"{path}\""))
+    };
+    let recorded = "aws_iam_role.x arn=arn:aws:iam::111122223333:role/CI .name=CI";
+    assert_harm(
+        [&role("/"), recorded],
+        [&role("/team/"), ""],
+        "b same-slot fails",
+    );
+    assert_harm(
+        [&role("/"), recorded],
+        [&role("/team/").replace("1111", "4444"), ""],
+        "",
+    );
+    assert_harm(
+        [&role("/"), recorded],
+        [&role("/team/").replace(AWS, ""), ""],
+        "",
+    );
+    let outdated = recorded.replace("role/", "role/team/");
+    assert_harm([&role("/"), recorded], [&role("/team/"), &outdated], "");
+}
+
+#[test]
+fn a_deleted_block_has_the_account_of_all_provider_blocks() {
+    let owner = AWS.to_owned() + &block("aws_iam_role_policy", "");
+    let recorded = "aws_iam_role_policy.x .role=ci .name=logs";
+    let alias = AWS.replace("{\n", "{\n  alias = \"other\"\n");
+    for (other, expected) in [
+        (alias.clone(), "b same-slot destroys"),
+        (alias.replace("1111", "4444"), ""),
+    ] {
+        assert_harm(
+            [&owner, recorded],
+            [&(AWS.to_owned() + &other), recorded],
+            expected,
+        );
+    }
+}
+
+#[test]
+fn a_record_takes_the_zone_of_a_recorded_data_source() {
+    let owner = block("aws_route53_record", "");
+    let recorded = "aws_route53_record.x .zone_id=Z1 .name=www .fqdn=www.shop.test .type=A";
+    let zone =
+        "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .zone_id=Z1 .name=shop.test";
+    for (zone_name, name, expected) in [
+        ("shop.test", "WWW.shop.test.", "b same-slot fails"),
+        ("shop.test", "www", "b same-slot fails"),
+        ("shop.test", "api", ""),
+        ("other.test", "www", ""),
+    ] {
+        let data = format!("data \"aws_route53_zone\" \"z\" {{\n  name = \"{zone_name}\"\n}}\n");
+        let body =
+            format!("zone_id = data.aws_route53_zone.z.zone_id;name = \"{name}\";type = \"A\"");
+        assert_harm(
+            [&owner, recorded],
+            [&(data + &block("aws_route53_record", &body)), zone],
+            expected,
+        );
+    }
+}
+
+#[test]
+fn a_new_name_destroys_a_shared_record() {
+    let record = |name: &str| {
+        block(
+            "aws_route53_record",
+            &format!("zone_id = \"Z1\";name = \"{name}\";type = \"A\""),
+        )
+    };
+    let recorded = "aws_route53_record.x .zone_id=Z1 .name=a.shop.test .fqdn=a.shop.test .type=A";
+    assert_harm(
+        [&record("a.shop.test"), recorded],
+        [&record("b.shop.test"), recorded],
+        "b same-slot destroys",
+    );
+}
+
+#[test]
+fn a_list_harms_only_a_child_that_it_certainly_lacks() {
+    let child = block("aws_vpc_security_group_ingress_rule", "");
+    let rule = |port: &str, source: &str| {
+        format!(
+            "{{;protocol = \"6\";from_port = {port};to_port = {port};cidr_blocks = [{source}];}}"
+        )
+    };
+    let dynamic = |ports: &str| {
+        format!(
+            "dynamic \"ingress\" {{;for_each = {ports};content {};}}",
+            rule("ingress.value", "\"10.0.0.0/8\"")
+        )
+    };
+    for (body, is_found) in [
+        (format!("ingress {}", rule("443", "\"10.0.0.0/8\"")), true),
+        (format!("ingress {}", rule("22", "\"192.0.2.0/24\"")), true),
+        (format!("ingress {}", rule("443", "var.unknown")), true),
+        ("ingress = []".to_owned(), true),
+        (dynamic("[80, 443]"), true),
+        (
+            format!("ingress {}", rule("22", "\"192.0.2.0/24\", \"10.0.0.0/8\"")),
+            false,
+        ),
+        (format!("ingress {}", rule("22", "var.unknown")), false),
+        (format!("egress {}", rule("443", "\"10.0.0.0/8\"")), false),
+        (
+            "ingress = [];lifecycle {;ignore_changes = [ingress];}".to_owned(),
+            false,
+        ),
+        ("ingress = var.unknown".to_owned(), false),
+        (dynamic("[80, 22]"), false),
+        (dynamic("[]"), false),
+        (dynamic("var.unknown"), false),
+        (String::new(), false),
+    ] {
+        let expected = if is_found {
+            "a exclusive-list destroys"
+        } else {
+            ""
+        };
+        assert_harm(
+            [&block("aws_security_group", &body), GROUP],
+            [&child, RULE],
+            expected,
+        );
+    }
+    assert_harm(
+        [&block("aws_security_group", "ingress = []"), GROUP],
+        ["", RULE],
+        "",
+    );
+}
+
+#[test]
+fn tags_are_owned_unless_the_provider_ignores_them() {
+    let subnet = "aws_subnet.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
+    let child = AWS.to_owned() + &block("aws_ec2_tag", "resource_id = \"subnet-1\";key = \"team\"");
+    let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [\"team\"]\n  }\n}\n";
+    for (provider, body, expected) in [
+        (AWS, "", "a exclusive-list destroys"),
+        (AWS, "tags = { team = \"a\" }", ""),
+        (ignoring, "", ""),
+    ] {
+        let owner = provider.to_owned() + &block("aws_subnet", body);
+        assert_harm([&owner, subnet], [&child, ""], expected);
+    }
+}
+
+#[test]
+fn a_google_policy_has_the_bindings_of_its_data_source() {
+    let member = block(
+        "google_pubsub_topic_iam_member",
+        "topic = \"t\";member = \"user:Al@shop.test\"",
+    );
+    let recorded = "google_pubsub_topic_iam_member.x .topic=projects/shop-prod/topics/t .project=shop-prod .role=roles/viewer .member=user:al@shop.test";
+    let policy = block(
+        "google_pubsub_topic_iam_policy",
+        "topic = \"t\";policy_data = data.google_iam_policy.p.policy_data",
+    );
+    for (project, role, name, expected) in [
+        (
+            "shop-prod",
+            "viewer",
+            "\"user:bo@shop.test\"",
+            "a exclusive-list destroys",
+        ),
+        (
+            "shop-prod",
+            "editor",
+            "\"user:al@shop.test\"",
+            "a exclusive-list destroys",
+        ),
+        ("shop-prod", "viewer", "\"user:al@shop.test\"", ""),
+        ("shop-prod", "viewer", "var.unknown", ""),
+        ("shop-test", "viewer", "\"user:bo@shop.test\"", ""),
+    ] {
+        let configuration = format!(
+            "provider \"google\" {{\n  project = \"{project}\"\n}}\n\
+             data \"google_iam_policy\" \"p\" {{\n  binding {{\n    role = \"roles/{role}\"\n    members = [{name}]\n  }}\n}}\n{policy}"
+        );
+        assert_harm([&configuration, ""], [&member, recorded], expected);
+    }
+}
+
+#[test]
+fn a_parent_harms_the_contents_that_stay() {
+    let (group, rule) = (
+        block("aws_security_group", ""),
+        block("aws_vpc_security_group_ingress_rule", ""),
+    );
+    let tainted = format!("{GROUP} tainted");
+    assert_harm(["", GROUP], [&rule, RULE], "a destroys-parent destroys");
+    assert_harm(
+        [&group, &tainted],
+        [&rule, RULE],
+        "a destroys-parent destroys",
+    );
+    assert_harm([&group, GROUP], [&rule, RULE], "");
+    assert_harm([&forget("aws_security_group"), GROUP], [&rule, RULE], "");
+    assert_harm(["", GROUP], ["", RULE], "");
+    let allowed = format!("# gantrycd-ls: allow destroys-parent\n{rule}");
+    assert_harm(["", GROUP], [&allowed, RULE], "");
+    let moved = block(
+        "aws_vpc_security_group_ingress_rule",
+        "security_group_id = \"sg-2\"",
+    );
+    assert_harm(["", GROUP], [&moved, RULE], "");
+}
+
+#[test]
+fn the_azure_provider_decides_whether_a_group_is_deleted() {
+    let network = format!("{AZURE_GROUP}/providers/Microsoft.Network/virtualNetworks/n");
+    let (group, content) = (
+        format!("azurerm_resource_group.x .id={AZURE_GROUP}"),
+        format!("azurerm_virtual_network.x .id={network}"),
+    );
+    let owner = [&*block("azurerm_virtual_network", ""), &content];
+    for (features, harm) in [
+        ("", "fails"),
+        (
+            "resource_group {\nprevent_deletion_if_contains_resources = false\n}",
+            "destroys",
+        ),
+    ] {
+        let provider = format!("provider \"azurerm\" {{\n  features {{\n{features}\n  }}\n}}\n");
+        assert_harm(
+            [&provider, &group],
+            owner,
+            &format!("a destroys-parent {harm}"),
+        );
+    }
+    // A setting has the id of its object, but is no parent.
+    let subnet = format!("{network}/subnets/s");
+    let association = format!("azurerm_subnet_route_table_association.x .id={subnet}");
+    assert_harm(
+        ["", &association],
+        [
+            &block("azurerm_subnet", ""),
+            &format!("azurerm_subnet.x .id={subnet}"),
+        ],
+        "",
+    );
+}
+
+const BUCKET: &str = "aws_s3_bucket.x arn=arn:aws:s3:::logs .bucket=logs\naws_s3_bucket_public_access_block.x .bucket=logs";
+
+fn bucket_with_setting() -> String {
+    block("aws_s3_bucket", "bucket = \"logs\"")
+        + &block(
+            "aws_s3_bucket_public_access_block",
+            "bucket = aws_s3_bucket.x.id",
+        )
+}
+
+#[test]
+fn a_duplicate_lists_the_slots_of_its_object() {
+    let shared = bucket_with_setting();
+    assert_harm(
+        [&shared, BUCKET],
+        [&shared, BUCKET],
+        "a duplicate-identity overwrites, b duplicate-identity overwrites",
+    );
+    let fixture = Fixture::new(&workspace([&shared, BUCKET], [&shared, ""]));
+    let findings = checks::run(&fixture.snapshot(), &Default::default());
+    assert_eq!(findings.len(), 2);
+    for finding in findings {
+        assert!(
+            finding
+                .message()
+                .contains("duplicates too: aws_s3_bucket_public_access_block")
+        );
+    }
+}
+
+#[test]
+fn keeping_an_object_keeps_its_shared_settings() {
+    let (shared, provider) = (bucket_with_setting(), "provider \"aws\" {}\n");
+    let (bucket, setting) = (
+        forget("aws_s3_bucket"),
+        forget("aws_s3_bucket_public_access_block"),
+    );
+    assert_harm([&shared, BUCKET], [&bucket, BUCKET], "b same-slot destroys");
+    assert_harm(
+        [&shared, BUCKET],
+        [&(bucket.clone() + &setting), BUCKET],
+        "",
+    );
+    let deleted = workspace(
+        [&shared, BUCKET],
+        [&format!("$0{}", provider.trim_end()), BUCKET],
+    );
+    let title = "Keep the object: remove aws_s3_bucket.x from b with destroy = false, and keep 1 related resource";
+    assert!(actions(&deleted).contains(&title.to_owned()));
+    check_action(&deleted, title, &format!("{provider}\n{bucket}\n{setting}"));
+}
+
+#[test]
+fn the_hover_of_each_side_names_the_other() {
+    let (owner, child) = (
+        block("aws_security_group", "ingress = []"),
+        block("aws_vpc_security_group_ingress_rule", ""),
+    );
+    for (a, b, other) in [
+        ("$0", "", "aws_vpc_security_group_ingress_rule.x"),
+        ("", "$0", "aws_security_group.x"),
+    ] {
+        let text = hover(&workspace(
+            [&format!("{a}{owner}"), GROUP],
+            [&format!("{b}{child}"), RULE],
+        ))
+        .unwrap();
+        let (_, line) = text.split_once("Overlaps with").unwrap();
+        assert!(line.replace('\\', "").contains(other), "{text}");
+    }
+}
+
+#[test]
+fn stacks_that_share_a_module_get_one_finding() {
+    let list = block(
+        "aws_iam_role_policies_exclusive",
+        "role_name = \"ci\";policy_names = []",
+    );
+    let slot = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
+    let mut text = format!(
+        "#- m/main.tf\n{slot}{list}#- e/main.tf\n{child}#- e/terraform.tfstate\naws_iam_role_policy.x .role=ci .name=logs\n"
+    );
+    for stack in ["a", "b", "c", "d"] {
+        // The first apply of `d` takes the slot over, which is another harm.
+        let row = if stack == "d" {
+            "output.x".to_owned()
+        } else {
+            format!("module.m.{NOTIFICATION}")
+        };
+        text += &format!(
+            "#- {stack}/main.tf\n{AWS}module \"m\" {{\n  source = \"../m\"\n}}\n#- {stack}/terraform.tfstate\n{row}\n"
+        );
+    }
+    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let mut notes: Vec<_> = findings
+        .iter()
+        .map(|it| (it.code, &*it.notes[0].text))
+        .collect();
+    notes.sort_unstable();
+    assert_eq!(
+        notes,
+        [
+            ("exclusive-list", "a, b and 2 more share this block"),
+            ("same-slot", "a, b and c share this block"),
+            (
+                "same-slot",
+                "the resource is module.m.aws_s3_bucket_notification.x of d"
+            ),
+        ]
+    );
+}
+
+#[test]
+fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
+    let account = format!("{AZURE_GROUP}/providers/Microsoft.NetApp/netAppAccounts/n");
+    let pool = format!("azurerm_netapp_pool.x .id={account}/capacityPools/p");
+    for (deleted, expected) in [
+        ("azurerm_netapp_account", "a destroys-parent destroys"),
+        ("azurerm_netapp_account_encryption", ""),
+    ] {
+        assert_harm(
+            ["", &format!("{deleted}.x .id={account}")],
+            [&block("azurerm_netapp_pool", ""), &pool],
+            expected,
+        );
+    }
+}

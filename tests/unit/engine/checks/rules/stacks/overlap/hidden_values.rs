@@ -1,0 +1,51 @@
+//! A slot whose key has an id that a plan or a state marks as sensitive.
+
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, state_json};
+use serde_json::{Value, json};
+
+const LISTENER: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:listener/app/edge/1/2";
+
+/// The messages about a plan of `b` that adds a rule with a sensitive listener.
+fn check(priority: u32, is_hidden_in_state: bool) -> Vec<String> {
+    let row = format!("aws_lb_listener_rule.r .listener_arn={LISTENER} .priority=10");
+    let mut state: Value = state_json("a", &row).parse().unwrap();
+    if is_hidden_in_state {
+        let marks = json!([[{ "type": "get_attr", "value": "listener_arn" }]]);
+        state["resources"][0]["instances"][0]["sensitive_attributes"] = marks;
+    }
+    let block = r#"resource "aws_lb_listener_rule" "r" {}"#;
+    let text =
+        format!("#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}\n#- b/main.tf\n{block}\n");
+    let change = json!({
+        "actions": ["create"], "before": null, "after_sensitive": { "listener_arn": true },
+        "after": { "listener_arn": LISTENER, "priority": priority },
+    });
+    let plan = json!({
+        "format_version": "1.2", "planned_values": {},
+        "resource_changes": [{
+            "address": "aws_lb_listener_rule.r", "mode": "managed", "type": "aws_lb_listener_rule",
+            "name": "r", "provider_name": "registry.terraform.io/hashicorp/aws", "change": change,
+        }],
+    });
+    let findings = checks::run(
+        &Fixture::new(&text).snapshot_with_plan("b", &plan),
+        &Default::default(),
+    );
+    let slots = findings
+        .iter()
+        .filter(|finding| finding.code == "same-slot");
+    slots.map(|finding| finding.message()).collect()
+}
+
+#[test]
+fn a_sensitive_id_of_a_plan_is_compared_but_not_shown() {
+    for is_hidden_in_state in [false, true] {
+        let messages = check(10, is_hidden_in_state);
+        assert!(
+            messages.len() == 1 && !messages[0].contains("edge"),
+            "{messages:?}"
+        );
+        assert_eq!(check(20, is_hidden_in_state), [""; 0]);
+    }
+}

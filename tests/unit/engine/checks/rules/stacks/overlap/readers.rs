@@ -1,0 +1,81 @@
+//! A data source loses the slot that it reads.
+
+use gantrycd_checks as checks;
+use gantrycd_checks::Severity;
+use gantrycd_fixture::{Fixture, actions, check};
+
+use super::endpoints::provider;
+use super::{block, forget, workspace};
+
+const OWNER: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=default";
+const READER: &str = "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
+
+pub(super) fn in_cluster(blocks: &str) -> String {
+    provider("host = \"https://k8s.acme.example\"") + blocks
+}
+
+fn secret(name: &str) -> String {
+    block(
+        "kubernetes_secret",
+        &format!("metadata {{;name = {name};}}"),
+    )
+}
+
+fn reader(name: &str) -> String {
+    secret(name).replace(
+        "resource \"kubernetes_secret",
+        "data \"kubernetes_secret_v1",
+    )
+}
+
+#[test]
+fn a_reader_is_harmed_only_if_its_slot_stays_empty() {
+    let (old, new) = ("\"db\"", "\"db-2\"");
+    let other_block = |name| secret(name).replace("\"x\"", "\"y\"");
+    for (a, b, expected) in [
+        (String::new(), reader(old), Some(Severity::Warning)),
+        (secret(new), reader(old), Some(Severity::Warning)),
+        (String::new(), reader("var.name"), Some(Severity::Warning)),
+        (
+            other_block("var.name"),
+            reader(old),
+            Some(Severity::Warning),
+        ),
+        (secret(old), reader(old), None),
+        (secret(new), reader(new), None),
+        (other_block(old), reader(old), None),
+        (forget("kubernetes_secret"), reader(old), None),
+        (String::new(), String::new(), None),
+    ] {
+        let text = workspace([&in_cluster(&a), OWNER], [&in_cluster(&b), READER]);
+        let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+        let found = findings.iter().find(|it| it.code == "breaks-reader");
+        assert_eq!(found.map(|it| it.severity), expected, "{text}");
+    }
+}
+
+#[test]
+fn a_fix_restores_the_name() {
+    let a = in_cluster(&secret("\"db-2\"").replace("\"x", "\"$0x"));
+    let titles = actions(&workspace(
+        [&a, OWNER],
+        [&in_cluster(&reader("\"db\"")), READER],
+    ));
+    assert!(titles.iter().any(|it| it.contains("db")), "{titles:?}");
+}
+
+#[test]
+fn a_reader_in_another_repository_counts() {
+    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: github.com/acme/payments";
+    let a = in_cluster(&secret("\"db-2\"").replace("\"x\" {", mark));
+    let text = workspace([&a, OWNER], [&in_cluster(&reader("\"db\"")), READER]);
+    check(&text.replace("#- b/", "#- github.com/acme/payments/b/"));
+}
+
+#[test]
+fn a_new_reader_waits_for_a_new_slot() {
+    let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
+    check(&workspace([&a, OWNER], [&b, ""]));
+    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply a first: it creates this secret";
+    check(&workspace([&a, ""], [&b.replace("\"x\" {", mark), ""]));
+}

@@ -1,0 +1,469 @@
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_checks as checks;
+use gantrycd_checks::{Finding, Findings};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+
+const S3: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
+const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";
+const LOGS: &str = "resource \"aws_s3_bucket\" \"logs\" { bucket = \"logs\" }\n";
+const USES_V: &str = "resource \"terraform_data\" \"v\" { input = var.v }\n";
+const STATE: &str = "#- a/terraform.tfstate\naws_s3_bucket.audit arn=arn:aws:s3:::audit\n";
+
+const WARNINGS: &str = "a warning overwrites, b warning overwrites";
+const B_DESTROYS: &str = "a error destroys, b error destroys (cause)";
+
+fn stack(directory: &str, backend: &str, blocks: &str) -> String {
+    format!("#- {directory}/main.tf\nterraform {{\n{backend}\n}}\n{blocks}")
+}
+
+/// `a` declares the bucket `audit`, and `b` the bucket `logs`.
+fn pair(backend: &str) -> String {
+    stack("a", backend, AUDIT) + &stack("b", backend, LOGS)
+}
+
+fn workflow(steps: &str) -> String {
+    format!("#- .github/workflows/apply.yml\njobs:\n  apply:\n    steps: [{steps}]\n")
+}
+
+fn inventory(name: &str, lineage: &str) -> String {
+    format!(
+        r#"#- .gantrycd/state/{name}.json
+{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": 1}}, "resources": [{{"address": "aws_s3_bucket.audit", "attributes": {{}}}}]}}
+"#
+    )
+}
+
+fn findings(text: &str) -> Vec<Finding> {
+    let run = |fixture: Fixture| checks::run(&fixture.snapshot(), &Settings::default());
+    let (mut findings, noisy) = (run(Fixture::new(text)), run(Fixture::noisy(text)));
+    let messages = |findings: &[Finding]| Vec::from_iter(findings.iter().map(Finding::message));
+    assert_eq!(messages(&noisy), messages(&findings), "{text}");
+    assert!(findings.iter().all(|it| it.code != "syntax"), "{text}");
+    findings.retain(|it| it.code == "shared-state");
+    findings
+}
+
+#[track_caller]
+fn check(parts: &[&str], expected: &str) {
+    let text = parts.concat();
+    let found = findings(&text).into_iter().map(|it| {
+        let (stack, harm) = (it.stack().unwrap(), it.harm().unwrap().as_str());
+        let cause = if it.is_cause() { " (cause)" } else { "" };
+        format!("{stack} {} {harm}{cause}", it.severity.as_str())
+    });
+    assert_eq!(Vec::from_iter(found).join(", "), expected, "{text}");
+}
+
+#[test]
+fn a_state_turns_the_warning_into_an_error() {
+    check(&[&pair(S3)], WARNINGS);
+    check(&[&pair(S3), STATE], B_DESTROYS);
+    check(&[&pair(S3), &inventory("b", "l")], B_DESTROYS);
+    check(
+        &[&pair(S3), &inventory("a", "l"), &inventory("b", "l")],
+        B_DESTROYS,
+    );
+    check(
+        &[&pair(S3), &inventory("a", "l"), &inventory("b", "other")],
+        "",
+    );
+}
+
+#[test]
+fn the_message_counts_the_resources_that_the_other_stack_keeps() {
+    let blocks = format!(
+        "{AUDIT}resource \"terraform_data\" \"x\" {{ count = 2 }}\ndata \"aws_vpc\" \"v\" {{}}\n"
+    );
+    let rows = "terraform_data.x[0]\nterraform_data.x[1]\nterraform_data.gone\ndata.aws_vpc.v\n";
+    let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
+    assert_eq!(found[1].title, "The next apply destroys 3 resources of a");
+    assert_eq!(
+        Vec::from_iter(found[1].notes()),
+        ["b destroys aws_s3_bucket.audit and 2 more"]
+    );
+}
+
+#[test]
+fn only_a_certain_destruction_is_an_error() {
+    let moved = "moved {\nfrom = aws_s3_bucket.audit\nto = aws_s3_bucket.new\n}\nresource \"aws_s3_bucket\" \"new\" { bucket = \"audit\" }\n";
+    let removed = "removed {\nfrom = aws_s3_bucket.audit\nlifecycle { destroy = false }\n}\n";
+    let replaced = AUDIT.replace("= \"audit\"", "= \"copy\"");
+    for (blocks, expected) in [
+        (AUDIT, WARNINGS),
+        (moved, WARNINGS),
+        (removed, WARNINGS),
+        (&replaced, B_DESTROYS),
+    ] {
+        check(&[&pair(S3), blocks, STATE], expected);
+    }
+}
+
+#[test]
+fn a_local_backend_can_name_the_state_of_another_directory() {
+    let local = "backend \"local\" { path = \"../a/terraform.tfstate\" }";
+    check(&[&pair(local), STATE], B_DESTROYS);
+    check(
+        &[
+            &stack("a", "", AUDIT),
+            "provider \"aws\" {}\n",
+            &stack("b", local, LOGS),
+            STATE,
+        ],
+        B_DESTROYS,
+    );
+    check(&[&pair("backend \"local\" { path = \"own.tfstate\" }")], "");
+}
+
+#[test]
+fn a_partial_backend_needs_its_files() {
+    let partial = pair("backend \"s3\" { bucket = \"states\" }");
+    let first = "#- a/x.tfbackend\nkey = \"k\"\n";
+    check(&[&partial, STATE], "");
+    check(
+        &[&partial, first, "#- b/y.tfbackend\nkey = \"other\"\n"],
+        "",
+    );
+    check(
+        &[&partial, first, "#- b/y.tfbackend\nkey = \"k\"\n"],
+        "a@x warning overwrites, b@y warning overwrites",
+    );
+    let without_prefix = pair("backend \"gcs\" { bucket = \"states\" }");
+    check(&[&without_prefix, STATE], "");
+    check(
+        &[&without_prefix, &inventory("a", "l"), &inventory("b", "l")],
+        B_DESTROYS,
+    );
+    check(
+        &[
+            &pair(S3),
+            &workflow("run: tofu init -backend-config=key=$KEY"),
+        ],
+        "",
+    );
+    check(
+        &[
+            &pair(S3),
+            &workflow("run: tofu init -backend-config=profile=ci"),
+        ],
+        WARNINGS,
+    );
+}
+
+#[test]
+fn an_unedited_copy_is_quiet() {
+    let blocks = format!(
+        "{AUDIT}variable \"v\" {{ default = 1 }}\nmodule \"m\" {{ source = \"../m\" }}\n{USES_V}"
+    );
+    let original = format!("#- m/main.tf\n{LOGS}{}", stack("a", S3, &blocks));
+    let formatted = blocks.replace("{ ", "{ # why\n  ").replace(" }", "\n}");
+    check(
+        &[
+            &original,
+            &stack("b", S3, &formatted),
+            "output \"o\" { value = 1 }\nprovider \"http\" {}\n",
+            STATE,
+        ],
+        "",
+    );
+    check(
+        &[
+            &original,
+            &stack("deep/b", S3, &blocks.replace("../", "../../")),
+        ],
+        "",
+    );
+    check(
+        &[&original, &stack("b", S3, &blocks.replace("= 1", "= 2"))],
+        WARNINGS,
+    );
+    check(
+        &[
+            &original,
+            &stack("b", S3, &blocks),
+            "#- b/terraform.tfvars\nv = 2\n",
+        ],
+        WARNINGS,
+    );
+    check(
+        &[
+            &original,
+            &stack("b", S3, &blocks.replace("../m", "../n")),
+            "#- n/main.tf\n",
+            AUDIT,
+        ],
+        WARNINGS,
+    );
+}
+
+/// Two directories with the same blocks, each with its own `c.yaml`.
+fn copies(blocks: &str, [first, second]: [&str; 2]) -> String {
+    let locals = "locals { c = yamldecode(file(\"${path.module}/c.yaml\")) }\n";
+    let (a, b) = (stack("a", S3, blocks), stack("b", S3, blocks));
+    format!("{a}{locals}#- a/c.yaml\n{first}\n{b}{locals}#- b/c.yaml\n{second}\n")
+}
+
+#[test]
+fn a_copy_can_differ_only_in_a_data_file() {
+    let each = "resource \"terraform_data\" \"x\" { for_each = local.c }\n";
+    let state = "#- a/terraform.tfstate\nterraform_data.x[\"one\"]\n";
+    check(&[&copies(each, ["one: 1", "two: 1"]), state], B_DESTROYS);
+    check(&[&copies(each, ["one: 1", "two: 1"])], WARNINGS);
+    check(&[&copies(each, ["one: 1", "one: 2"]), state], "");
+    for blocks in [
+        "resource \"terraform_data\" \"x\" { input = { a = [local.c.x, uuid()] } }\n",
+        "resource \"aws_instance\" \"x\" {\nroot_block_device { iops = local.c.x }\n}\n",
+        "module \"remote\" {\nsource = \"a/b/c\"\nx = local.c.x\n}\n",
+        "provider \"aws\" { region = local.c.x }\n",
+    ] {
+        let blocks = format!("{AUDIT}{blocks}");
+        check(&[&copies(&blocks, ["x: 1", "x: 2"])], WARNINGS);
+        check(&[&copies(&blocks, ["x: 1", "x: 1\nunused: 2"])], "");
+    }
+}
+
+#[test]
+fn a_copy_can_differ_only_in_the_name_of_its_directory() {
+    let named = AUDIT.replace("= \"audit\"", "= basename(abspath(path.module))");
+    let both = stack("a", S3, &named) + &stack("b", S3, &named);
+    check(&[&both], WARNINGS);
+    check(&[&both, &STATE.replace(":::audit", ":::a")], B_DESTROYS);
+    check(&[&stack("a", S3, &named), &stack("x/a", S3, &named)], "");
+}
+
+#[test]
+fn only_used_locals_and_variables_count() {
+    let blocks =
+        "variable \"v\" { default = 1 }\nlocals {\nid = \"1-${uuid()}\"\nv = local.id\n}\n";
+    let both = |used: &str| {
+        let edited = blocks.replace('1', "2");
+        stack("a", S3, blocks) + used + &stack("b", S3, &edited) + used
+    };
+    let more = "locals { more = 1 }\n#- b/terraform.tfvars\nv = 3\n";
+    check(&[&both(AUDIT), more, STATE], "");
+    check(&[&both(USES_V)], WARNINGS);
+    check(&[&both(&USES_V.replace("var.", "local."))], WARNINGS);
+}
+
+#[test]
+fn a_saved_data_file_updates_the_finding() {
+    let blocks = "resource \"terraform_data\" \"x\" { input = local.c }\n";
+    let fixture = Fixture::new(&copies(blocks, ["1", "1"]));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let editor = Settings::default();
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let (data, main) = (fixture.path("b/c.yaml"), fixture.path("a/main.tf"));
+    for (text, count) in [("22", 1), ("1", 0)] {
+        std::fs::write(&data, text).unwrap();
+        workspace.reload_paths(&[data.clone()].into());
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &editor);
+        findings.update_cross_stack(&snapshot);
+        assert_eq!(findings.by_file().in_file(&main).count(), count, "{text}");
+    }
+}
+
+#[test]
+fn another_checkout_of_the_repository_is_quiet() {
+    let main = "#- .git/HEAD\n";
+    check(
+        &[
+            &pair(S3),
+            STATE,
+            main,
+            "#- b/.git\ngitdir: ../.git/worktrees/b\n",
+        ],
+        "",
+    );
+    check(
+        &[
+            &pair(S3),
+            STATE,
+            main,
+            "#- b/.git\ngitdir: ../.git/modules/b\n",
+        ],
+        B_DESTROYS,
+    );
+    check(
+        &[
+            &pair(S3),
+            STATE,
+            "#- .git\ngitdir: ../main/.git/worktrees/x\n",
+        ],
+        B_DESTROYS,
+    );
+    check(
+        &[
+            &stack("a", S3, AUDIT),
+            &stack("clone/a", S3, LOGS),
+            main,
+            "#- clone/.git/HEAD\n",
+        ],
+        "",
+    );
+}
+
+#[test]
+fn directories_that_select_different_workspaces_are_quiet() {
+    let blue = "#- a/.terraform/environment\nblue\n";
+    check(&[&pair(S3), STATE, blue], "");
+    check(
+        &[
+            &pair(S3),
+            STATE,
+            blue,
+            "#- b/.terraform/environment\ngreen\n",
+        ],
+        "",
+    );
+    check(
+        &[
+            &pair(S3),
+            STATE,
+            blue,
+            "#- b/.terraform/environment\nblue\n",
+        ],
+        WARNINGS,
+    );
+    for (second, expected) in [("green", ""), ("'${{ inputs.x }}'", ""), ("blue", WARNINGS)] {
+        let steps = format!(
+            "{{ run: tofu -chdir=a apply, env: {{ TF_WORKSPACE: blue }} }}, \
+             {{ run: tofu -chdir=b apply, env: {{ TF_WORKSPACE: {second} }} }}"
+        );
+        check(&[&pair(S3), &workflow(&steps)], expected);
+    }
+    check(
+        &[
+            &pair(S3),
+            &inventory("a@blue", "l"),
+            &inventory("b@green", "m"),
+        ],
+        "",
+    );
+    check(
+        &[
+            &pair(S3),
+            &inventory("a@blue", "l"),
+            &inventory("b@blue", "l"),
+        ],
+        "a@blue error destroys, b@blue error destroys (cause)",
+    );
+}
+
+#[test]
+fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
+    let prefixed = pair(&S3.replace("key =", "workspace_key_prefix = \"p\"\nkey ="));
+    check(&[&prefixed], "");
+    check(&[&prefixed, STATE], B_DESTROYS);
+    let unused = "locals { stage = terraform.workspace }\n";
+    let reference = &format!("{unused}output \"stage\" {{ value = local.stage }}\n");
+    check(&[&pair(S3), reference, STATE], "");
+    let text = "output \"help\" { value = \"terraform.workspace\" }\n";
+    for no_reference in [unused, text, "# terraform.workspace\n"] {
+        check(&[&pair(S3), no_reference, STATE], B_DESTROYS);
+    }
+    let cloud = "cloud {\norganization = \"Shop\"\nworkspaces { name = \"w\" }\n}";
+    check(&[&pair(cloud), reference], WARNINGS);
+}
+
+#[test]
+fn templates_are_quiet() {
+    for backend in [
+        "backend \"s3\" {\nbucket = \"NAME\"\nkey = \"k\"\n}",
+        "backend \"gcs\" {\nbucket = \"NAME\"\nprefix = \"p\"\n}",
+        "backend \"azurerm\" {\nstorage_account_name = \"NAME\"\ncontainer_name = \"c\"\nkey = \"k\"\n}",
+    ] {
+        check(&[&pair(&backend.replace("NAME", "states"))], WARNINGS);
+        for name in ["UPDATE_ME", "your bucket", "..."] {
+            check(&[&pair(&backend.replace("NAME", name))], "");
+        }
+    }
+    let prefixed = S3.replace("key =", "workspace_key_prefix = \"$name\"\nkey =");
+    check(&[&pair(&prefixed), STATE], "");
+    for key in ["$application/k", "<key>", "{{ key }}"] {
+        check(&[&pair(&S3.replace("\"k\"", &format!("\"{key}\"")))], "");
+    }
+    check(
+        &[&pair(
+            "cloud {\norganization = \"shop\"\nworkspaces { name = \"<name>\" }\n}",
+        )],
+        "",
+    );
+}
+
+#[test]
+fn modules_and_folders_of_shared_files_are_quiet() {
+    check(&[&pair(S3), "module \"a\" { source = \"../a\" }\n"], "");
+    check(
+        &[&stack("a", S3, AUDIT), &stack("shared", S3, ""), STATE],
+        "",
+    );
+    check(
+        &[
+            &pair(S3),
+            "#- b/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
+        ],
+        "",
+    );
+}
+
+#[test]
+fn an_edit_updates_the_finding_in_the_other_directory() {
+    let fixture = Fixture::new(&(pair(S3) + STATE));
+    let (mut workspace, mut analyzer, editor) = (
+        fixture.workspace(),
+        Analyzer::default(),
+        Settings::default(),
+    );
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let other_key = S3.replace("\"k\"", "\"b\"");
+    for (backend, blocks, count) in [
+        (S3, AUDIT, 0),
+        (S3, LOGS, 1),
+        (&other_key, LOGS, 0),
+        (S3, LOGS, 1),
+    ] {
+        workspace.open_document(
+            &fixture.path("b/main.tf"),
+            Source::new(&stack("b", backend, blocks)),
+        );
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &editor);
+        findings.update_cross_stack(&snapshot);
+        assert_eq!(
+            findings
+                .by_file()
+                .in_file(&fixture.path("a/main.tf"))
+                .count(),
+            count,
+            "{backend} {blocks}"
+        );
+    }
+}
+
+#[test]
+fn a_copied_workspace_key_prefix_is_a_shared_state() {
+    let backend = |prefix: &str| {
+        S3.replace(
+            "key =",
+            &format!("workspace_key_prefix = \"{prefix}\"\nkey ="),
+        )
+    };
+    let copied = pair(&backend("teams/orders"));
+    let other = stack("c", &backend("teams/search"), LOGS);
+    check(&[&copied, &other], WARNINGS);
+    check(&[&pair(&backend("teams/a"))], WARNINGS);
+    let help = findings(&[&*copied, &other].concat())[0].message();
+    assert!(help.contains("change `workspace_key_prefix`"), "{help}");
+
+    check(&[&stack("a", &backend("teams/orders"), AUDIT), &other], "");
+    // Most directories share the prefix, so the names of their workspaces keep them apart.
+    check(
+        &[&copied, &stack("e", &backend("teams/orders"), LOGS), &other],
+        "",
+    );
+    let select = |name| format!("#- {name}/.terraform/environment\n{name}\n");
+    check(&[&copied, &other, &select("a")], WARNINGS);
+    check(&[&copied, &other, &select("a"), &select("b")], "");
+}

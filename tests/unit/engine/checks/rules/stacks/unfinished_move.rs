@@ -1,0 +1,79 @@
+//! Resources that move from the stack `a` to the stack `b`.
+
+mod findings;
+mod fix;
+mod imports;
+mod losses;
+
+use gantrycd_checks as checks;
+use gantrycd_checks::Finding;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+
+const AWS: &str = r#"provider "aws" {
+  region              = "eu-west-1"
+  allowed_account_ids = ["111122223333"]
+}
+"#;
+
+const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" }"#;
+const TABLE_ROW: &str = "aws_dynamodb_table.orders .id=orders .name=orders \
+                         arn=arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+const KEY: &str = r#"resource "aws_kms_key" "main" {}"#;
+const KEY_ROW: &str = "aws_kms_key.main .key_usage=ENCRYPT_DECRYPT .id=1234abcd-12ab-34cd-56ef-1234567890ab \
+    arn=arn:aws:kms:eu-west-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
+const VPC: &str = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+resource "aws_route_table" "main" { vpc_id = aws_vpc.main.id }"#;
+const VPC_ROWS: &str = "aws_vpc.main .id=vpc-0123456789abcdef0 .cidr_block=10.0.0.0/16 \
+    arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0\n\
+    aws_route_table.main .id=rtb-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
+    arn=arn:aws:ec2:eu-west-1:111122223333:route-table/rtb-0123456789abcdef0";
+
+fn stack(name: &str, blocks: &[&str], rows: &[&str]) -> String {
+    let (blocks, rows) = (blocks.join("\n"), rows.join("\n"));
+    format!("#- {name}/main.tf\n{AWS}{blocks}\n#- {name}/terraform.tfstate\noutput.x\n{rows}\n")
+}
+
+/// `a` has the rows, and `b` has their blocks.
+fn pasted(blocks: &[&str], rows: &[&str]) -> String {
+    stack("a", &[], rows) + &stack("b", blocks, &[])
+}
+
+fn forget(address: &str) -> String {
+    checks::internals::removed_block(address)
+}
+
+fn import(address: &str, id: &str) -> String {
+    format!("import {{\n  to = {address}\n  id = \"{id}\"\n}}")
+}
+
+fn summarise(findings: &[Finding]) -> Vec<String> {
+    let lines = findings.iter().map(|it| {
+        format!(
+            "{} in {}: {}",
+            it.severity.as_str(),
+            it.stack_name().unwrap_or_default(),
+            it.title
+        )
+    });
+    lines.collect()
+}
+
+/// Compares the start of each `SEVERITY in STACK: TITLE`, and returns all messages.
+#[track_caller]
+fn assert_findings(text: &str, expected: &[&str]) -> String {
+    let mut messages = String::new();
+    for fixture in [Fixture::new(text), Fixture::noisy(text)] {
+        for snapshot in [fixture.snapshot(), fixture.cached_snapshot()] {
+            let findings = run_without_data_loss(&snapshot, &Default::default());
+            let found = summarise(&findings);
+            let fits = found.len() == expected.len()
+                && found
+                    .iter()
+                    .zip(expected)
+                    .all(|(line, start)| line.starts_with(start));
+            assert!(fits, "{found:#?}\n{text}");
+            messages = findings.iter().map(Finding::message).collect();
+        }
+    }
+    messages
+}

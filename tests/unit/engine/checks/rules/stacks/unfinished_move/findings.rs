@@ -1,0 +1,397 @@
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_views::report::ApplyOrder;
+use serde_json::json;
+
+use super::{
+    KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted, stack,
+    summarise,
+};
+
+const ORDERS: &str = "aws_dynamodb_table.orders";
+
+/// The waves, and whether they are safe.
+fn order(text: &str) -> (String, bool) {
+    let snapshot = Fixture::new(text).snapshot();
+    let order = ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect());
+    let waves = order
+        .waves
+        .iter()
+        .map(|wave| String::from_iter(wave.iter().map(|it| it.name())));
+    (Vec::from_iter(waves).join(" | "), order.is_safe())
+}
+
+fn forgotten(blocks: &[&str]) -> String {
+    stack("a", &[&forget(ORDERS)], &[TABLE_ROW]) + &stack("b", blocks, &[])
+}
+
+#[test]
+fn a_whole_move_has_one_finding_in_each_stack() {
+    let text = pasted(&[VPC, KEY, TABLE], &[VPC_ROWS, KEY_ROW, TABLE_ROW]);
+    let messages = assert_findings(
+        &text,
+        &[
+            "error in a: a destroys this table, and b creates an empty one",
+            "warning in b: a destroys this table",
+        ],
+    );
+    assert!(
+        messages.contains("also has aws_kms_key.main") && !messages.contains("first"),
+        "{messages}"
+    );
+    assert!(!order(&text).1);
+}
+
+#[test]
+fn a_forgotten_object_needs_an_import_unless_the_creation_adopts_it() {
+    assert_findings(
+        &forgotten(&[TABLE]),
+        &["information in a", "error in b: The next apply of b fails"],
+    );
+    let row = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:x";
+    let text = stack("a", &[&forget("aws_sns_topic.x")], &[row])
+        + &stack(
+            "b",
+            &[r#"resource "aws_sns_topic" "x" { name = "x" }"#],
+            &[],
+        );
+    assert_findings(
+        &text,
+        &["information in a", "information in b: b takes over"],
+    );
+}
+
+#[test]
+fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
+    let import = import(ORDERS, "orders");
+    let text = forgotten(&[TABLE, &import]);
+    assert_findings(
+        &text,
+        &["information in a: Apply b first: it imports this table"],
+    );
+    assert_eq!(order(&text), ("b | a".to_owned(), true));
+
+    let read = r#"data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
+    let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
+    let text = stack("a", &[&forget(ORDERS), outputs], &[TABLE_ROW, "output.old"])
+        + &stack("b", &[TABLE, &import, read], &[]);
+    assert_eq!(order(&text), ("a | b".to_owned(), true));
+}
+
+#[test]
+fn an_import_with_another_name_is_destroyed() {
+    let by_id = import(ORDERS, "orders");
+    let by_identity = by_id.replace(r#"id = "orders""#, r#"identity = { name = "orders" }"#);
+    for (name, import) in [
+        ("b-orders", &by_id),
+        ("order", &by_id),
+        ("b-orders", &by_identity),
+    ] {
+        let table = TABLE.replace("= \"orders", &format!("= \"{name}"));
+        let text = forgotten(&[&table, import]);
+        for text in [text.replace("allowed_account_ids", "# ids"), text] {
+            assert_findings(
+                &text,
+                &[
+                    "information in a",
+                    "error in b: b imports this table from a, and then destroys it",
+                ],
+            );
+        }
+        assert_findings(
+            &stack("b", &[&table, import], &[]),
+            &["error in b: b imports this table, and then destroys it"],
+        );
+        let ignoring = table
+            .replace('{', "{\n")
+            .replace('}', "\nlifecycle { ignore_changes = [name] }\n}");
+        assert_findings(&stack("b", &[&ignoring, import], &[]), &[]);
+    }
+    for id in ["orders", "orders@eu-west-1"] {
+        assert_findings(&stack("b", &[TABLE, &import(ORDERS, id)], &[]), &[]);
+    }
+    assert_findings(
+        &stack("b", &[TABLE, &import(ORDERS, "left-over")], &[TABLE_ROW]),
+        &[],
+    );
+}
+
+#[test]
+fn a_real_plan_shows_each_replaced_import() {
+    let before = json!({"name": "orders", "id": "orders", "arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/orders"});
+    let plan = json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "resource_changes": [{
+        "address": ORDERS, "mode": "managed", "type": "aws_dynamodb_table", "name": "orders",
+        "provider_name": "hashicorp/aws",
+        "change": {"actions": ["delete", "create"], "importing": {"id": "orders"},
+            "replace_paths": [["hash_key"]], "before": before, "after": {"name": "orders"}},
+    }]});
+    let snapshot = Fixture::new(&forgotten(&[TABLE, &import(ORDERS, "orders")]))
+        .snapshot_with_plan("b", &plan);
+    let findings = run_without_data_loss(&snapshot, &Default::default());
+    let error = findings
+        .iter()
+        .find(|it| it.severity == checks::Severity::Error)
+        .unwrap();
+    assert!(error.message().contains("from a, and then destroys it: b replaces aws_dynamodb_table.orders, because `hash_key` changes"));
+}
+
+#[test]
+fn a_generated_id_makes_a_move_only_likely() {
+    let messages = assert_findings(
+        &pasted(&[KEY], &[KEY_ROW]),
+        &["warning in a: a destroys this key", "warning in b"],
+    );
+    assert!(messages.contains("only likely"));
+    assert_findings(
+        &pasted(&[VPC], &[VPC_ROWS]),
+        &["information in a: a destroys", "information in b"],
+    );
+}
+
+#[test]
+fn another_account_region_address_or_argument_refutes_a_move() {
+    let a = stack("a", &[], &[KEY_ROW, VPC_ROWS, TABLE_ROW]);
+    for (block, old, new) in [
+        (KEY, "111122223333", "444455556666"),
+        (KEY, "eu-west-1", "us-east-1"),
+        (KEY, "{}", r#"{ region = "us-east-1" }"#),
+        (KEY, "\"main\"", "\"other\""),
+        (KEY, "{}", r#"{ key_usage = "SIGN_VERIFY" }"#),
+        (VPC, "10.0.", "10.1."),
+        (TABLE, "= \"orders", "= \"sales"),
+        (TABLE, "111122223333", "444455556666"),
+    ] {
+        assert_findings(
+            &(a.clone() + &stack("b", &[block], &[]).replace(old, new)),
+            &[],
+        );
+    }
+    assert_findings(
+        &(a + &stack("b", &[KEY], &[&KEY_ROW.replace("1234abcd", "ffffffff")])),
+        &[],
+    );
+}
+
+#[test]
+fn an_unknown_account_or_state_is_a_doubt() {
+    let renamed = TABLE.replacen("orders", "renamed", 1);
+    let text = pasted(&[&renamed], &[TABLE_ROW]).replace("allowed_account_ids", "# ids");
+    assert!(
+        assert_findings(&text, &["warning in a", "warning in b"]).contains("different accounts")
+    );
+
+    let unfetched = |text: String| {
+        text.replace(
+            "#- b/terraform.tfstate\noutput.x",
+            "terraform {\n  backend \"s3\" {}\n}",
+        )
+    };
+    let messages = assert_findings(
+        &unfetched(pasted(&[TABLE], &[TABLE_ROW])),
+        &["warning in a", "warning in b"],
+    );
+    assert!(messages.contains("no state of b is known"));
+    let split_off =
+        unfetched(pasted(&[TABLE], &[TABLE_ROW])).replace("allowed_account_ids", "# ids");
+    assert_findings(&split_off, &["warning in a", "warning in b"]);
+    assert_findings(
+        &unfetched(forgotten(&[TABLE])),
+        &["information in a", "information in b"],
+    );
+    let new_directory = pasted(&[TABLE], &[TABLE_ROW]).replace(
+        "#- b/terraform.tfstate\noutput.x",
+        "#- b/.terraform.lock.hcl",
+    );
+    assert_findings(&new_directory, &["warning in a", "warning in b"]);
+    // Another environment has the same addresses.
+    assert_findings(
+        &unfetched(stack("a", &[VPC], &[KEY_ROW, VPC_ROWS]) + &stack("b", &[VPC, KEY], &[])),
+        &[],
+    );
+}
+
+#[test]
+fn a_comment_accepts_the_loss_of_its_own_object() {
+    let comment = "# gantrycd-ls: allow unfinished-move";
+    let text = pasted(&[comment, TABLE], &[TABLE_ROW]);
+    let wait = "information in b: Apply a first: it destroys the old table";
+    assert_findings(&text, &[wait]);
+    assert_eq!(order(&text), ("a | b".to_owned(), true));
+    let text = pasted(&[comment, TABLE, KEY], &[TABLE_ROW, KEY_ROW]);
+    assert_findings(
+        &text,
+        &["warning in a: a destroys this key", wait, "warning in b"],
+    );
+}
+
+#[test]
+fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
+    let import = "import {\n  to = aws_vpc.x\n  identity = { id = \"vpc-0123456789abcdef0\" }\n}";
+    let text = pasted(&[r#"resource "aws_vpc" "x" {}"#, import], &[VPC_ROWS]);
+    assert_findings(
+        &text,
+        &[
+            "error in a: The next apply destroys a VPC of b",
+            "error in b",
+        ],
+    );
+}
+
+#[test]
+fn a_typo_in_the_import_hides_no_destruction() {
+    let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
+    let found = summarise(&run_without_data_loss(
+        &Fixture::new(&text).snapshot(),
+        &Default::default(),
+    ));
+    assert!(
+        found[0].starts_with("warning in a: a destroys this table"),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn an_object_that_a_third_stack_keeps_does_not_move() {
+    let text = forgotten(&[TABLE]) + &stack("c", &[TABLE], &[TABLE_ROW]);
+    assert!(Fixture::new(&text).snapshot().stack_moves().is_empty());
+}
+
+#[test]
+fn a_suffix_that_is_generated_again_replaces_the_import() {
+    let table = TABLE.replace("= \"orders\"", "= local.name");
+    let suffix = r#"resource "random_id" "s" {}
+locals { name = "or${random_id.s.hex}" }"#;
+    let text = forgotten(&[&table, &import(ORDERS, "orders"), suffix]);
+    let messages = assert_findings(
+        &text,
+        &[
+            "information in a",
+            "error in b: b imports this table from a, and then",
+        ],
+    );
+    assert!(
+        messages.contains("name gets a new value from random_id.s"),
+        "{messages}"
+    );
+    let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
+    assert_findings(
+        &imported.replace("{}", "{ keepers = { a = 1 } }"),
+        &[
+            "information in a",
+            "error in b: b imports this table",
+            "error in b: b imports this random value",
+        ],
+    );
+    for harmless in [
+        imported,
+        text.replace("random_id.s.hex", "data.x.y.hex"),
+        format!("{text}random_id.s\n"),
+    ] {
+        assert_findings(&harmless, &["information in a: Apply b first"]);
+    }
+}
+
+#[test]
+fn a_volume_with_another_encryption_is_another_volume() {
+    let row = "aws_ebs_volume.x .id=vol-0123456789abcdef0 .encrypted=false \
+               arn=arn:aws:ec2:eu-west-1:111122223333:volume/vol-0123456789abcdef0";
+    let volume = r#"resource "aws_ebs_volume" "x" { encrypted = false }"#;
+    assert_findings(
+        &pasted(&[volume], &[row]),
+        &["warning in a", "warning in b"],
+    );
+    assert_findings(&pasted(&[&volume.replace("false", "true")], &[row]), &[]);
+}
+
+#[test]
+fn an_owner_that_may_give_up_the_object_gets_the_advice_for_a_move() {
+    let optional = TABLE
+        .replace('{', "{\ncount = var.n\n")
+        .replace('}', "\n}\nvariable \"n\" {}");
+    for (block, is_advised) in [(&*optional, true), (TABLE, false)] {
+        let text = stack("a", &[block], &[TABLE_ROW]) + &stack("b", &[TABLE], &[]);
+        let messages = assert_findings(&text, &["error in a", "error in b"]);
+        assert_eq!(
+            messages.contains("to move the table"),
+            is_advised,
+            "{messages}"
+        );
+    }
+}
+
+#[test]
+fn a_reader_is_not_sent_to_the_apply_that_destroys_the_object() {
+    let read = r#"data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
+    let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
+    let text =
+        stack("a", &[outputs], &[TABLE_ROW, "output.old"]) + &stack("b", &[TABLE, read], &[]);
+    let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
+    let wait = findings.iter().find(|it| it.code == "apply-order").unwrap();
+    assert!(
+        wait.message().contains("first finish the move to b"),
+        "{}",
+        wait.message()
+    );
+}
+
+const CLUSTER: &str = r#"provider "kubernetes" { host = "https://k.acme.example" }"#;
+const CLAIM: &str = "kubernetes_persistent_volume_claim.p";
+const CLAIM_BLOCK: &str = r#"resource "kubernetes_persistent_volume_claim" "p" {
+  metadata {
+    name      = "files"
+    namespace = "shop"
+  }
+}"#;
+
+#[test]
+fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
+    let row = format!("{CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
+    let versioned = CLAIM_BLOCK.replace("claim", "claim_v1");
+    let text = stack("a", &[CLUSTER], &[&row]) + &stack("b", &[CLUSTER, &versioned], &[]);
+    assert_findings(&text, &["error in a: a destroys", "warning in b"]);
+
+    let finished = stack(
+        "b",
+        &[CLUSTER, CLAIM_BLOCK, &import(CLAIM, "shop/files")],
+        &[],
+    ) + &stack("a", &[CLUSTER, &forget(CLAIM)], &[&row]);
+    assert_findings(&finished, &["information in a: Apply b first"]);
+    assert_findings(
+        &finished.replace(r#""files""#, r#""other""#),
+        &["information in a", "error in b: b imports"],
+    );
+    let with_parent = finished + "kubernetes_namespace.n .id=shop .metadata.name=shop\n";
+    let findings =
+        run_without_data_loss(&Fixture::new(&with_parent).snapshot(), &Default::default());
+    assert!(
+        findings.iter().any(|it| it.code == "destroys-parent"),
+        "{:?}",
+        summarise(&findings)
+    );
+}
+
+#[test]
+fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
+    let text = forgotten(&[TABLE]).replace(
+        "#- b/terraform.tfstate\noutput.x",
+        "terraform {\n  backend \"local\" {}\n}",
+    );
+    // Without its own scope, the stack may be an example, and its ids are not predicted.
+    let text = text + "#- gantrycd.hcl\nstack \"b\" { scopes = { aws = \"111122223333\" } }\n";
+    assert_findings(
+        &text,
+        &[
+            "information in a",
+            "warning in b: The next apply of b fails",
+        ],
+    );
+    assert_eq!(order(&text.replace(&forget(ORDERS), "")).0, "a | b");
+}

@@ -1,0 +1,361 @@
+use std::collections::BTreeSet;
+
+use gantrycd_checks as checks;
+use gantrycd_checks::{Finding, Severity};
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+
+use super::{
+    AWS, KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted,
+    stack, summarise,
+};
+
+/// Takes the fix that all findings offer, and returns the text of the edited files.
+#[track_caller]
+pub(super) fn finish(text: &str) -> String {
+    let mut written = String::new();
+    for fixture in [Fixture::windows(text), Fixture::new(text)] {
+        let snapshot = fixture.snapshot();
+        let findings = run_without_data_loss(&snapshot, &Default::default());
+        let mut fixes = Vec::from_iter(findings.iter().map(|it| it.fixes(&snapshot)));
+        fixes.dedup();
+        let refusal = finish_first_move(&snapshot).err();
+        assert!(
+            fixes.len() == 1 && fixes[0].len() == 1,
+            "{refusal:?} {:#?}",
+            summarise(&findings)
+        );
+        let fix = &fixes[0][0];
+        assert!(!fix.is_safe);
+        written.clear();
+        for path in BTreeSet::from_iter(fix.edits.iter().map(|it| &it.location.path)) {
+            let edits = fix.edits.iter().filter(|it| it.location.path == *path);
+            let new = gantrycd_fixture::apply_edits(path, &Vec::from_iter(edits.cloned()));
+            std::fs::write(path, &new).unwrap();
+            written += &new;
+        }
+        let after = run_without_data_loss(&fixture.snapshot(), &Default::default());
+        let is_wait = |it: &Finding| {
+            it.severity == Severity::Information && it.title.contains("first: it imports")
+        };
+        assert!(
+            !after.is_empty() && after.iter().all(is_wait),
+            "{:#?}\n{written}",
+            summarise(&after)
+        );
+    }
+    written
+}
+
+#[track_caller]
+pub(super) fn assert_refused(text: &str, cause: &str) {
+    let fixture = Fixture::new(text);
+    let snapshot = fixture.snapshot();
+    let result = finish_first_move(&snapshot);
+    let refusal = result.err().expect("the move has a fix").to_string();
+    assert!(refusal.contains(cause), "{refusal}");
+    let findings = run_without_data_loss(&snapshot, &Default::default());
+    let mut moves = findings
+        .iter()
+        .filter(|it| it.code == "unfinished-move")
+        .peekable();
+    assert!(moves.peek().is_some() && moves.all(|it| it.fixes(&snapshot).is_empty()));
+}
+
+pub(super) fn finish_first_move(
+    snapshot: &gantrycd_analysis::Snapshot,
+) -> Result<(checks::Fix, gantrycd_analysis::Snapshot), checks::internals::MoveRefusal> {
+    let moves = [checks::DirectoryMove::new(
+        snapshot,
+        &snapshot.stack_moves()[0],
+    )];
+    let (mut fixes, after) = checks::finish_together(snapshot, &moves)?.unwrap();
+    Ok((fixes.remove(0), after))
+}
+
+#[test]
+fn only_the_missing_blocks_are_written() {
+    let (removed, imported) = (
+        forget("aws_dynamodb_table.orders"),
+        import("aws_dynamodb_table.orders", "orders"),
+    );
+    for (in_a, in_b) in [("", ""), (&*removed, ""), (&*removed, &*imported)] {
+        let written = finish(
+            &(stack("a", &[in_a], &[TABLE_ROW, VPC_ROWS]) + &stack("b", &[TABLE, VPC, in_b], &[])),
+        );
+        for block in [
+            &removed,
+            &imported,
+            &forget("aws_vpc.main"),
+            &import("aws_route_table.main", "rtb-0123456789abcdef0"),
+        ] {
+            assert_eq!(written.matches(block).count(), 1, "{written}");
+        }
+    }
+}
+
+#[test]
+fn a_call_moves_as_a_whole_also_under_a_new_name() {
+    let rows = [TABLE_ROW, KEY_ROW]
+        .map(|row| format!("module.db.{row}"))
+        .join("\n");
+    let text = pasted(&[r#"module "orders" { source = "../m" }"#], &[&rows]);
+    let written = finish(&format!("{text}#- m/main.tf\n{TABLE}\n{KEY}\n"));
+    assert!(
+        written.contains(&forget("module.db"))
+            && written.contains("to = module.orders.aws_kms_key.main")
+    );
+    assert_refused(
+        &format!("{text}#- m/main.tf\n{TABLE}\n"),
+        "module.db.aws_kms_key.main: a would forget it too",
+    );
+    let text = pasted(&[r#"module "db" { source = "acme/db/aws" }"#], &[&rows]);
+    assert_refused(
+        &text,
+        "module.db is not installed; run `gantrycd-ls refresh --modules b`",
+    );
+    assert_findings(&text, &["warning in a", "warning in b"]);
+}
+
+#[test]
+fn a_resource_that_returns_loses_its_old_removed_block() {
+    let (table, other) = (forget("aws_dynamodb_table.orders"), forget("aws_vpc.old"));
+    let old_import = import("aws_dynamodb_table.orders", "orders");
+    let text =
+        stack("a", &[&old_import], &[TABLE_ROW]) + &stack("b", &[&table, &other, TABLE], &[]);
+    let written = finish(&text);
+    let (_, in_b) = written.rsplit_once("provider").unwrap();
+    assert!(!in_b.contains(&table) && in_b.contains(&other), "{written}");
+    assert_eq!(written.matches(&old_import).count(), 1, "{written}");
+
+    let (call, row) = (
+        r#"module "db" { source = "../m" }"#,
+        format!("module.db.{TABLE_ROW}"),
+    );
+    let text = pasted(&[call, &forget("module.db")], &[&row]);
+    let written = finish(&format!("{text}#- m/main.tf\n{TABLE}\n"));
+    assert_eq!(
+        written.matches(&forget("module.db")).count(),
+        1,
+        "{written}"
+    );
+}
+
+#[test]
+fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
+    let moved = "moved {\n  from = aws_dynamodb_table.orders\n  to = aws_dynamodb_table.gone\n}";
+    let blocks = [TABLE, moved, &forget("aws_dynamodb_table.gone")];
+    assert_refused(
+        &pasted(&blocks, &[TABLE_ROW]),
+        "a `moved` block of b leads away",
+    );
+}
+
+#[test]
+fn one_instance_leaves_through_a_moved_block() {
+    let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name = each.key\n}";
+    let row = TABLE_ROW.replacen(".orders", ".all[\"orders\"]", 1);
+    let written = finish(
+        &(stack("a", &[rest], &[&row, &row.replace("orders", "sales")])
+            + &stack("b", &[TABLE], &[])),
+    );
+    assert!(
+        written.contains("to   = aws_dynamodb_table.moved_all_orders"),
+        "{written}"
+    );
+    assert!(written.contains(&forget("aws_dynamodb_table.moved_all_orders")));
+}
+
+#[test]
+fn each_workspace_imports_its_own_object() {
+    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
+    let row = |name| {
+        TABLE_ROW
+            .replace("=orders", &format!("={name}"))
+            .replace("/orders", &format!("/{name}"))
+    };
+    let text = pasted(&[&table], &[&row("default")])
+        + "#- a/terraform.tfstate.d/prod/terraform.tfstate\n"
+        + &row("prod");
+    let written = finish(&format!(
+        "{text}\n#- b/terraform.tfstate.d/prod/terraform.tfstate\noutput.x\n"
+    ));
+    assert!(written.contains(
+        r#"{ "default" = "default", "prod" = "prod" } : name => id if name == terraform.workspace"#
+    ));
+    assert_refused(&text, "a@prod would forget it too");
+}
+
+#[test]
+fn a_unit_gets_a_generate_block_and_its_module_stays() {
+    let unit = |name: &str, blocks: &str, rows: &str| {
+        format!(
+            r#"#- modules/{name}/main.tf
+{AWS}{blocks}
+#- {name}/terragrunt.hcl
+terraform {{
+  source = "../modules/{name}"
+}}
+remote_state {{
+  backend  = "local"
+  generate = {{ path = "backend.tf", if_exists = "overwrite" }}
+  config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+}}
+#- {name}/terraform.tfstate
+output.x
+{rows}
+"#
+        )
+    };
+    let written = finish(&(unit("a", "", TABLE_ROW) + &unit("b", TABLE, "")));
+    assert!(
+        written.contains("generate \"moved_out\"") && written.contains("generate \"moved_in\"")
+    );
+    assert!(!written.contains("provider"));
+}
+
+#[test]
+fn a_block_in_its_own_region_is_imported_there() {
+    let table = TABLE
+        .replace('{', "{\n")
+        .replace('}', "\nregion = \"us-east-1\"\n}");
+    let written = finish(&pasted(
+        &[&table],
+        &[&TABLE_ROW.replace("eu-west", "us-east")],
+    ));
+    assert!(written.contains("\"orders@us-east-1\""));
+}
+
+#[test]
+fn a_setting_follows_its_bucket_or_stops_the_fix() {
+    let bucket = r#"resource "aws_s3_bucket" "x" { bucket = "files" }"#;
+    let rows = [
+        "aws_s3_bucket.x arn=arn:aws:s3:::files .id=files .bucket=files",
+        "aws_s3_bucket_versioning.x .id=files .bucket=files",
+    ];
+    let versioning =
+        r#"resource "aws_s3_bucket_versioning" "renamed" { bucket = aws_s3_bucket.x.id }"#;
+    assert!(
+        finish(&pasted(&[bucket, versioning], &rows))
+            .contains(&import("aws_s3_bucket_versioning.renamed", "files"))
+    );
+    assert_refused(
+        &pasted(&[bucket], &rows),
+        "aws_s3_bucket_versioning.x: a moved object may need it",
+    );
+    let intended = forget("aws_s3_bucket_versioning.x").replace("false", "true");
+    finish(&(stack("a", &[&intended], &rows) + &stack("b", &[bucket], &[])));
+    let elsewhere = stack("b", &[bucket], &[]).replace("111122223333", "444455556666");
+    assert_refused(
+        &(stack("a", &[], &rows[..1]) + &elsewhere),
+        "b uses another account",
+    );
+}
+
+#[test]
+fn a_refusal_names_its_cause() {
+    let table = pasted(&[TABLE], &[TABLE_ROW]);
+    let encrypted = format!(
+        "{TABLE_ROW} .server_side_encryption.kms_key_arn={}",
+        KEY_ROW.split_once("arn=").unwrap().1
+    );
+    let unknown_name = TABLE.replace("= \"orders\"", "= var.name") + "\nvariable \"name\" {}";
+    for (text, cause) in [
+        (
+            pasted(
+                &[TABLE, r#"resource "aws_new_type" "x" {}"#],
+                &[TABLE_ROW, "aws_new_type.x"],
+            ),
+            "aws_new_type.x: no template",
+        ),
+        (
+            pasted(
+                &[TABLE, r#"resource "aws_iam_access_key" "x" {}"#],
+                &[TABLE_ROW, "aws_iam_access_key.x"],
+            ),
+            "aws_iam_access_key.x: ",
+        ),
+        (
+            pasted(&[TABLE], &[&encrypted, KEY_ROW]),
+            "aws_kms_key.main: a moved object may need it",
+        ),
+        (
+            pasted(&[&unknown_name], &[TABLE_ROW]),
+            "aws_dynamodb_table.orders: its name is unknown",
+        ),
+        (
+            pasted(&[KEY], &[KEY_ROW]) + &stack("c", &[KEY], &[]),
+            "c fits one of the resources equally well",
+        ),
+        (
+            format!("{table}#- a/.terraform-version\n1.6.0\n"),
+            "`removed` blocks",
+        ),
+        (
+            format!("{table}#- b/.terraform-version\n1.4.0\n"),
+            "`import` blocks",
+        ),
+    ] {
+        assert_refused(&text, cause);
+    }
+}
+
+#[test]
+fn one_instance_of_a_call_leaves_through_a_moved_block() {
+    let rest = "module \"all\" {\n  source = \"../m\"\n  for_each = {}\n}";
+    let a = stack("a", &[rest], &[&format!("module.all[\"p\"].{TABLE_ROW}")]);
+    let written = finish(&format!(
+        "{a}{}#- m/main.tf\n{TABLE}\n",
+        stack("b", &[TABLE], &[])
+    ));
+    assert!(written.contains(&forget("aws_dynamodb_table.moved_all_p_orders")));
+}
+
+#[test]
+fn a_new_directory_needs_the_workspace_of_the_old_stack() {
+    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
+    let text = format!(
+        "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/orders/terraform.tfstate\n{TABLE_ROW}\n\
+         #- b/.terraform.lock.hcl\n#- b/main.tf\n{AWS}{table}\n"
+    );
+    assert_findings(&text, &["warning in a@orders", "warning in b"]);
+    assert_refused(&text, "no workspace `orders` of b is known");
+    assert_findings(&text.replace("terraform.workspace", "\"sales\""), &[]);
+}
+
+#[test]
+fn a_key_stays_in_its_workspace() {
+    let mut text = format!("#- a/main.tf\n{AWS}#- b/main.tf\n{AWS}{KEY}\n");
+    for (name, id) in [("dev", "dddddddd"), ("prod", "ffffffff")] {
+        let (file, row) = (
+            format!("terraform.tfstate.d/{name}/terraform.tfstate"),
+            KEY_ROW.replace("1234abcd", id),
+        );
+        text += &format!("#- a/{file}\n{row}\n#- b/{file}\noutput.x\n");
+    }
+    let written = finish(&text);
+    assert!(
+        written.contains(r#""dev" = "dddddddd"#) && written.contains(r#""prod" = "ffffffff"#),
+        "{written}"
+    );
+}
+
+#[test]
+fn the_only_known_workspace_does_not_stand_for_all() {
+    let text = |new: &str| {
+        format!(
+            "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/dev/terraform.tfstate\n{KEY_ROW}\n\
+             #- b/main.tf\n{AWS}{KEY}\n#- b/terraform.tfstate.d/{new}/terraform.tfstate\noutput.x\n"
+        )
+    };
+    assert!(finish(&text("dev")).contains("if name == terraform.workspace"));
+    assert_refused(&text("prod"), "seem to be different environments");
+}
+
+#[test]
+fn a_block_that_ignores_its_name_moves_with_the_recorded_one() {
+    let table = r#"resource "aws_dynamodb_table" "orders" {
+  name = "new"
+  lifecycle { ignore_changes = [name] }
+}"#;
+    assert!(finish(&pasted(&[table], &[TABLE_ROW])).contains(r#"id = "orders""#));
+}

@@ -1,0 +1,333 @@
+//! Blocks with arguments that an import does not read.
+
+use std::time::SystemTime;
+
+use gantrycd_analysis::count_coverage;
+use gantrycd_checks::Finding;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_plan::GapReason;
+use serde_json::json;
+
+use super::fix::{assert_refused, finish};
+use super::{assert_findings, forget, import, pasted, stack, summarise};
+
+const DATABASE: &str = "aws_rds_cluster.main";
+const DATABASE_ROW: &str = "aws_rds_cluster.main .id=shop .cluster_identifier=shop \
+                            arn=arn:aws:rds:eu-west-1:111122223333:cluster:shop";
+const PARAMETER: &str = r#"resource "aws_ssm_parameter" "key" {
+  name             = "key"
+  type             = "SecureString"
+  value_wo         = "placeholder"
+  value_wo_version = 1
+}"#;
+const PARAMETER_ROW: &str = "aws_ssm_parameter.key .id=key .name=key \
+                             arn=arn:aws:ssm:eu-west-1:111122223333:parameter/key";
+const SNAPSHOT: &str = "  snapshot_identifier = \"last\"\n";
+
+fn database(lines: &str) -> String {
+    format!("resource \"aws_rds_cluster\" \"main\" {{\n  cluster_identifier  = \"shop\"\n{lines}}}")
+}
+
+/// `b` imports an object that no stack has.
+fn adopted(block: &str, address: &str, id: &str) -> String {
+    stack("b", &[block, &import(address, id)], &[])
+}
+
+fn plan(actions: &[&str], replacing: &[&str]) -> serde_json::Value {
+    let paths = Vec::from_iter(replacing.iter().map(|name| [name]));
+    let values = json!({"cluster_identifier": "shop", "arn": "arn:aws:rds:eu-west-1:111122223333:cluster:shop"});
+    json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "prior_state": {"values": {}}, "resource_changes": [{
+        "address": DATABASE, "mode": "managed", "type": "aws_rds_cluster", "name": "main",
+        "provider_name": "hashicorp/aws",
+        "change": {"actions": actions, "importing": {"id": "shop"},
+            "replace_paths": paths, "before": values, "after": values},
+    }]})
+}
+
+#[test]
+fn the_fix_ignores_an_unread_argument_in_each_form_of_lifecycle() {
+    for (lifecycle, expected) in [
+        (
+            "",
+            "  lifecycle {\n    ignore_changes = [snapshot_identifier]\n  }\n}",
+        ),
+        (
+            "  lifecycle {}\n",
+            "  lifecycle {\n    ignore_changes = [snapshot_identifier]\n  }\n}",
+        ),
+        (
+            "  lifecycle { prevent_destroy = true }\n",
+            "[snapshot_identifier]\n\n    prevent_destroy = true\n  }\n}",
+        ),
+        (
+            "  lifecycle { # for ever\n    prevent_destroy = true\n  }\n",
+            "# for ever\n    ignore_changes = [snapshot_identifier]\n\n    prevent_destroy",
+        ),
+        (
+            "  lifecycle {\n    ignore_changes = [tags]\n  }\n",
+            "ignore_changes = [snapshot_identifier, tags]",
+        ),
+        (
+            "  lifecycle {\n    ignore_changes = [\n      tags,\n    ]\n  }\n",
+            "[\n      snapshot_identifier,\n      tags,\n    ]",
+        ),
+    ] {
+        let block = database(&format!("{SNAPSHOT}{lifecycle}"));
+        let written = finish(&pasted(&[&block], &[DATABASE_ROW]));
+        let reason = "  # An import cannot read `snapshot_identifier`, so the apply would replace";
+        assert!(
+            written.contains(expected) && written.contains(reason),
+            "{written}"
+        );
+    }
+    let on_one_line = r#"resource "aws_rds_cluster" "main" { snapshot_identifier = "last" }"#;
+    assert!(finish(&pasted(&[on_one_line], &[DATABASE_ROW])).contains("ignore_changes"));
+    assert!(!finish(&pasted(&[&database("")], &[DATABASE_ROW])).contains("ignore_changes"));
+}
+
+#[test]
+fn a_written_import_is_an_error_until_it_ignores_the_argument() {
+    let (block, imported) = (database(SNAPSHOT), import(DATABASE, "shop"));
+    let old = stack("a", &[&forget(DATABASE)], &[DATABASE_ROW]);
+    let text = old + &stack("b", &[&block, &imported], &[]);
+    let error = "error in b: b imports this cluster from a, and then destroys it";
+    let messages = assert_findings(&text, &["information in a", error]);
+    assert!(
+        messages.contains("ignore_changes = [snapshot_identifier]"),
+        "{messages}"
+    );
+    assert_eq!(finish(&text).matches("import {").count(), 1);
+
+    let fixture = Fixture::new(&adopted(&block, DATABASE, "shop"));
+    let snapshot = fixture.snapshot();
+    let findings = run_without_data_loss(&snapshot, &Default::default());
+    assert_eq!(summarise(&findings), [error.replace(" from a", "")]);
+    let edits = &findings[0].fixes(&snapshot)[0].edits;
+    let path = &edits[0].location.path;
+    std::fs::write(path, gantrycd_fixture::apply_edits(path, edits)).unwrap();
+    assert!(run_without_data_loss(&fixture.snapshot(), &Default::default()).is_empty());
+
+    assert_findings(&stack("b", &[&block, &imported], &[DATABASE_ROW]), &[]);
+}
+
+#[test]
+fn only_a_value_that_the_import_does_not_record_does_harm() {
+    let access = |flag: &str| format!("access_config {{\n{flag}\n}}");
+    let creator = |value| {
+        access(&format!(
+            "bootstrap_cluster_creator_admin_permissions = {value}"
+        ))
+    };
+    for (lines, is_harm) in [
+        (String::new(), false),
+        ("bootstrap_self_managed_addons = true".to_owned(), false),
+        ("bootstrap_self_managed_addons = null".to_owned(), false),
+        ("bootstrap_self_managed_addons = false".to_owned(), true),
+        (creator(true), false),
+        (creator(false), true),
+        (access(""), true),
+    ] {
+        let block = format!("resource \"aws_eks_cluster\" \"k\" {{\nname = \"k\"\n{lines}\n}}");
+        let expected = ["error in b: b imports this cluster, and then destroys it"];
+        let text = adopted(&block, "aws_eks_cluster.k", "k");
+        assert_findings(&text, &expected[..usize::from(is_harm)]);
+    }
+}
+
+#[test]
+fn an_argument_can_need_a_switch_and_a_second_entry() {
+    let machine = |lines: &str| {
+        let block =
+            format!("resource \"aws_instance\" \"m\" {{\nuser_data_base64 = \"YQ==\"\n{lines}\n}}");
+        adopted(&block, "aws_instance.m", "i-0123456789abcdef0")
+    };
+    assert_findings(&machine(""), &[]);
+    let ignoring = |entries: &str| {
+        machine(&format!(
+            "user_data_replace_on_change = true\nlifecycle {{ ignore_changes = [{entries}] }}"
+        ))
+    };
+    assert_findings(&ignoring("user_data_base64"), &["error in b"]);
+    assert_findings(&ignoring("user_data_base64, user_data"), &[]);
+}
+
+#[test]
+fn the_old_state_stands_in_for_an_unknown_value() {
+    let block = database("  snapshot_identifier = var.snapshot\n");
+    let text = |variable: &str, recorded: &str| {
+        let row = format!("{DATABASE_ROW} .snapshot_identifier={recorded}");
+        let variable = format!("variable \"snapshot\" {{ {variable} }}");
+        stack("a", &[&forget(DATABASE)], &[&row])
+            + &stack("b", &[&block, &variable, &import(DATABASE, "shop")], &[])
+    };
+    for variable in ["", "default = null"] {
+        let doubt = "warning in b: b imports this cluster from a, and may then destroy it";
+        assert_findings(&text(variable, "last"), &["information in a", doubt]);
+        assert_findings(&text(variable, ""), &["information in a: Apply b first"]);
+    }
+}
+
+#[test]
+fn a_write_only_secret_is_not_written_again() {
+    let text = pasted(&[PARAMETER], &[PARAMETER_ROW]);
+    assert!(finish(&text).contains("ignore_changes = [value_wo_version]"));
+    assert_findings(
+        &adopted(PARAMETER, "aws_ssm_parameter.key", "key"),
+        &["error in b: b imports this parameter, and then overwrites its secret"],
+    );
+}
+
+#[test]
+fn a_block_that_the_fix_must_not_edit_is_refused() {
+    let call = r#"module "m" { source = "../m" }"#;
+    let module = |block: &str, row: &str| {
+        pasted(&[call], &[&format!("module.m.{row}")]) + &format!("#- m/main.tf\n{block}\n")
+    };
+    let (secret, restored) = (
+        module(PARAMETER, PARAMETER_ROW),
+        module(&database(SNAPSHOT), DATABASE_ROW),
+    );
+    finish(&secret);
+    let other_row = format!("module.m.{PARAMETER_ROW}").replace("111122223333", "444455556666");
+    let other = stack("c", &[call], &[&other_row]).replace("111122223333", "444455556666");
+    assert_refused(&(secret + &other), "would also freeze that value in c");
+    let overridden = "#- m/override.tf\nresource \"aws_rds_cluster\" \"main\" {}\n";
+    assert_refused(&(restored + overridden), "the fix cannot edit this block");
+}
+
+#[test]
+fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
+    let password = |line: &str| {
+        let block = format!("resource \"random_password\" \"p\" {{\nlength = 9\n{line}\n}}");
+        adopted(&block, "random_password.p", "abcdefghi")
+    };
+    for line in ["special = false", "min_upper = 1", "keepers = { a = 1 }"] {
+        assert_findings(&password(line), &["error in b: b imports this password"]);
+    }
+    for line in [
+        "special = true",
+        "special = false\nlifecycle { ignore_changes = [special] }",
+    ] {
+        assert_findings(&password(line), &[]);
+    }
+}
+
+#[test]
+fn a_real_plan_decides_whether_an_import_is_replaced() {
+    let fixture =
+        Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop").replace("output.x", ""));
+    let messages = |actions: &[&str], replacing: &[&str]| {
+        let snapshot = fixture.snapshot_with_plan("b", &plan(actions, replacing));
+        let findings = run_without_data_loss(&snapshot, &Default::default());
+        String::from_iter(findings.iter().map(Finding::message))
+    };
+    assert_eq!(messages(&["update"], &[]), "");
+    let replace = ["delete", "create"];
+    assert!(messages(&replace, &["snapshot_identifier"]).contains("ignore_changes = [snapshot"));
+    assert!(messages(&replace, &["engine", "snapshot_identifier"]).contains("give the block the"));
+}
+
+#[test]
+fn an_unconfirmed_argument_is_named_and_is_a_gap_until_a_plan_is_given() {
+    let disk = r#"provider "google" { project = "acme-live" }
+resource "google_compute_disk" "d" {
+  name = "files"
+  zone = "us-east1-b"
+  type = "pd-ssd"
+}"#;
+    let id = "projects/acme-live/zones/us-east1-b/disks/files";
+    let written = finish(&pasted(
+        &[disk],
+        &[&format!("google_compute_disk.d .id={id} .name=files")],
+    ));
+    assert!(written.contains("an import reads `type`"), "{written}");
+    let has_gap = |block: &str| {
+        let snapshot = Fixture::new(&adopted(block, "google_compute_disk.d", id)).snapshot();
+        let coverage = count_coverage(&snapshot, &Default::default(), SystemTime::now());
+        (coverage.gaps.iter()).any(|gap| gap.reason == GapReason::UnconfirmedImport)
+    };
+    assert!(has_gap(disk) && !has_gap(&disk.replace("type", "# type")));
+}
+
+#[test]
+fn a_google_resource_keeps_its_own_project() {
+    let provider = r#"provider "google" { project = "acme-tools" }"#;
+    for (resource_type, attributes, id) in [
+        (
+            "google_sql_database_instance",
+            ".id=orders",
+            "acme-live/orders",
+        ),
+        (
+            "google_spanner_instance",
+            ".id=acme-live/orders",
+            "acme-live/orders",
+        ),
+        (
+            "google_storage_bucket",
+            ".id=orders .self_link=https://www.googleapis.com/storage/v1/b/orders",
+            "acme-live/orders",
+        ),
+    ] {
+        let block = format!(
+            "resource \"{resource_type}\" \"x\" {{\n  name    = \"orders\"\n  project = \"acme-live\"\n}}"
+        );
+        let row = format!("{resource_type}.x .name=orders .project=acme-live {attributes}");
+        let text = stack("a", &[provider], &[&row]) + &stack("b", &[provider, &block], &[]);
+        assert!(
+            finish(&text).contains(&format!("{id}\"")),
+            "{resource_type}"
+        );
+    }
+}
+
+#[test]
+fn a_provider_that_cannot_import_the_type_is_refused() {
+    let group =
+        "arn:aws:elasticloadbalancing:eu-west-1:111122223333:targetgroup/web/0123456789abcdef";
+    let block = format!(
+        "resource \"aws_lb_target_group_attachment\" \"x\" {{\n  target_group_arn = \"{group}\"\n  target_id = \"10.0.0.1\"\n}}"
+    );
+    let row = format!(
+        "aws_lb_target_group_attachment.x .target_group_arn={group} .target_id=10.0.0.1 .availability_zone=all"
+    );
+    let text = pasted(&[&block], &[&row]);
+    let lock = |version: &str| {
+        format!(
+            "{text}#- b/.terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  version = \"{version}\"\n}}\n"
+        )
+    };
+    assert!(finish(&lock("6.46.0")).contains(",10.0.0.1,,all\""));
+    let required = "#- b/versions.tf\nterraform {\n  required_providers {\n    aws = { version = \"~> 5.0\" }\n  }\n}\n";
+    for text in [lock("5.100.0"), format!("{text}{required}")] {
+        assert_refused(&text, "only from version 6.");
+    }
+}
+
+#[test]
+fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
+    let (address, id) = ("aws_efs_file_system.x", "fs-0123456789abcdef0");
+    let row = format!(
+        "{address} .id={id} .creation_token=shop \
+         arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/{id}"
+    );
+    let text = |token: &str| {
+        let block =
+            format!("resource \"aws_efs_file_system\" \"x\" {{ creation_token = \"{token}\" }}");
+        stack("a", &[&forget(address)], &[&row]) + &adopted(&block, address, id)
+    };
+    assert_findings(&text("shop"), &["information in a: Apply b first"]);
+    let messages = assert_findings(&text("orders"), &["information in a", "warning in b"]);
+    assert!(messages.contains("creation_token changes"), "{messages}");
+}
+
+#[test]
+fn a_password_is_ignored_unless_another_resource_owns_it() {
+    let written = |value: &str| {
+        let block = database(&format!("  master_password = {value}\n"));
+        let owner = r#"resource "random_password" "db" {}"#;
+        finish(&pasted(&[&block, owner], &[DATABASE_ROW]))
+    };
+    assert!(written("\"initial\"").contains("ignore_changes = [master_password]"));
+    assert!(!written("random_password.db.result").contains("ignore_changes"));
+}

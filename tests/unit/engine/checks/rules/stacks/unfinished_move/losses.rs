@@ -1,0 +1,183 @@
+//! The loss in the old stack decides the severity, also for blocks with new labels.
+
+use gantrycd_fixture::Fixture;
+use gantrycd_views::report::ApplyOrder;
+
+use super::fix::{assert_refused, finish};
+use super::{
+    KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, pasted, stack,
+};
+
+const LOSS: [&str; 2] = ["warning in a: a destroys", "warning in b"];
+const NOTE: [&str; 2] = ["information in a: a destroys", "information in b"];
+
+/// `b` has neither a state nor an account.
+fn in_new_directory(block: &str, row: &str) -> String {
+    stack("a", &[], &[row])
+        + "#- b/.terraform.lock.hcl\n#- b/main.tf\nprovider \"aws\" { region = \"eu-west-1\" }\n"
+        + block
+}
+
+#[test]
+fn doubt_about_the_new_stack_hides_no_loss() {
+    let database = r#"resource "aws_db_instance" "main" { identifier = "shop" }"#;
+    let database_row = "aws_db_instance.main arn=arn:aws:rds:eu-west-1:111122223333:db:shop";
+    let unknown_name = TABLE.replace("= \"orders\"", "= var.name") + "\nvariable \"name\" {}";
+    for (block, row) in [
+        (database, database_row),
+        (KEY, KEY_ROW),
+        (&unknown_name, TABLE_ROW),
+    ] {
+        let text = in_new_directory(block, row);
+        assert_findings(&text, &LOSS);
+        let snapshot = Fixture::new(&text).snapshot();
+        assert!(!ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect()).is_safe());
+    }
+    assert_findings(&in_new_directory(VPC, VPC_ROWS), &NOTE);
+    let with_role = stack("b", &[KEY], &[]).replace(
+        "allowed_account_ids = [\"111122223333\"]",
+        "profile = \"orders\"",
+    );
+    assert_findings(&(stack("a", &[], &[KEY_ROW]) + &with_role), &LOSS);
+}
+
+#[test]
+fn secrets_and_values_from_outside_are_data() {
+    let parameter = |line: &str| {
+        let block = format!("resource \"aws_ssm_parameter\" \"p\" {{\nname = \"p\"\n{line}\n}}");
+        let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
+        pasted(&[&block], &[row])
+    };
+    for line in ["lifecycle { ignore_changes = [value] }", "value_wo = \"x\""] {
+        assert!(assert_findings(&parameter(line), &LOSS).contains("set by hand is lost"));
+    }
+    for line in ["value = \"x\"", "lifecycle { ignore_changes = [tags] }"] {
+        assert_findings(&parameter(line), &NOTE);
+    }
+    for resource_type in ["aws_iam_access_key", "random_password", "tls_private_key"] {
+        let block = format!("resource \"{resource_type}\" \"x\" {{}}");
+        assert_findings(&pasted(&[&block], &[&format!("{resource_type}.x")]), &LOSS);
+    }
+}
+
+#[test]
+fn a_rare_value_shows_a_move_under_a_new_label() {
+    let rows = Vec::from_iter(VPC_ROWS.lines().map(|row| format!("module.edge.{row}")));
+    let call = r#"module "vpc" { source = "../m" }"#;
+    let network = pasted(&[call], &[&rows.join("\n")]) + &format!("#- m/main.tf\n{VPC}\n");
+    assert!(finish(&network).contains("to = module.vpc.aws_route_table.main"));
+    assert_findings(&network.replace("\"10.0.", "\"10.1."), &[]);
+
+    let bucket = |name: &str| {
+        let row = format!("aws_s3_bucket.logs arn=arn:aws:s3:::{name} .id={name} .bucket={name}");
+        pasted(
+            &[r#"resource "aws_s3_bucket" "audit" { bucket_prefix = "logs-" }"#],
+            &[&row],
+        )
+    };
+    assert_findings(&bucket("logs-20260102030405060700000001"), &LOSS);
+    assert_findings(&bucket("logs-2026"), &[]);
+}
+
+#[test]
+fn a_forgotten_object_that_others_use_still_needs_its_import() {
+    let user = "aws_security_group.x .id=sg-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
+                arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0123456789abcdef0";
+    let group = r#"resource "aws_security_group" "x" { vpc_id = "vpc-0123456789abcdef0" }"#;
+    let removed = [forget("aws_vpc.main"), forget("aws_route_table.main")].join("\n");
+    let text = stack("a", &[&removed], &[VPC_ROWS]) + &stack("b", &[VPC], &[]);
+    assert_findings(&text, &["information in a", "information in b"]);
+    assert_findings(
+        &(text + &stack("c", &[group], &[user])),
+        &["information in a", "warning in b: a forgets this VPC"],
+    );
+}
+
+#[test]
+fn a_move_warns_if_the_cloud_refuses_the_deletion() {
+    let provider = "provider \"google\" {\n  project = \"acme-live\"\n  region = \"us-east1\"\n}";
+    let subnet = r#"resource "google_compute_subnetwork" "s" { name = "apps" }"#;
+    let id = "projects/acme-live/regions/us-east1/subnetworks/apps";
+    let old = stack(
+        "a",
+        &[provider],
+        &[&format!("google_compute_subnetwork.s .id={id}")],
+    );
+    assert_findings(
+        &(old.clone() + &stack("b", &[provider, subnet], &[])),
+        &NOTE,
+    );
+
+    let machine = r#"resource "google_compute_instance" "m" {
+  name = "m"
+  network_interface { subnetwork = google_compute_subnetwork.s.id }
+}"#;
+    let row = format!(
+        "google_compute_instance.m .id=projects/acme-live/zones/us-east1-b/instances/m \
+         .network_interface.subnetwork={id}"
+    );
+    let text = old + &stack("b", &[provider, subnet, machine], &[&row]);
+    assert!(assert_findings(&text, &LOSS).contains("the cloud refuses to delete"));
+}
+
+#[test]
+fn a_removed_block_without_destroy_may_lose_the_data() {
+    let removed = "removed {\n  from = aws_kms_key.main\n}";
+    let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
+    assert!(assert_findings(&text, &LOSS).contains("whether the object stays"));
+    assert!(finish(&text).contains("destroy = false"));
+}
+
+#[test]
+fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
+    let text = |line: &str| {
+        let block = format!(
+            "resource \"aws_ssm_parameter\" \"p\" {{\nname = \"p\"\noverwrite = true\n{line}\n}}"
+        );
+        let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
+        stack("a", &[&forget("aws_ssm_parameter.p")], &[row]) + &stack("b", &[&block], &[])
+    };
+    assert_findings(&text(""), &["information in a", "information in b"]);
+    let ignoring = text("lifecycle { ignore_changes = [value] }");
+    assert_findings(
+        &ignoring,
+        &["information in a", "warning in b: b takes over"],
+    );
+}
+
+#[test]
+fn another_kind_of_repetition_hides_no_move() {
+    let text = |old_keys: &[&str], repetition: &str| {
+        let rows = old_keys.iter().enumerate().map(|(number, key)| {
+            let row = KEY_ROW.replace("1234abcd", &format!("{number}234abcd"));
+            row.replacen(".main", &format!(".main[{key}]"), 1)
+        });
+        let block = KEY.replace("{}", &format!("{{ {repetition} }}"));
+        pasted(&[&block], &[&Vec::from_iter(rows).join("\n")])
+    };
+    assert!(finish(&text(&["0"], "")).contains("to = aws_kms_key.main\n"));
+    let written = finish(&text(&["0", "1"], r#"for_each = toset(["1", "0"])"#));
+    assert!(
+        written.contains("main[\"1\"]\n  id = \"1234abcd"),
+        "{written}"
+    );
+    assert_refused(
+        &text(&["0", "1"], r#"for_each = toset(["x", "y"])"#),
+        "may be mixed up",
+    );
+    assert_findings(&text(&["\"x\""], r#"for_each = toset(["y"])"#), &[]);
+}
+
+#[test]
+fn an_object_that_the_provider_may_keep_moves_too() {
+    let block = r#"resource "aws_default_subnet" "x" { availability_zone = "eu-west-1a" }"#;
+    let row = "aws_default_subnet.x .availability_zone=eu-west-1a \
+               arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
+    let snapshot = Fixture::new(&pasted(&[block], &[row])).snapshot();
+    let (fix, _) = super::fix::finish_first_move(&snapshot).unwrap();
+    let written = String::from_iter(fix.edits.iter().map(|edit| &*edit.new_text));
+    assert!(
+        written.contains("removed {") && written.contains("import {"),
+        "{written}"
+    );
+}

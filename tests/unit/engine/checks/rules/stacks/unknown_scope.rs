@@ -1,0 +1,345 @@
+mod copies;
+
+use std::fs;
+
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, apply_edits, check};
+use gantrycd_inputs::settings::Settings;
+
+const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }";
+const SECRET: &str = "resource \"aws_secretsmanager_secret\" \"s\" { name = \"key\" }";
+const TOPIC: &str = "resource \"google_pubsub_topic\" \"t\" { name = \"sales\" }";
+const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }";
+const POLICY_ROW: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/uploads";
+
+/// A stack with a remote backend.
+fn stack(name: &str, blocks: &[&str]) -> String {
+    let backend = format!("backend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}");
+    let blocks = blocks.join("\n");
+    format!("#- {name}/main.tf\nterraform {{\n{backend}\n}}\n{blocks}\n")
+}
+
+fn applied(name: &str, blocks: &[&str], row: &str) -> String {
+    format!(
+        "{}#- {name}/terraform.tfstate\n{row}\n",
+        stack(name, blocks)
+    )
+}
+
+fn pair(blocks: &[&str]) -> String {
+    stack("a", blocks) + &stack("b", blocks)
+}
+
+fn list_findings(fixture: &Fixture) -> String {
+    let findings = checks::run(&fixture.snapshot(), &Settings::default());
+    let names = findings.iter().map(|finding| {
+        let stack = finding.stack_name().unwrap_or("-");
+        format!("{stack} {}", finding.code)
+    });
+    Vec::from_iter(names).join(", ")
+}
+
+/// The stack and the code of each finding.
+fn findings(files: &str, settings: &str) -> String {
+    list_findings(&Fixture::new(&format!(
+        "{files}#- gantrycd.hcl\n{settings}\n"
+    )))
+}
+
+const UNKNOWN: &str = "a unknown-scope, b unknown-scope";
+const DUPLICATE: &str = "a duplicate-identity, b duplicate-identity";
+
+#[test]
+fn the_settings_decide_whether_two_stacks_meet() {
+    let own =
+        |value: &str| format!("scopes = {{ aws = \"x\" }}\nstack \"b\" {{ scopes = {value} }}");
+    for (settings, expected) in [
+        ("", UNKNOWN),
+        ("scopes = { aws = \"111122223333\" }", DUPLICATE),
+        ("scopes = { aws = 111122223333 }", DUPLICATE),
+        (
+            "scopes = { aws = \"prod: *\", kubernetes = \"x\" }",
+            DUPLICATE,
+        ),
+        ("scopes = { aws = null }", ""),
+        ("scopes = { \"aws.dns\" = \"x\", google = \"x\" }", UNKNOWN),
+        (
+            "stack \"a\" { scopes = { aws = \"x\" } }",
+            "b unknown-scope",
+        ),
+        (&own("{ aws = \"y\" }"), ""),
+        (&own("{ aws = null }"), ""),
+        (&own("{ google = \"y\" }"), DUPLICATE),
+        (
+            &(own("{ aws = \"y\" }") + "\nstack \"*\" { scopes = { aws = \"z\" } }"),
+            "",
+        ),
+    ] {
+        assert_eq!(findings(&pair(&[POLICY]), settings), expected, "{settings}");
+    }
+}
+
+#[test]
+fn each_cloud_and_each_slot_takes_a_label() {
+    let group = "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }";
+    let item = "resource \"google_compute_project_metadata_item\" \"i\" { key = \"k\" }";
+    let slot = "a same-slot, b same-slot";
+    let settings = "scopes = { aws = \"X\", google = \"X\", azurerm = \"X\" }";
+    for (block, expected) in [
+        (group, DUPLICATE),
+        (TOPIC, DUPLICATE),
+        (SECRET, slot),
+        (item, slot),
+    ] {
+        let files = pair(&[REGION, block]);
+        assert_eq!(findings(&files, ""), UNKNOWN, "{block}");
+        assert_eq!(findings(&files, settings), expected, "{block}");
+    }
+    // A scope names no region.
+    assert_eq!(findings(&pair(&[SECRET]), ""), "");
+    assert_eq!(findings(&pair(&[SECRET]), settings), "");
+}
+
+#[test]
+fn an_alias_has_its_own_key() {
+    let provider = "provider \"aws\" { alias = \"dns\" }";
+    let policy = "resource \"aws_iam_policy\" \"p\" {\nprovider = aws.dns\nname = \"uploads\"\n}";
+    let files = stack("a", &[POLICY]) + &stack("b", &[provider, policy]);
+    assert_eq!(
+        findings(&files, "scopes = { aws = \"x\" }"),
+        "b unknown-scope"
+    );
+    assert_eq!(
+        findings(&files, "scopes = { aws = \"x\", \"aws.dns\" = \"x\" }"),
+        DUPLICATE
+    );
+    assert_eq!(
+        findings(&files, "scopes = { aws = \"x\", \"aws.dns\" = \"y\" }"),
+        ""
+    );
+}
+
+#[test]
+fn no_key_names_the_provider_block_of_a_called_module() {
+    let call = "module \"m\" { source = \"../modules/m\" }";
+    let files = format!(
+        "{}#- modules/m/main.tf\n{REGION}\n{POLICY}\n",
+        pair(&[call])
+    );
+    assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), "");
+}
+
+#[test]
+fn another_profile_or_role_is_another_scope() {
+    let profile = |name: &str| format!("provider \"aws\" {{ profile = {name} }}");
+    let role = |arn: &str| format!("provider \"aws\" {{\nassume_role {{ role_arn = {arn} }}\n}}");
+    for (one, other, expected) in [
+        (profile("\"dev\""), profile("\"dev\""), UNKNOWN),
+        (profile("\"dev\""), profile("\"prod\""), ""),
+        (profile("\"dev\""), String::new(), ""),
+        (role("data.x.a.arn"), role("data.x.a.arn"), UNKNOWN),
+        (role("data.x.a.arn"), role("data.x.b.arn"), ""),
+    ] {
+        let files = stack("a", &[&one, POLICY]) + &stack("b", &[&other, POLICY]);
+        assert_eq!(findings(&files, ""), expected, "{one} {other}");
+    }
+}
+
+#[test]
+fn a_label_stands_for_the_scope_that_one_of_its_stacks_shows() {
+    let allowed = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }";
+    let topic_row = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
+    let settings = "scopes = { aws = \"PROD\", google = \"PROD\" }";
+    for (owner, block) in [
+        (applied("a", &[POLICY], POLICY_ROW), POLICY),
+        (stack("a", &[allowed, POLICY]), POLICY),
+        (applied("a", &[TOPIC], topic_row), TOPIC),
+    ] {
+        let files = owner + &stack("b", &[block]);
+        assert_eq!(findings(&files, ""), "b unknown-scope", "{files}");
+        assert_eq!(findings(&files, settings), DUPLICATE, "{files}");
+    }
+}
+
+#[test]
+fn the_state_wins_over_a_setting() {
+    let other_row = POLICY_ROW.replace("1111", "9999");
+    let (one, other) = (
+        applied("a", &[POLICY], POLICY_ROW),
+        applied("b", &[POLICY], &other_row),
+    );
+    check(&format!(
+        r#"{one}{}#- gantrycd.hcl
+scopes = {{ aws = "444455556666" }}
+                 ^^^^^^^^^^^^^^ warning workspace-file: a has another account: 111122223333
+"#,
+        stack("b", &[POLICY])
+    ));
+    check(&format!(
+        r#"{one}{other}{}#- gantrycd.hcl
+stack "*" {{
+  scopes = {{ aws = "prod" }}
+                   ^^^^^^ warning workspace-file: a has 111122223333, but b has 999922223333
+}}
+"#,
+        stack("c", &[POLICY])
+    ));
+    assert_eq!(findings(&one, "scopes = { aws = \"111122223333\" }"), "");
+}
+
+#[test]
+fn no_expression_reads_a_label() {
+    let bucket = "data \"aws_caller_identity\" \"me\" {}\n\
+                  resource \"aws_s3_bucket\" \"b\" { bucket = \"x${data.aws_caller_identity.me.account_id}\" }";
+    assert_eq!(
+        findings(&pair(&[bucket]), "scopes = { aws = \"prod\" }"),
+        ""
+    );
+    let id = "scopes = { aws = \"111122223333\" }";
+    assert_eq!(findings(&pair(&[bucket]), id), DUPLICATE);
+}
+
+#[test]
+fn a_stack_with_its_own_scope_is_no_example() {
+    let files = format!("#- a/main.tf\n{POLICY}\n#- b/main.tf\n{REGION}\n{POLICY}\n");
+    assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), "");
+    assert_eq!(
+        findings(&files, "stack \"*\" { scopes = { aws = \"x\" } }"),
+        DUPLICATE
+    );
+}
+
+#[test]
+fn each_fix_ends_the_finding_and_hides_no_block() {
+    let policy = "variable \"name\" {}\nresource \"aws_iam_policy\" \"p\" { name = var.name }";
+    let values = "variables = { name = \"uploads\" }";
+    let owner = applied("a", &[POLICY], POLICY_ROW);
+    for files in [pair(&[policy]), owner + &stack("b", &[policy])] {
+        for settings in [
+            format!("stack \"*\" {{ {values} }}"),
+            format!("stack \"a\" {{ {values} }}\nstack \"b\" {{\n  {values} # why\n}}"),
+            format!("{values}\nstack \"a\" {{}}\nstack \"b\" {{ scopes = {{ google = \"X\" }} }}"),
+            format!("{values}\nstack \"b\" {{ scopes = null }}"),
+        ] {
+            for (position, expected) in [DUPLICATE, ""].into_iter().enumerate() {
+                let fixture = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}"));
+                let (snapshot, path) = (fixture.snapshot(), fixture.path("gantrycd.hcl"));
+                let found = checks::run(&snapshot, &Settings::default());
+                let fix = &found.last().unwrap().fixes(&snapshot)[position];
+                let edited = apply_edits(&path, &fix.edits);
+                fs::write(&path, &edited).unwrap();
+                assert_eq!(list_findings(&fixture), expected, "{edited}");
+            }
+        }
+    }
+}
+
+#[test]
+fn one_name_twice_in_a_stack_needs_no_setting() {
+    let twice = |kind: &str, one: &str, other: &str| {
+        let blocks = [("x", one), ("y", other)];
+        let blocks =
+            blocks.map(|(name, body)| format!("resource \"{kind}\" \"{name}\" {{\n{body}\n}}"));
+        let rest = "variable \"team\" {}\nvariable \"optional\" { default = null }\n\
+                    provider \"aws\" { alias = \"other\" }";
+        let files = stack("a", &[&blocks[0], &blocks[1], rest]);
+        // With a second environment, the defaults of variables do not count.
+        let found = findings(&format!("{files}#- prod.tfvars\nteam = \"x\"\n"), "");
+        assert!(
+            ["", "a duplicate-in-stack, a duplicate-in-stack"].contains(&&*found),
+            "{found}"
+        );
+        !found.is_empty()
+    };
+    let same = |kind: &str, body: &str| twice(kind, body, body);
+    let name = "name = \"uploads\"";
+    for kind in [
+        "aws_iam_policy",
+        "aws_sqs_queue",
+        "aws_secretsmanager_secret",
+        "google_pubsub_topic",
+        "azurerm_resource_group",
+    ] {
+        assert!(same(kind, name), "{kind}");
+        assert!(same(kind, "name = \"${var.team}-uploads\""), "{kind}");
+        assert!(same(kind, "name = var.team"), "{kind}");
+        assert!(!twice(kind, name, "name = \"other\""), "{kind}");
+    }
+    for body in [
+        "name = \"x-${uuid()}\"",
+        "name = var.optional",
+        "name = var.team == \"\" ? null : \"x\"",
+        "count = 1\nname = \"${var.team}-${count.index}\"",
+        "count = length(var.team)\nname = \"x\"",
+        "name_prefix = \"x\"",
+        "name = \"x\"\ntags = { \"gantrycd:resource-identity\" = \"null\" }",
+    ] {
+        assert!(!same("aws_iam_policy", body), "{body}");
+    }
+    for (kind, other) in [
+        ("aws_iam_policy", "provider = aws.other"),
+        ("aws_sqs_queue", "region = \"eu-west-1\""),
+        ("aws_sqs_queue", "region = var.team"),
+        ("google_pubsub_topic", "project = \"shop-prod\""),
+        ("google_pubsub_topic", "project = var.team"),
+    ] {
+        assert!(!twice(kind, name, &format!("{name}\n{other}")), "{other}");
+    }
+}
+
+#[test]
+fn equal_expressions_count_only_in_one_module_instance() {
+    let call = |name: &str, team: &str| {
+        format!("module \"{name}\" {{\nsource = \"../modules/m\"\nteam = {team}\n}}")
+    };
+    let module = "#- modules/m/main.tf\nvariable \"team\" {}\n\
+                  resource \"aws_iam_policy\" \"p\" { name = \"${var.team}-uploads\" }\n";
+    for (one, other, expected) in [
+        ("data.x.a.name", "data.x.b.name", ""),
+        ("\"shop\"", "\"shop\"", "a duplicate-in-stack"),
+    ] {
+        let files = stack("a", &[&call("one", one), &call("other", other)]) + module;
+        assert_eq!(findings(&files, ""), expected);
+    }
+}
+
+#[test]
+fn a_host_name_of_azure_needs_no_subscription() {
+    let block = |kind: &str, group: &str| {
+        format!(
+            "resource \"{kind}\" \"x\" {{\nname = \"shoplogs\"\nresource_group_name = \"{group}\"\n}}"
+        )
+    };
+    let china = "provider \"azurerm\" { environment = \"china\" }";
+    let slot = "a same-slot, b same-slot";
+    for (one, other, provider, expected) in [
+        (
+            "azurerm_storage_account",
+            "azurerm_storage_account",
+            "",
+            slot,
+        ),
+        ("azurerm_key_vault", "azurerm_key_vault", "", slot),
+        (
+            "azurerm_linux_web_app",
+            "azurerm_windows_function_app",
+            "",
+            slot,
+        ),
+        ("azurerm_storage_account", "azurerm_key_vault", "", ""),
+        (
+            "azurerm_storage_account",
+            "azurerm_storage_account",
+            china,
+            "",
+        ),
+    ] {
+        let files = stack("a", &[&block(one, "a")]) + &stack("b", &[&block(other, "b"), provider]);
+        assert_eq!(findings(&files, ""), expected, "{one} {other}");
+    }
+    let row = "azurerm_storage_account.x .id=/subscriptions/11111111-2222-3333-4444-555555555555\
+               /resourceGroups/a/providers/Microsoft.Storage/storageAccounts/shoplogs";
+    let [one, other] = ["a", "b"].map(|group| block("azurerm_storage_account", group));
+    let files = applied("a", &[&one], row) + &stack("b", &[&other]);
+    assert_eq!(findings(&files, ""), "b same-slot");
+}

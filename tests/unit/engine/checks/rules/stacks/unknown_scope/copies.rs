@@ -1,0 +1,195 @@
+//! Copies of stacks in a fresh clone, where only the configuration shows a collision.
+
+use gantrycd_fixture::Fixture;
+
+use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pair, stack};
+
+const SCOPES: &str = "scopes = { aws = \"x\", azurerm = \"x\" }";
+const SLOT: &str = "a same-slot, b same-slot";
+
+fn record(zone: &str) -> String {
+    format!(
+        "data \"aws_route53_zone\" \"z\" {{\n{zone}\n}}\nresource \"aws_route53_record\" \"r\" {{\n\
+         zone_id = data.aws_route53_zone.z.zone_id\nname = \"www\"\ntype = \"A\"\n}}"
+    )
+}
+
+#[test]
+fn equal_lookups_find_one_zone() {
+    const ZONE: &str = "name = \"shop.test\"";
+    let other_scope = format!("{SCOPES}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
+    for (zones, settings, expected) in [
+        ([ZONE, ZONE], SCOPES, SLOT),
+        ([ZONE, "name = \"shop.test\"\ntags = null"], SCOPES, SLOT),
+        (
+            [ZONE, "name = \"shop.test\"\nprivate_zone = true"],
+            SCOPES,
+            "",
+        ),
+        ([ZONE, "name = \"blog.test\""], SCOPES, ""),
+        (["name = timestamp()"; 2], SCOPES, ""),
+        ([ZONE, ZONE], &other_scope, ""),
+        ([ZONE, ZONE], "", ""),
+    ] {
+        let [a, b] = zones.map(record);
+        let files = stack("a", &[&a]) + &stack("b", &[REGION, &b]);
+        assert_eq!(findings(&files, settings), expected, "{zones:?} {settings}");
+    }
+}
+
+#[test]
+fn a_lookup_is_no_comparison_with_states() {
+    let files = stack("a", &[&record("name = \"shop.test\"")]);
+    let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{SCOPES}\n")).snapshot();
+    let stack = snapshot.stacks.iter_lazy().next().unwrap();
+    assert!(!stack.force().overlap_uses.is_empty());
+    assert_eq!(stack.outline.coverage.compared, 0);
+}
+
+#[test]
+fn each_region_has_its_own_default_network() {
+    const GROUP: &str = "data \"aws_vpc\" \"v\" { default = true }\n\
+        resource \"aws_security_group\" \"g\" {\nname = \"web\"\nvpc_id = data.aws_vpc.v.id\n}";
+    let other = REGION.replace("eu-", "us-");
+    for ([a, b], expected) in [([REGION; 2], SLOT), ([REGION, &other], ""), ([""; 2], "")] {
+        let files = stack("a", &[a, GROUP]) + &stack("b", &[b, GROUP]);
+        assert_eq!(findings(&files, SCOPES), expected, "{b}");
+    }
+}
+
+#[test]
+fn a_lookup_may_find_an_entry_of_a_list() {
+    let list = "resource \"aws_iam_role_policy_attachments_exclusive\" \"l\" {\nrole_name = \"ci\"\n\
+                policy_arns = [\"arn:aws:iam::aws:policy/ReadOnlyAccess\"]\n}";
+    for (arn, is_removed) in [
+        ("data.aws_iam_policy.p.arn", false),
+        ("\"arn:aws:iam::aws:policy/Other\"", true),
+    ] {
+        let child = format!(
+            "data \"aws_iam_policy\" \"p\" {{ name = \"ReadOnlyAccess\" }}\n\
+             resource \"aws_iam_role_policy_attachment\" \"c\" {{\nrole = \"ci\"\npolicy_arn = {arn}\n}}"
+        );
+        let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &child]);
+        assert_eq!(
+            findings(&files, SCOPES).contains("exclusive-list"),
+            is_removed
+        );
+    }
+}
+
+#[test]
+fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
+    let secret = |keyword: &str, prefix: &str, vault: &str| {
+        format!(
+            "{keyword} \"azurerm_key_vault\" \"v\" {{\nname = \"{vault}\"\nresource_group_name = \"g\"\n}}\n\
+             resource \"azurerm_key_vault_secret\" \"s\" {{\nname = \"key\"\n\
+             key_vault_id = {prefix}azurerm_key_vault.v.id\n}}"
+        )
+    };
+    let owner = stack("a", &[&secret("resource", "", "shop")]);
+    for (vault, expected) in [("shop", SLOT), ("blog", "")] {
+        let files = owner.clone() + &stack("b", &[&secret("data", "data.", vault)]);
+        assert_eq!(findings(&files, SCOPES), expected);
+    }
+}
+
+fn environments(name: &str, arguments: &str) -> String {
+    let backend = |it| format!("#- {name}/{it}.tfbackend\nbucket = \"{it}\"\nkey = \"{name}\"\n");
+    format!(
+        "#- {name}/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\nvariable \"v\" {{ default = 1 }}\n\
+         resource \"aws_iam_policy\" \"p\" {{\n{arguments}\n}}\n{}",
+        ["dev", "prod"].map(backend).concat()
+    )
+}
+
+#[test]
+fn environments_without_variable_files_compare_only_fixed_names() {
+    assert_eq!(findings(&environments("a", "name = \"p\""), SCOPES), "");
+    for (arguments, expected) in [
+        (
+            "name = \"p\"",
+            "a@dev duplicate-identity, b@dev duplicate-identity",
+        ),
+        ("name = \"p${var.v}\"", ""),
+        ("name = \"p\"\ncount = var.v", ""),
+        (
+            "tags = { \"gantrycd:resource-identity\" = \"p${var.v}\" }",
+            "",
+        ),
+        (
+            "tags = { \"gantrycd:resource-identity\" = \"p\" }\ncount = var.v",
+            "",
+        ),
+    ] {
+        let files = environments("a", arguments) + &environments("b", arguments);
+        assert_eq!(findings(&files, SCOPES), expected, "{arguments}");
+    }
+}
+
+#[test]
+fn a_copy_with_its_own_workspace_prefix_is_another_stack() {
+    let files = pair(&[POLICY]).replace("key = ", "key = \"k\"\nworkspace_key_prefix = ");
+    assert_eq!(findings(&files, SCOPES), DUPLICATE);
+}
+
+fn import(to: &str, id: &str) -> String {
+    format!("import {{\nto = {to}\nid = \"{id}\"\n}}")
+}
+
+#[test]
+fn an_import_shows_the_id_of_its_label() {
+    const GROUP: &str = "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }";
+    for (block, to, id) in [
+        (
+            POLICY,
+            "aws_iam_policy.p",
+            "arn:aws:iam::111122223333:policy/uploads",
+        ),
+        (
+            TOPIC,
+            "google_pubsub_topic.t",
+            "projects/acme-prod/topics/sales",
+        ),
+        (
+            GROUP,
+            "azurerm_resource_group.g",
+            "/subscriptions/aaaaaaaa-2222-3333-4444-555555555555/resourceGroups/shop",
+        ),
+    ] {
+        let files = stack("a", &[block]) + &stack("b", &[block, &import(to, id)]);
+        let settings = "scopes = { aws = \"X\", azurerm = \"X\", google = \"X\" }";
+        assert_eq!(findings(&files, settings), DUPLICATE, "{to}");
+    }
+}
+
+#[test]
+fn a_copied_import_does_not_join_two_scopes() {
+    let other = "resource \"aws_iam_policy\" \"o\" { name = \"other\" }";
+    let import = import("aws_iam_policy.o", "arn:aws:iam::111122223333:policy/other");
+    let copy = stack("b", &[POLICY, other, &import]);
+    for (original, scopes) in [
+        (applied("a", &[POLICY], POLICY_ROW), ""),
+        (applied("a", &[POLICY], POLICY_ROW), SCOPES),
+        (stack("a", &[POLICY]), "scopes = { aws = \"111122223333\" }"),
+    ] {
+        let settings = format!("{scopes}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
+        assert_eq!(findings(&(original + &copy), &settings), "", "{scopes}");
+    }
+}
+
+#[test]
+fn a_state_wins_over_an_import() {
+    let import = import(
+        "aws_iam_policy.p",
+        "arn:aws:iam::444455556666:policy/uploads",
+    );
+    let files = applied("a", &[POLICY], POLICY_ROW)
+        + &stack("b", &[POLICY])
+        + &stack("c", &[POLICY, &import]);
+    let found = findings(&files, SCOPES);
+    assert!(
+        found.starts_with("a ") && found.contains("b duplicate-identity"),
+        "{found}"
+    );
+    assert!(!found.contains("workspace-file"), "{found}");
+}

@@ -1,0 +1,92 @@
+use gantrycd_fixture::{TWO_STACKS, check};
+
+#[test]
+fn an_id_names_one_resource_only() {
+    check(
+        r#"
+#- main.tf
+provider "aws" {
+  default_tags {
+    tags = {
+      "gantrycd:resource-identity" = "net/a"
+                                      ^^^^^ identity-in-default-tags: The id "net/a" in default_tags applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the tags of one resource.
+    }
+  }
+}
+"#,
+    );
+}
+
+#[test]
+fn silent_for_an_opt_out() {
+    check(
+        r#"
+#- a/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = "null" }
+  }
+}
+#- b/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = "" }
+  }
+}
+#- c/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = null }
+                                            ^^^^ bare-null
+  }
+}
+#- d/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = local.id }
+  }
+}
+#- e/main.tf
+provider "aws" {
+  default_tags {
+    tags = local.tags
+  }
+}
+provider "oracle" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = "x" }
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+  }
+}
+"#,
+    );
+}
+
+#[test]
+fn through_evaluation_and_once_for_two_stacks() {
+    check(&format!(
+        r#"{TWO_STACKS}#- m/main.tf
+locals {{
+  common = {{ Team = "x" }}
+  id     = "é"
+            ^ identity-in-default-tags: The id "é"
+}}
+provider "aws" {{
+  default_tags {{
+    tags = merge(local.common, {{ "gantrycd:resource-identity" = local.id }})
+  }}
+}}
+"#
+    ));
+}
+
+#[test]
+fn in_json() {
+    check(
+        r#"
+#- main.tf.json
+{"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity": "net/a"}}}}}
+                                                                               ^^^^^ identity-in-default-tags
+"#,
+    );
+}

@@ -1,0 +1,318 @@
+//! An editor shows all harm of one edit as one finding.
+
+use gantrycd_checks as checks;
+use gantrycd_checks::{Findings, Severity, join_findings};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+
+const ARN: &str = "arn:aws:ec2:eu-west-1:111122223333";
+const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
+
+/// `RANGE` stands for the expression of its range.
+const NETWORK: &str = r#"resource "aws_vpc" "main" {
+  cidr_block = RANGE
+}
+resource "aws_subnet" "own" {
+  vpc_id     = aws_vpc.main.id
+  cidr_block = cidrsubnet(aws_vpc.main.cidr_block, 8, 1)
+}
+resource "aws_subnet" "fixed" {
+  vpc_id     = aws_vpc.main.id
+  cidr_block = "10.0.2.0/24"
+}
+"#;
+
+/// Four stacks need the VPC of `net`, whose resources have addresses that start with `module`.
+fn users_and_state(module: &str) -> String {
+    let mut text = format!(
+        "#- net/terraform.tfstate
+{module}aws_vpc.main arn={ARN}:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a .cidr_block=10.0.0.0/16
+{module}aws_subnet.own arn={ARN}:subnet/subnet-01010101 .id=subnet-01010101 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.1.0/24
+{module}aws_subnet.fixed arn={ARN}:subnet/subnet-02020202 .id=subnet-02020202 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.2.0/24
+"
+    );
+    for (stack, resource_type, argument, id) in [
+        ("a", "aws_security_group", "vpc_id", "vpc-0a0a0a0a"),
+        ("b", "aws_security_group", "vpc_id", "vpc-0a0a0a0a"),
+        ("c", "aws_instance", "subnet_id", "subnet-01010101"),
+        ("d", "aws_x", "target", "subnet-02020202"),
+    ] {
+        text += &format!(
+            "#- {stack}/main.tf\nresource \"{resource_type}\" \"x\" {{\n  {argument} = \"{id}\"\n}}\n\
+             #- {stack}/terraform.tfstate\n{resource_type}.x .{argument}={id}\n"
+        );
+    }
+    text
+}
+
+fn root_network(range: &str) -> String {
+    format!(
+        "#- net/main.tf\n{}{}",
+        NETWORK.replace("RANGE", range),
+        users_and_state("")
+    )
+}
+
+/// The call passes `range` to a module in `directory`.
+fn called_network(range: &str, call: &str, directory: &str) -> String {
+    format!(
+        "#- net/main.tf\nmodule \"vpc\" {{\n  {call}\n  range = {range}\n}}\n\
+         #- {directory}/main.tf\nvariable \"range\" {{}}\nvariable \"is_pooled\" {{ default = false }}\n{}{}",
+        NETWORK.replace("RANGE", "var.is_pooled ? null : var.range"),
+        users_and_state("module.vpc.")
+    )
+}
+
+/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message.
+fn diagnostics(text: &str) -> Vec<Vec<String>> {
+    let snapshot = Fixture::new(text).snapshot();
+    let findings = Findings::new(&snapshot, &Settings::default());
+    let mut all = Vec::new();
+    for (path, _) in findings.by_file().files() {
+        for finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
+            let code = snapshot.source(path).unwrap().slice(finding.location.span);
+            let severity = finding.severity_in_editor().as_str();
+            let place = format!("{severity} {} <{code}>", snapshot.relative(path));
+            all.push(Vec::from_iter(
+                [place].into_iter().chain(finding.editor_lines()),
+            ));
+        }
+    }
+    all
+}
+
+fn places(text: &str) -> Vec<String> {
+    diagnostics(text)
+        .into_iter()
+        .map(|mut lines| lines.remove(0))
+        .collect()
+}
+
+#[test]
+fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
+    assert_eq!(places(&root_network(r#""10.0.0.0/16""#)), [""; 0]);
+    let expected = [
+        r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
+        "The next apply replaces a VPC that 4 stacks need",
+        "net replaces aws_vpc.main, because `cidr_block` changes",
+        "this also replaces 2 subnets",
+        "a and b each have a security group in the VPC",
+        "c has an instance in a subnet",
+        "d uses 1 of the 2 subnets",
+        "the apply fails halfway, because the VPC cannot be deleted while it is in use",
+        "if you accept this harm, write `# gantrycd-ls: allow breaks-reader, destroys-parent` above this line",
+        "help: undo the edit, or add a second VPC and move these 4 stacks to it first",
+    ];
+    assert_eq!(diagnostics(&root_network(r#""10.9.0.0/16""#)), [expected]);
+}
+
+#[test]
+fn the_story_is_at_the_value_that_reaches_the_vpc() {
+    let local =
+        root_network("local.range") + "#- net/values.tf\nlocals { range = \"10.9.0.0/16\" }\n";
+    assert_eq!(
+        places(&local),
+        [
+            "hint net/main.tf <cidr_block = local.range>",
+            "warning net/values.tf <10.9.0.0/16>"
+        ]
+    );
+    let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
+    let found = places(&called);
+    assert_eq!(found[0], "warning net/main.tf <10.9.0.0/16>");
+    assert!(
+        matches!(&found[1..], [only] if only.starts_with("hint vpc/main.tf <cidr_block")),
+        "{found:?}"
+    );
+
+    let installed = called_network(
+        r#""10.9.0.0/16""#,
+        r#"source = "acme/vpc/aws""#,
+        "net/.terraform/modules/vpc",
+    ) + r#"#- net/.terraform/modules/modules.json
+{"Modules": [{"Key": "vpc", "Source": "registry.terraform.io/acme/vpc/aws", "Version": "1.0.0", "Dir": ".terraform/modules/vpc"}]}
+"#;
+    assert_eq!(places(&installed), ["warning net/main.tf <10.9.0.0/16>"]);
+}
+
+#[test]
+fn a_subnet_with_its_own_edit_is_no_follower_of_a_vpc_that_stays() {
+    let text = root_network(r#""10.0.0.0/16""#)
+        .replace("8, 1)", "8, 7)")
+        .replace("\"10.0.2.0", "\"10.0.8.0");
+    let found = places(&text);
+    assert_eq!(found.len(), 2, "{found:?}");
+}
+
+#[test]
+fn one_comment_at_the_cause_accepts_all_its_findings_and_no_others() {
+    let comment = "# gantrycd-ls: allow breaks-reader, destroys-parent";
+    let count =
+        |text: &str| checks::run(&Fixture::new(text).snapshot(), &Settings::default()).len();
+    let root = root_network(r#""10.9.0.0/16""#);
+    let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
+    for (text, line, expected) in [
+        (&root, "  cidr_block = \"10.9", 0),
+        (&root, "resource \"aws_vpc\"", 0),
+        (&root, "resource \"aws_subnet\" \"fixed\"", 2),
+        (&called, "  range = ", 0),
+        (&called, "module \"vpc\"", 0),
+        (&called, "  source = ", 3),
+    ] {
+        assert_eq!(count(text), 3);
+        assert_eq!(
+            count(&text.replace(line, &format!("{comment}\n{line}"))),
+            expected,
+            "{line}"
+        );
+    }
+}
+
+/// `a` has the topics `one` and `two` with a prefix. `b` reads the first, and `c` the second.
+fn topics(code: &str, module: &str) -> String {
+    let mut text = format!("#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\n");
+    let row = |name| {
+        format!(
+            "aws_sns_topic.{name} arn=arn:aws:sns:eu-west-1:111122223333:shop-{name} .name=shop-{name}\n"
+        )
+    };
+    text += &format!("{module}{}{module}{}", row("one"), row("two"));
+    for (stack, name) in [("b", "one"), ("c", "two")] {
+        text += &format!(
+            "#- {stack}/main.tf\ndata \"aws_sns_topic\" \"{name}\" {{ name = \"shop-{name}\" }}\n\
+             #- {stack}/terraform.tfstate\ndata.{}",
+            row(name)
+        );
+    }
+    text
+}
+
+#[test]
+fn a_local_that_renames_several_objects_is_their_cause() {
+    let blocks = ["one", "two"].map(|name| {
+        format!("resource \"aws_sns_topic\" \"{name}\" {{ name = \"${{local.prefix}}-{name}\" }}\n")
+    });
+    let found = diagnostics(&topics(
+        &(blocks.concat() + "locals { prefix = \"market\" }"),
+        "",
+    ));
+    assert_eq!(found.len(), 1, "{found:#?}");
+    assert_eq!(
+        found[0][..2],
+        [
+            "error a/main.tf <market>",
+            "The next apply replaces 2 topics that b and c need"
+        ]
+    );
+
+    // The blocks may have switched to another local.
+    let code = blocks.concat() + "locals {\n  prefix = \"market\"\n  old = \"shop\"\n}";
+    assert_eq!(places(&topics(&code, "")).len(), 3);
+}
+
+#[test]
+fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
+    let found = diagnostics(&topics("", "module.events."));
+    assert_eq!(found.len(), 1, "{found:#?}");
+    assert_eq!(
+        found[0][1],
+        "The next apply destroys 2 topics that b and c need"
+    );
+    assert_eq!(
+        found[0].last().unwrap(),
+        "help: keep them, or change b and c first"
+    );
+    assert_eq!(places(&topics("", "")).len(), 2);
+}
+
+/// The output `arns` of `a` has a bucket for each element of `buckets`, and `b` reads that of `tickets`.
+fn buckets(values: &str, output: &str) -> String {
+    format!(
+        r#"#- a/main.tf
+{BACKEND}variable "buckets" {{}}
+resource "aws_s3_bucket" "all" {{
+  for_each = toset(var.buckets)
+  bucket   = each.key
+}}
+#- a/outputs.tf
+output "arns" {{ value = {output} }}
+#- a/terraform.tfvars
+buckets = {values}
+#- a/terraform.tfstate
+aws_s3_bucket.all["photos"] arn=arn:aws:s3:::photos .bucket=photos
+aws_s3_bucket.all["tickets"] arn=arn:aws:s3:::tickets .bucket=tickets
+output.arns={{"photos":"x","tickets":"y"}}
+#- b/main.tf
+data "terraform_remote_state" "a" {{
+  backend = "local"
+  config  = {{ path = "../a/terraform.tfstate" }}
+}}
+output "arn" {{ value = data.terraform_remote_state.a.outputs.arns["tickets"] }}
+#- b/terraform.tfstate
+output.arn
+"#
+    )
+}
+
+#[test]
+fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
+    let output = "{ for key, it in aws_s3_bucket.all : key => it.arn }";
+    let found = diagnostics(&buckets(r#"["photos"]"#, output));
+    let loud = Vec::from_iter(found.iter().filter(|lines| !lines[0].starts_with("hint")));
+    assert_eq!(loud.len(), 1, "{found:#?}");
+    assert_eq!(loud[0][0], "error a/terraform.tfvars <buckets>");
+    assert!(
+        loud[0].contains(&r#"arns of a loses the key "tickets""#.to_owned()),
+        "{found:#?}"
+    );
+
+    // The variable file is not to blame for an edit of the output.
+    let renamed = output.replace("key =>", "upper(key) =>");
+    let found = places(&buckets(r#"["photos", "tickets"]"#, &renamed));
+    assert!(
+        found.contains(&r#"error a/outputs.tf <output "arns">"#.to_owned()),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
+    let table = |code: &str, row: &str| {
+        format!(
+            "#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\n\
+             aws_dynamodb_table.t arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}\n"
+        )
+    };
+    let block = |more: &str| {
+        format!("resource \"aws_dynamodb_table\" \"t\" {{\n  name = \"t\"\n  {more}\n}}")
+    };
+    let edited = table(&block("hash_key = \"key\""), "");
+    let found = diagnostics(&edited);
+    assert_eq!(
+        found[0][..2],
+        [
+            r#"information a/main.tf <hash_key = "key">"#,
+            "The next apply replaces a table, which loses its data"
+        ]
+    );
+    let raised = edited + "#- gantrycd.hcl\nchecks { data-loss = \"error\" }\n";
+    let findings = checks::run(&Fixture::new(&raised).snapshot(), &Settings::default());
+    assert_eq!(
+        (findings[0].severity, findings[0].headline()),
+        (Severity::Error, Some(&*findings[0].title))
+    );
+
+    let forget = "removed {\n  from = aws_dynamodb_table.t\n  lifecycle { destroy = false }\n}";
+    for (code, row) in [
+        (block("hash_key = \"id\""), ""),
+        (block("hash_key = var.unknown"), ""),
+        (
+            block("hash_key = \"key\"\n  lifecycle { prevent_destroy = true }"),
+            "",
+        ),
+        (forget.to_owned(), ""),
+        (String::new(), "deposed=abcd1234"),
+    ] {
+        assert_eq!(places(&table(&code, row)), [""; 0], "{code}");
+    }
+}

@@ -1,0 +1,108 @@
+//! If no fix can keep an object, the help has advice that works for its stack.
+
+use gantrycd_checks::Finding;
+use gantrycd_fixture::{Fixture, run_without_data_loss};
+
+const AWS: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n  \
+                   allowed_account_ids = [\"111122223333\"]\n}\n";
+const ORDERS: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" }"#;
+
+fn row(address: &str, name: &str) -> String {
+    format!(
+        "aws_dynamodb_table.{address} .id={name} .name={name} \
+         arn=arn:aws:dynamodb:eu-west-1:111122223333:table/{name}\n"
+    )
+}
+
+fn stack(name: &str, blocks: &str, rows: &str) -> String {
+    format!("#- {name}/main.tf\n{AWS}{blocks}\n#- {name}/terraform.tfstate\noutput.x\n{rows}")
+}
+
+fn tables(arguments: &str) -> String {
+    format!("resource \"aws_dynamodb_table\" \"all\" {{\n{arguments}\n}}\n")
+}
+
+/// The message and the titles of the fixes of the first finding.
+fn describe(text: &str) -> String {
+    let fixture = Fixture::new(text);
+    let snapshot = fixture.snapshot();
+    let findings = run_without_data_loss(&snapshot, &Default::default());
+    let finding: &Finding = &findings[0];
+    let titles = finding.fixes(&snapshot).into_iter().map(|fix| fix.title);
+    format!("{} {:?}", finding.message(), Vec::from_iter(titles))
+}
+
+#[test]
+fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
+    let keeper = stack("b", ORDERS, &row("orders", "orders"));
+    let by_key = row("all[\"orders\"]", "orders");
+    let by_position = row("all[0]", "orders") + &row("all[1]", "stock");
+    for (old, help) in [
+        (
+            stack("a", "", &row("x", "orders")),
+            "keep it with a `removed` block",
+        ),
+        (
+            stack("a", "", &by_key) + "#- a/.terraform-version\n1.6.0\n",
+            "first run `terraform state rm 'aws_dynamodb_table.all[\"orders\"]'` in a, whose version",
+        ),
+        (
+            stack("a", &tables("for_each = {}\nname = each.key"), &by_key),
+            "a `moved` block from aws_dynamodb_table.all[\"orders\"] to an unused address",
+        ),
+        (
+            stack("a", &tables("count = 1\nname = \"stock\""), &by_position),
+            "state rm 'aws_dynamodb_table.all[0]'` in a, because a `removed` block cannot name one",
+        ),
+    ] {
+        let found = describe(&(old + &keeper));
+        assert!(found.contains(help), "{found}");
+    }
+}
+
+#[test]
+fn a_position_of_count_moves_after_a_change_to_for_each() {
+    let rows = row("all[0]", "orders") + &row("all[1]", "stock");
+    let describe = |blocks: &str| describe(&(stack("a", blocks, &rows) + &stack("b", ORDERS, "")));
+    let shifted = describe(&tables("count = 1\nname = [\"stock\"][count.index]"));
+    assert!(
+        shifted.contains("Change that block to `for_each`"),
+        "{shifted}"
+    );
+    assert!(!shifted.contains("Finish the move"), "{shifted}");
+
+    let moved =
+        "moved {\nfrom = aws_dynamodb_table.all[1]\nto = aws_dynamodb_table.all[\"stock\"]\n}";
+    let keyed = describe(&(tables("for_each = toset([\"stock\"])\nname = each.key") + moved));
+    assert!(keyed.contains("Finish the move of 1 resource"), "{keyed}");
+}
+
+#[test]
+fn no_fix_comes_from_an_outdated_copy() {
+    let describe = |blocks: &str, is_outdated: bool| {
+        let copy = serde_json::json!({
+            "version": 1, "name": "a", "outdated": is_outdated, "facts": ["ids", "lifecycle"],
+            "resources": [{
+                "address": "aws_s3_bucket.b", "complete": true,
+                "provider": "registry.terraform.io/hashicorp/aws",
+                "attributes": { "arn": "arn:aws:s3:::logs", "tags": {}, "tags_all": {} },
+            }],
+        });
+        let keeper = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }";
+        let keeper = stack("b", keeper, "aws_s3_bucket.b arn=arn:aws:s3:::logs\n");
+        describe(&format!(
+            "#- a/main.tf\n{AWS}{blocks}\n#- .gantrycd/state/a.json\n{copy}\n{keeper}"
+        ))
+    };
+    let bucket = |name: &str| format!("resource \"aws_s3_bucket\" \"b\" {{ bucket = {name:?} }}");
+    for (blocks, fix) in [
+        (String::new(), "Keep the object"),
+        (bucket("other"), "Restore the recorded"),
+        (bucket("logs"), "Read it here"),
+    ] {
+        let [current, outdated] = [false, true].map(|it| describe(&blocks, it));
+        assert!(current.contains(fix), "{current}");
+        assert!(!outdated.contains(fix), "{outdated}");
+        assert!(outdated.contains("`gantrycd-ls refresh a`"), "{outdated}");
+    }
+}

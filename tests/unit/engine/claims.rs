@@ -1,0 +1,4 @@
+mod index;
+mod short_ids;
+mod state_owners;
+mod table;

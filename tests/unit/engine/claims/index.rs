@@ -1,0 +1,66 @@
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_claims::{ClaimIndex, Harm};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::project::StackId;
+
+/// `b` destroys a bucket that `c` manages and `d` reads.
+const WORKSPACE: &str = r#"
+#- b/main.tf
+terraform {
+  backend "s3" { secret_key = "hunter2" }
+}
+#- b/terraform.tfstate
+aws_s3_bucket.x arn=arn:aws:s3:::logs
+#- c/terraform.tfstate
+aws_s3_bucket.x arn=arn:aws:s3:::logs
+#- d/main.tf
+data "aws_s3_bucket" "x" { bucket = "logs" }
+#- d/terraform.tfstate
+data.aws_s3_bucket.x arn=arn:aws:s3:::logs
+"#;
+
+#[test]
+fn stored_facts_give_the_same_harm_without_their_stacks() {
+    let snapshot = Fixture::new(WORKSPACE).snapshot();
+    let mut index = ClaimIndex::default();
+    for stack in snapshot.stacks.plan_all().rev() {
+        let stored = postcard::to_allocvec(snapshot.claims.facts(stack.id)).unwrap();
+        assert!(!String::from_utf8_lossy(&stored).contains("hunter2"));
+        index.update(vec![(
+            stack.id,
+            Some(postcard::from_bytes(&stored).unwrap()),
+        )]);
+    }
+    assert_eq!(index.duplicates, snapshot.claims.duplicates);
+    assert!(index.dependencies().eq(snapshot.dependencies()));
+    let (key, group) = index.duplicates.get_min().unwrap();
+    assert_eq!(group.harm(), Some(Harm::Destroys));
+    let owner = index.managers_of(key)[0].row();
+    let readers = index.readers_of(&index.object_of(owner), key);
+    assert_eq!(
+        index
+            .broken_readers(owner, &readers)
+            .unwrap()
+            .victim_stacks()[0]
+            .name(),
+        "d"
+    );
+
+    index.update(vec![(StackId::new("b"), None)]);
+    assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());
+    assert_eq!(index.dependencies().count(), 1);
+}
+
+#[test]
+fn a_new_stack_and_a_comment_leave_other_results_alone() {
+    let fixture = Fixture::new(WORKSPACE);
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let (before, _) = analyzer.update(&mut workspace);
+    let backend = Source::new("terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.open_document(&fixture.path("a/main.tf"), backend);
+    workspace.open_document(&fixture.path("b/notes.tf"), Source::new("# a comment\n"));
+    let (after, diff) = analyzer.update(&mut workspace);
+    assert!(diff.stack_list_changed && !diff.dependencies_changed);
+    assert!(before.claims.duplicates.ptr_eq(&after.claims.duplicates));
+}

@@ -1,0 +1,405 @@
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_fixture::{Fixture, check};
+
+const S3: &str = r#"bucket = "b", key = "k""#;
+
+/// A `terraform` block. Commas separate the arguments.
+fn backend(kind: &str, arguments: &str) -> String {
+    let arguments = arguments.replace(", ", "\n").replace("= {", "{");
+    format!("terraform {{\nbackend \"{kind}\" {{\n{arguments}\n}}\n}}\n")
+}
+
+fn data(kind: &str, config: &str, more: &str) -> String {
+    format!(
+        "data \"terraform_remote_state\" \"x\" {{\nbackend = \"{kind}\"\nconfig = {{ {config} }}\n{more}\n}}\n"
+    )
+}
+
+/// The stacks `net` and `web`. Further files can follow the text of each.
+fn workspace(net: &str, web: &str) -> Fixture {
+    Fixture::new(&format!(
+        "#- net/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{net}#- web/provider.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\n}}\n#- web/main.tf\n{web}"
+    ))
+}
+
+fn describe(snapshot: &Snapshot) -> String {
+    let lines = snapshot.dependencies().map(|dependency| {
+        format!(
+            "{} {:?}",
+            snapshot.stacks[dependency.owner.stack].name, dependency.timing
+        )
+    });
+    lines.collect::<Vec<_>>().join(", ")
+}
+
+fn owners(net: &str, web: &str) -> String {
+    describe(&workspace(net, web).snapshot())
+}
+
+#[test]
+fn each_locating_argument_must_be_equal_and_known() {
+    for (kind, arguments) in [
+        ("s3", S3),
+        ("gcs", r#"bucket = "b", prefix = "p""#),
+        (
+            "azurerm",
+            r#"storage_account_name = "a", container_name = "c", key = "k", environment = "e", metadata_host = "h""#,
+        ),
+        ("oss", r#"bucket = "b", prefix = "p", key = "k""#),
+        ("s3", r#"bucket = "b", key = "k", endpoint = "e""#),
+        ("s3", r#"bucket = "b", key = "k", endpoints = { s3 = "e" }"#),
+        ("gcs", r#"bucket = "b", storage_custom_endpoint = "e""#),
+        (
+            "cos",
+            r#"bucket = "b", region = "r", endpoint = "e", domain = "d""#,
+        ),
+        ("oci", r#"bucket = "b", region = "r", namespace = "n""#),
+        ("consul", r#"address = "a", datacenter = "d", path = "p""#),
+        (
+            "kubernetes",
+            r#"secret_suffix = "s", host = "h", config_context = "c", config_path = "~/k""#,
+        ),
+        (
+            "kubernetes",
+            r#"secret_suffix = "s", config_context_cluster = "c", config_paths = ["../k"]"#,
+        ),
+        (
+            "pg",
+            r#"conn_str = "postgres:///db?sslmode=disable&host=h""#,
+        ),
+        ("http", r#"address = "https://example.com/a""#),
+        ("kubernetes", r#"namespace = "n", secret_suffix = "s""#),
+        (
+            "pg",
+            r#"conn_str = "postgres://host/db", schema_name = "s""#,
+        ),
+        (
+            "remote",
+            r#"hostname = "h", organization = "o", workspaces = { name = "n" }"#,
+        ),
+        ("local", r#"path = "../states/net""#),
+    ] {
+        let find =
+            |owner: &str, reader: &str| owners(&backend(kind, owner), &data(kind, reader, ""));
+        let locked = format!("{arguments}, lock = true");
+        assert_eq!(
+            find(&locked, &format!("{arguments}, token = var.token")),
+            "net Always",
+            "{kind}"
+        );
+        for (end, _) in arguments.match_indices('"').skip(1).step_by(2) {
+            let append = |suffix| [&arguments[..end], suffix, &arguments[end..]].concat();
+            let (other, unknown) = (append("2"), append("${var.unknown}"));
+            assert_eq!(find(arguments, &other), "", "{other}");
+            assert_eq!(find(&unknown, &unknown), "", "{unknown}");
+        }
+    }
+    assert_eq!(owners(&backend("oss", S3), &data("cos", S3, "")), "");
+    for partial in ["", r#"bucket = "", key = """#] {
+        assert_eq!(
+            owners(&backend("s3", partial), &data("s3", partial, "")),
+            ""
+        );
+    }
+}
+
+#[test]
+fn equal_names_are_one_state_only_on_the_same_server() {
+    let kubeconfig = r#"secret_suffix = "s", config_path = "kubeconfig""#;
+    for (kind, owner, reader, expected) in [
+        (
+            "s3",
+            r#"region = "eu-west-1""#,
+            "region = var.x",
+            "net Always",
+        ),
+        (
+            "s3",
+            r#"region = "cn-north-1""#,
+            r#"region = "eu-west-1""#,
+            "",
+        ),
+        (
+            "s3",
+            r#"endpoint = "e""#,
+            r#"endpoints = { s3 = "e" }"#,
+            "net Always",
+        ),
+        ("s3", r#"endpoint = "e""#, "", ""),
+        (
+            "s3",
+            r#"endpoint = "https://e/""#,
+            r#"endpoint = "https://e""#,
+            "net Always",
+        ),
+        (
+            "pg",
+            r#"conn_str = "host=h dbname=d user=a""#,
+            r#"conn_str = "dbname=d host=h""#,
+            "net Always",
+        ),
+        (
+            "pg",
+            r#"conn_str = "host=h dbname=d""#,
+            r#"conn_str = "host=h dbname=e""#,
+            "",
+        ),
+        (
+            "pg",
+            r#"conn_str = "dbname=d""#,
+            r#"conn_str = "dbname=d""#,
+            "",
+        ),
+        ("oss", "", r#"prefix = "env:""#, "net Always"),
+        ("oss", "", r#"prefix = """#, ""),
+        ("kubernetes", kubeconfig, kubeconfig, ""),
+    ] {
+        let net = backend(kind, &format!("{S3}, {owner}"));
+        let web = data(kind, &format!("{S3}, {reader}"), "");
+        assert_eq!(owners(&net, &web), expected, "{web}");
+    }
+}
+
+#[test]
+fn one_state_can_be_written_in_several_ways() {
+    let cloud = r#"organization = "o", workspaces = { name = "n" }"#;
+    for (net, web) in [
+        (
+            String::new(),
+            data(
+                "local",
+                r#"path = "${path.module}/../net/terraform.tfstate""#,
+                "",
+            ),
+        ),
+        (
+            backend("local", r#"path = "x""#),
+            data("local", r#"path = "../net/x""#, ""),
+        ),
+        (
+            backend("remote", cloud).replace("backend \"remote\"", "cloud"),
+            data("remote", cloud, ""),
+        ),
+        (
+            backend("pg", r#"conn_str = "postgres://a:secret@host/db""#),
+            data(
+                "pg",
+                r#"conn_str = "postgres://b@host/db?sslmode=require""#,
+                "",
+            ),
+        ),
+    ] {
+        assert_eq!(owners(&net, &web), "net Always", "{web}");
+    }
+    let relative = r#"path = "x""#;
+    assert_eq!(
+        owners(&backend("local", relative), &data("local", relative, "")),
+        ""
+    );
+}
+
+#[test]
+fn the_workspace_selects_the_stack() {
+    let net = backend("s3", S3) + "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
+    for (config, workspace, expected) in [
+        (S3, "workspace = \"blue\"", "net@blue Always"),
+        (
+            r#"bucket = "b", key = "env:/blue/k""#,
+            "",
+            "net@blue Always",
+        ),
+        (S3, "workspace = \"green\"", ""),
+        (S3, "workspace = var.unknown", ""),
+    ] {
+        assert_eq!(
+            owners(&net, &data("s3", config, workspace)),
+            expected,
+            "{workspace}"
+        );
+    }
+}
+
+#[test]
+fn a_reader_can_name_the_stored_object_of_a_workspace() {
+    let blue = "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
+    let azure = r#"storage_account_name = "a", container_name = "c""#;
+    for (kind, common, owner, reader) in [
+        (
+            "s3",
+            r#"bucket = "b""#,
+            r#"key = "k", workspace_key_prefix = "envs""#,
+            r#"key = "envs/blue/k""#,
+        ),
+        ("azurerm", azure, r#"key = "k""#, r#"key = "kenv:blue""#),
+        (
+            "consul",
+            r#"address = "a""#,
+            r#"path = "p""#,
+            r#"path = "p-env:blue""#,
+        ),
+        (
+            "oss",
+            r#"bucket = "b""#,
+            r#"key = "k""#,
+            r#"key = "blue/k""#,
+        ),
+        (
+            "cos",
+            r#"bucket = "b""#,
+            r#"prefix = "p""#,
+            r#"prefix = "p/blue""#,
+        ),
+        (
+            "oci",
+            r#"bucket = "b""#,
+            r#"key = "k""#,
+            r#"key = "tf-state-env/blue/k""#,
+        ),
+    ] {
+        let net = backend(kind, &format!("{common}, {owner}"));
+        let web = data(kind, &format!("{common}, {reader}"), "");
+        assert_eq!(
+            owners(&(net.clone() + blue), &web),
+            "net@blue Always",
+            "{kind}"
+        );
+        assert_eq!(owners(&net, &web), "net Always", "{kind}");
+        assert_eq!(owners(&net, &web.replace("blue", "blue/x")), "", "{kind}");
+    }
+}
+
+#[test]
+fn another_workspace_proves_no_cycle_and_needs_one_owner() {
+    let (other, in_prod) = (r#"bucket = "b", key = "web""#, "workspace = \"prod\"");
+    let net = backend("s3", S3) + &data("s3", other, "");
+    let web = backend("s3", other) + &data("s3", S3, in_prod);
+    check(&format!("#- net/main.tf\n{net}#- web/main.tf\n{web}"));
+    assert_eq!(owners(&net, &web), "web Always, net Always");
+
+    let twin = format!("{}#- twin/main.tf\n{0}", backend("s3", S3));
+    assert_eq!(owners(&twin, &data("s3", S3, in_prod)), "");
+    let tagged = backend(
+        "remote",
+        r#"organization = "o", workspaces = { tags = ["t"] }"#,
+    );
+    let named = data(
+        "remote",
+        r#"organization = "o", workspaces = { name = "n" }"#,
+        "",
+    );
+    assert_eq!(owners(&tagged, &named), "");
+}
+
+#[test]
+fn a_backend_can_use_locals_and_variables() {
+    let computed = backend("s3", r#"bucket = "b", key = local.key"#);
+    for (rest, expected) in [
+        ("locals { key = \"k\" }\n", "net Always"),
+        (
+            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n",
+            "net Always",
+        ),
+        (
+            "locals { key = var.key }\nvariable \"key\" {}\n#- net/terraform.tfvars\nkey = \"k\"\n",
+            "net Always",
+        ),
+        (
+            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n#- x.tfvars\nkey = \"x\"\n",
+            "",
+        ),
+        ("locals { key = local.key }\n", ""),
+    ] {
+        assert_eq!(
+            owners(&(computed.clone() + rest), &data("s3", S3, "")),
+            expected,
+            "{rest}"
+        );
+    }
+}
+
+#[test]
+fn a_backend_file_completes_the_backend_block() {
+    let files = "#- net/dev.tfbackend\nbucket = \"other\"\n#- net/prod.tfbackend\nbucket = \"b\"\n";
+    let net = backend("s3", r#"key = "k""#) + files;
+    assert_eq!(owners(&net, &data("s3", S3, "")), "net@prod Always");
+    // The name of a backend file is no Terraform workspace.
+    let in_dev = data("s3", S3, "workspace = \"dev\"");
+    assert_eq!(owners(&net, &in_dev), "net@prod Always");
+}
+
+#[test]
+fn instances_and_the_state_decide_when_it_exists() {
+    let recorded = "#- web/terraform.tfstate\ndata.terraform_remote_state.x[0]\n";
+    for (more, rest, expected) in [
+        ("count = 1", recorded, "net Always"),
+        ("count = 2", recorded, "net Always, net AfterApply"),
+        ("count = 0", recorded, "net UntilApply"),
+        ("count = var.unknown", recorded, "net Always"),
+        ("count = var.unknown", "", ""),
+        ("count = 0", "", ""),
+        ("# gantrycd:resource-identity: ignore=true", "", ""),
+        // its own state
+        ("", &backend("s3", S3), ""),
+    ] {
+        assert_eq!(
+            owners(&backend("s3", S3), &(data("s3", S3, more) + rest)),
+            expected,
+            "{more}"
+        );
+    }
+}
+
+#[test]
+fn edits_of_reader_and_owner_update_it() {
+    let other = r#"bucket = "b", key = "other""#;
+    let calls = "module \"m\" {\nsource = \"../m\"\n}\nmodule \"n\" {\nsource = \"../n\"\n}\n";
+    let web = format!("{calls}#- n/main.tf\n#- m/main.tf\n{}", data("s3", S3, ""));
+    let fixture = workspace(&backend("s3", S3), &web);
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    analyzer.update(&mut workspace);
+    for (file, text, expected, row_count) in [
+        (
+            "n/main.tf",
+            "# another module\n".to_owned(),
+            "net Always",
+            1,
+        ),
+        (
+            "m/main.tf",
+            data("s3", S3, "workspace = \"blue\""),
+            "net Always",
+            1,
+        ),
+        ("net/main.tf", backend("s3", other), "", 1),
+        ("m/main.tf", data("s3", other, ""), "net Always", 1),
+        ("m/main.tf", String::new(), "", 0),
+    ] {
+        workspace.open_document(&fixture.path(file), Source::new(&text));
+        let (snapshot, _) = analyzer.update(&mut workspace);
+        assert_eq!(describe(&snapshot), expected, "{text}");
+        assert_eq!(snapshot.stacks[1].rows.len(), row_count, "{text}");
+    }
+}
+
+#[test]
+fn a_cycle_can_have_both_kinds_of_dependencies() {
+    check(
+        r#"
+#- net/main.tf
+data "aws_s3_bucket" "b" {}
+^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object of web, which depends on net
+#- net/terraform.tfstate
+data.aws_s3_bucket.b arn=arn:aws:s3:::b
+#- web/main.tf
+resource "aws_s3_bucket" "b" {}
+data "terraform_remote_state" "net" {
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply causes a cycle with net: data.terraform_remote_state.net reads the state of net, which depends on web: web → net → web.
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+#- web/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#,
+    );
+}

@@ -1,0 +1,3 @@
+mod evaluation;
+mod model;
+mod predict;

@@ -1,0 +1,53 @@
+use gantrycd_fixture::Fixture;
+
+/// The codes of the findings if `a` adds a resource with the slot that `b` has.
+fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static str> {
+    let snapshot = Fixture::new(&format!(
+        "#- a/main.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = null\n\
+         allowed_account_ids = [\"111122223333\"]\n}}\n{configuration}\n\
+         #- a/terraform.tfstate\n{own_row}\n#- b/terraform.tfstate\n{other_row}\n"
+    ))
+    .snapshot();
+    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
+    codes.dedup();
+    codes
+}
+
+#[test]
+fn a_null_argument_of_a_data_source_is_not_set() {
+    let record = "resource \"aws_route53_record\" \"r\" {\n\
+                  zone_id = data.aws_route53_zone.z.zone_id\nname = \"www.example.com\"\ntype = \"A\"\n}";
+    let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 .name=example.com";
+    let other =
+        "aws_route53_record.r .zone_id=Z1 .name=www.example.com .fqdn=www.example.com .type=A";
+    for (argument, expected) in [
+        ("", &["same-slot"][..]),
+        ("zone_id = null", &["same-slot"]),
+        ("zone_id = false ? timestamp() : null", &["same-slot"]),
+        (
+            "dynamic \"filter\" {\nfor_each = []\ncontent {}\n}",
+            &["same-slot"],
+        ),
+        ("zone_id = timestamp()", &[]),
+    ] {
+        let data =
+            format!("data \"aws_route53_zone\" \"z\" {{\nname = \"example.com\"\n{argument}\n}}\n");
+        assert_eq!(codes(&(data + record), zone, other), expected, "{argument}");
+    }
+}
+
+#[test]
+fn a_null_argument_selects_no_other_region() {
+    let bucket =
+        "resource \"aws_s3_bucket\" \"b\" { bucket = \"files-${data.aws_region.r.name}\" }";
+    let other = "aws_s3_bucket.b arn=arn:aws:s3:::files-eu-west-1";
+    for (value, expected) in [("null", &["duplicate-identity"][..]), ("timestamp()", &[])] {
+        let data = format!("data \"aws_region\" \"r\" {{ name = {value} }}\n");
+        assert_eq!(
+            codes(&(data + bucket), "aws_vpc.v", other),
+            expected,
+            "{value}"
+        );
+    }
+}

@@ -1,0 +1,66 @@
+use gantrycd_fixture::Fixture;
+use gantrycd_plan::Action;
+
+#[test]
+fn a_branch_that_is_not_taken_may_be_unknown() {
+    for (argument, key, expected) in [
+        (
+            "count = false ? length(local.zones) : 0",
+            "0",
+            Action::Destroy,
+        ),
+        (
+            "count = false ? data.aws_x.y.size : 0",
+            "0",
+            Action::Destroy,
+        ),
+        ("count = true ? 1 : data.aws_x.y.size", "0", Action::Keep),
+        (
+            "count = true ? length(local.zones) : 0",
+            "0",
+            Action::Unknown,
+        ),
+        ("count = length(local.none)", "0", Action::Destroy),
+        ("count = local.is_on ? 1 : 0", "0", Action::Destroy),
+        ("for_each = toset(local.none)", "\"a\"", Action::Destroy),
+        (
+            "for_each = false ? toset(local.zones) : []",
+            "\"a\"",
+            Action::Destroy,
+        ),
+        (
+            "for_each = false ? { for it in local.zones : it => 1 } : {}",
+            "\"a\"",
+            Action::Destroy,
+        ),
+        (
+            "for_each = false ? data.aws_x.y.map : { a = 1 }",
+            "\"a\"",
+            Action::Keep,
+        ),
+        (
+            "for_each = merge(data.aws_x.y.map, { b = 1 })",
+            "\"a\"",
+            Action::Unknown,
+        ),
+    ] {
+        let fixture = Fixture::new(&format!(
+            r#"
+#- main.tf
+data "aws_x" "y" {{}}
+locals {{
+  zones = data.aws_x.y.names
+  none  = false ? local.zones : []
+  is_on = false ? data.aws_x.y.is_on : false
+}}
+resource "aws_s3_bucket" "b" {{
+  {argument}
+}}
+#- terraform.tfstate
+aws_s3_bucket.b[{key}] arn=arn:aws:s3:::files
+"#
+        ));
+        let action = fixture.snapshot().stacks[0].rows[0].change.action;
+        assert_eq!(action, expected, "{argument}");
+    }
+}

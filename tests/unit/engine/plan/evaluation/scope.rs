@@ -1,0 +1,44 @@
+use gantrycd_plan::internals::join_module_path;
+
+use super::text;
+
+#[test]
+fn only_files_of_the_configuration_are_read() {
+    let text_of = |argument: &str| {
+        let fixture = format!(
+            "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n#- b/y.txt\nthere\n"
+        );
+        text(&fixture, "aws_x.b", "it")
+    };
+    assert_eq!(
+        text_of(r#"trimspace(file("x.txt"))"#).as_deref(),
+        Some("hello")
+    );
+    assert_eq!(
+        text_of(r#"trimspace(file("${path.module}/../b/y.txt"))"#).as_deref(),
+        Some("there")
+    );
+    assert_eq!(text_of(r#"file("z.txt")"#), None);
+    assert_eq!(text_of(r#"fileexists("z.txt") ? "a" : "b""#), None);
+    assert_eq!(text_of(r#"file("/etc/hostname")"#), None);
+    assert_eq!(text_of(r#"file("~/.profile")"#), None);
+    assert_eq!(text_of(r#"try(file("/etc/hostname"), "none")"#), None);
+}
+
+/// Sources of nested calls, and the `path.module` that Terraform gives them.
+#[test]
+fn module_paths_are_built_from_sources() {
+    for (base, way, expected) in [
+        (".", "./m", "m"),
+        (".", "../m", "../m"),
+        (".", "../stack/m", "../stack/m"),
+        (".", "../", ".."),
+        ("m", "../n", "n"),
+        ("m", "..", "."),
+        ("../m", "../../n", "../../n"),
+        ("m", "./././a//b/", "m/a/b"),
+        (".terraform/modules/x", "./y", ".terraform/modules/x/y"),
+    ] {
+        assert_eq!(join_module_path(base, way), expected, "{base} {way}");
+    }
+}

@@ -1,0 +1,5 @@
+mod answers;
+mod footprint;
+mod reason;
+mod search_index;
+mod stack;

@@ -1,0 +1,78 @@
+use gantrycd_analysis::Analyzer;
+use gantrycd_fixture::{Fixture, check, check_no_action};
+
+const MAIN: &str = r#"
+#- live/main.tf
+resource "aws_sqs_queue" "q" {
+  tags = yamldecode(file("${path.module}/../config.yaml")).tags
+}
+#- config.yaml
+"#;
+
+#[test]
+fn findings_are_located_in_the_yaml_file() {
+    check(&format!(
+        r#"{MAIN}
+# für alle
+common: &common
+  gantrycd:resource-identity-realm: not valid
+                                    ^^^^^^^^^ malformed-realm: The realm "not valid" is malformed
+tags:
+  <<: *common
+  created: 2024-01-01
+  gantrycd:identity: x
+  ^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
+"#
+    ));
+}
+
+#[test]
+fn a_file_that_terraform_refuses_has_no_findings() {
+    for rest in ["broken: [", "---\nsecond: document", "tagged: !secret x"] {
+        check(&format!(
+            "{MAIN}tags:\n  gantrycd:resource-identity-realm: a/b\nother: 1\n{rest}\n"
+        ));
+    }
+}
+
+#[test]
+fn a_tag_from_a_json_file_is_planned() {
+    let tags = r#"{"tags": {"gantrycd:resource-identity-realm": "blue"}}"#;
+    let state =
+        "#- live/terraform.tfstate\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+    let snapshot = Fixture::new(&format!(
+        "{}{tags}\n{state}\n",
+        MAIN.replace("yaml", "json")
+    ))
+    .snapshot();
+    let planned = snapshot.stacks[0].rows[0].planned_claim().unwrap();
+    assert_eq!(planned.realm.as_ref().unwrap().as_str(), "blue");
+}
+
+/// The editor may have a newer text of the file.
+#[test]
+fn a_data_file_gets_no_fixes() {
+    check_no_action(&format!(
+        "{MAIN}tags:\n  gantrycd:resource-identity-realm: \"a$0/b\"\n"
+    ));
+}
+
+#[test]
+fn a_saved_change_is_read() {
+    let fixture = Fixture::new(&format!("{MAIN}tags: {{}}\n"));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    analyzer.update(&mut workspace);
+    let path = fixture.path("config.yaml");
+    std::fs::write(&path, "tags:\n  gantrycd:resource-identity-realm: a/b\n").unwrap();
+    workspace.reload_paths(&[path.clone()].into());
+    let (snapshot, diff) = analyzer.update(&mut workspace);
+    assert!(diff.files.contains(&*path));
+    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    assert_eq!(
+        snapshot
+            .source(&path)
+            .unwrap()
+            .slice(findings[0].location.span),
+        "a/b"
+    );
+}

@@ -1,0 +1,30 @@
+use gantrycd_fixture::Fixture;
+
+#[test]
+fn recorded_and_planned_names_are_sorted_by_length() {
+    let text = r#"
+#- A/main.tf
+resource "aws_sns_topic" "t" {
+  tags = { "gantrycd:resource-identity-realm" = "Later" }
+}
+#- A/terraform.tfstate
+aws_sns_topic.t id=Id realm=Now arn=arn:aws:sns:eu-west-1:111122223333:T
+data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+"#;
+    let snapshot = Fixture::new(text).snapshot();
+    let index = snapshot.stacks[0].search_index();
+    let names = index.names.iter().map(|name| {
+        let text = String::from_utf8_lossy(&index.text()[name.start()..name.end()]);
+        format!("{:?} {:?} {text}", name.row(), name.kind)
+    });
+    let expected = [
+        "None Stack a",
+        "Some(0) Id id",
+        "Some(0) Realm now",
+        "Some(0) Realm later",
+        "Some(1) Address data.aws_vpc.v",
+        "Some(0) Address aws_sns_topic.t",
+        "Some(0) Id arn:aws:sns:eu-west-1:111122223333:t",
+    ];
+    assert_eq!(Vec::from_iter(names), expected);
+}

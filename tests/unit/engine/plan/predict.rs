@@ -1,0 +1,429 @@
+//! Tests of predicted changes: each rule with the cases that it accepts and those that it refuses.
+
+mod data_sources;
+mod edits;
+mod removal;
+mod replacements;
+
+use gantrycd_fixture::Fixture;
+use gantrycd_identity::OnConflict;
+use gantrycd_plan::Action::{Create, Destroy, Forget, Import, Keep, Rename, Replace, Unknown};
+use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason};
+
+const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+const LOGS: &str = "aws_cloudwatch_log_group.x arn=arn:aws:logs:HERE:log-group:/shop/app";
+
+/// The changes of a stack. `;` ends a line, and `HERE` is the region and the account of an ARN.
+fn changes(configuration: &str, rows: &str) -> Vec<Change> {
+    let text = format!("#- terraform.tfstate\n{rows}\n#- main.tf\n{configuration}\n");
+    let text = text
+        .replace(';', "\n")
+        .replace("HERE", "eu-west-1:111122223333");
+    let snapshot = Fixture::new(&text).snapshot();
+    snapshot.stacks[0]
+        .rows
+        .unpack_all()
+        .iter()
+        .map(|row| row.change.clone())
+        .collect()
+}
+
+/// The change of a row whose block has these arguments. `more` follows the block.
+fn change(row: &str, arguments: &str, more: &str) -> Change {
+    let (resource_type, _) = row.split_once('.').unwrap();
+    changes(
+        &format!("resource \"{resource_type}\" \"x\" {{;{arguments};}};{more}"),
+        row,
+    )
+    .remove(0)
+}
+
+fn planned_id(change: &Change) -> Option<&str> {
+    match &change.identity_after {
+        IdentityAfter::Changed(Ok(identity)) => Some(&identity.id),
+        _ => None,
+    }
+}
+
+#[track_caller]
+fn check_causes(row: &str, cases: &[(&str, Action, &str)]) {
+    for (arguments, action, cause) in cases {
+        let change = change(row, arguments, PROVIDER);
+        let found = change.evidence.describe_cause().unwrap_or_default();
+        assert_eq!((change.action, &*found), (*action, *cause), "{arguments}");
+    }
+}
+
+#[test]
+fn the_cause_names_the_argument() {
+    check_causes(
+        "aws_s3_object.x[1] arn=arn:aws:s3:::a/b/c",
+        &[
+            (r#"count = 2;bucket = "a";key = "b/c""#, Keep, ""),
+            (r#"count = 2;bucket = "a";key = "/b//c""#, Keep, ""),
+            (
+                r#"count = 2;bucket = "z";key = "b/c""#,
+                Replace,
+                "`bucket` changes",
+            ),
+            (
+                r#"count = 2;bucket = var.b;key = "c""#,
+                Replace,
+                "`key` changes",
+            ),
+            ("count = 0", Destroy, "count is 0"),
+            ("count = 1", Destroy, "count excludes it"),
+            ("for_each = {}", Destroy, "`for_each` no longer has its key"),
+            ("", Destroy, "its block has no count or for_each"),
+        ],
+    );
+    check_causes(
+        LOGS,
+        &[
+            ("lifecycle { enabled = false }", Destroy, "enabled is false"),
+            (r#"region = "eu-north-1""#, Replace, "`region` changes"),
+        ],
+    );
+}
+
+#[test]
+fn some_types_are_renamed_in_place() {
+    let user = "aws_iam_user.x arn=arn:aws:iam::111122223333:user/a/b/ci";
+    check_causes(
+        user,
+        &[
+            (r#"name = "ci";path = "/a/b/""#, Keep, ""),
+            (r#"name = "i";path = "/a/b/""#, Rename, "`name` changes"),
+            (r#"name = "ci""#, Rename, "`path` changes"),
+            ("path = null", Rename, "`path` changes"),
+            ("path = var.p", Keep, ""),
+            (
+                r#"name = "ci";lifecycle { ignore_changes = [path] }"#,
+                Keep,
+                "",
+            ),
+        ],
+    );
+    for replaced in [format!("{user} tainted"), user.replace("user", "role")] {
+        check_causes(&replaced, &[(r#"name = "ci""#, Replace, "`path` changes")]);
+    }
+}
+
+#[test]
+fn an_unset_argument_that_the_provider_computes_is_no_change() {
+    check_causes(
+        "aws_ecs_service.x arn=arn:aws:ecs:HERE:service/shop/web",
+        &[
+            (r#"name = "web""#, Keep, ""),
+            (
+                r#"name = "web";cluster = "default""#,
+                Replace,
+                "`cluster` changes",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_name_is_found_beside_a_generated_part() {
+    for row in [
+        "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db-Ab12Cd",
+        "aws_lb.x arn=arn:aws:elasticloadbalancing:HERE:loadbalancer/app/shop-db/50dc6c49",
+        "aws_wafv2_ip_set.x arn=arn:aws:wafv2:HERE:regional/ipset/shop-db/a1-b2",
+        "aws_iam_role_policy.x @account_id=111122223333 @role=r @name=shop-db",
+    ] {
+        check_causes(
+            row,
+            &[
+                (r#"name = "shop-db""#, Keep, ""),
+                (r#"name_prefix = "shop""#, Replace, "`name_prefix` changes"),
+                (r#"name = "shop""#, Replace, "`name` changes"),
+            ],
+        );
+    }
+}
+
+#[test]
+fn the_end_of_a_name_is_not_taken_for_a_generated_part() {
+    let row = "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db";
+    check_causes(row, &[(r#"name = "shop-db""#, Keep, "")]);
+}
+
+#[test]
+fn spellings_of_one_domain_are_no_new_name() {
+    for recorded in ["www", "www.shop.test"] {
+        let row = format!(
+            "aws_route53_record.x @account_id=111122223333 @zone_id=Z @type=A @name={recorded}"
+        );
+        check_causes(
+            &row,
+            &[
+                (r#"name = "WWW.shop.test.""#, Keep, ""),
+                (r#"name = "www""#, Keep, ""),
+                (r#"name = "www.${var.zone}.""#, Keep, ""),
+                (r#"name = "api.shop.test""#, Replace, "`name` changes"),
+            ],
+        );
+    }
+}
+
+#[test]
+fn known_parts_of_a_name_prove_a_replacement() {
+    let more = r#"variable "p" { default = "other" };locals {;web = "${var.p}/web";loop = "${local.loop}${local.loop}";}"#;
+    for (name, expected) in [
+        (r#""/${var.p}/web""#, Replace),
+        (r#""/${local.web}""#, Replace),
+        (r#"format("/%s/%s", var.p, "web")"#, Replace),
+        (r#"join("/", ["", var.p, "web"])"#, Replace),
+        (r#"coalesce(null, "", lower(local.web))"#, Replace),
+        ("true ? local.web : null", Replace),
+        (r#""/${var.p}/app""#, Keep),
+        (r#"lower("/${var.p}/APP")"#, Keep),
+        (r#"join("/", ["", var.p, "app"])"#, Keep),
+        (r#"format("/%s/%.3s", var.p, "apple")"#, Keep),
+        (r#"format("/shop/%02d", var.p)"#, Keep),
+        (r#"format("/web/%02d", var.p)"#, Replace),
+        (r#""/shop/%{if var.p}a%{endif}pp""#, Keep),
+        (r#""/web/%{if var.p}a%{endif}pp""#, Replace),
+        (r#"replace(local.web, "web", "app")"#, Keep),
+        (r#"var.p == "other" ? local.web : null"#, Keep),
+        ("coalesce(var.p, local.web)", Keep),
+        ("var.p", Keep),
+        ("local.loop", Keep),
+        ("local.web;lifecycle { ignore_changes = all }", Keep),
+    ] {
+        let change = change(LOGS, &format!("name = {name}"), &[PROVIDER, more].concat());
+        assert_eq!(change.action, expected, "{name}");
+        assert_eq!(planned_id(&change), None, "the default is not certain");
+    }
+}
+
+#[test]
+fn known_parts_pass_through_module_inputs() {
+    for (suffix, expected) in [("web", Replace), ("app", Keep)] {
+        let files = format!(
+            r#"variable "p" {{}};module "m" {{;source = "./m";name = "${{var.p}}/{suffix}";}}
+#- m/main.tf
+variable "name" {{ type = string }};resource "aws_cloudwatch_log_group" "x" {{ name = var.name }}"#
+        );
+        assert_eq!(
+            changes(&files, &format!("module.m.{LOGS}"))[0].action,
+            expected
+        );
+    }
+}
+
+#[test]
+fn another_placement_of_the_provider_proves_nothing() {
+    for (provider, arguments, expected) in [
+        (r#"region = "eu-north-1""#, r#"name = "/shop/app""#, Unknown),
+        (r#"region = "eu-north-1""#, r#"name = "/new""#, Unknown),
+        (r#"allowed_account_ids = ["999999999999"]"#, "", Unknown),
+        (r#"region = "eu-north-1""#, r#"region = "eu-west-1""#, Keep),
+    ] {
+        let change = change(
+            LOGS,
+            arguments,
+            &format!("provider \"aws\" {{ {provider} }}"),
+        );
+        assert_eq!(change.action, expected, "{provider} {arguments}");
+        assert_eq!(change.identity_after, IdentityAfter::Unchanged);
+    }
+}
+
+#[test]
+fn a_region_from_the_environment_is_taken_from_the_state() {
+    let logs = r#"resource "aws_cloudwatch_log_group" "x" {}"#;
+    let alias = r#"provider "aws" {;alias = "us";region = "us-east-1";}"#;
+    let two_regions = format!("{LOGS};aws_vpc.v arn=arn:aws:ec2:us-east-1:111122223333:vpc/v");
+    let role = "aws_iam_role.r arn=arn:aws:iam::111122223333:role/r";
+    let region = format!("{role};data.aws_region.r .id=eu-west-1");
+    for (blocks, rows, is_known) in [
+        (logs, LOGS, true),
+        (
+            &logs.replace("{}", r#"{ region = "eu-west-1" }"#),
+            LOGS,
+            false,
+        ),
+        (&logs.replace("{}", "{ region = var.r }"), LOGS, false),
+        ("", LOGS, false),
+        (r#"data "aws_region" "r" {}"#, &region, true),
+        (
+            r#"data "aws_region" "r" { name = "eu-west-1" }"#,
+            &region,
+            false,
+        ),
+        (
+            r#"data "aws_region" "r" {}"#,
+            &format!("{role};data.aws_region.r"),
+            false,
+        ),
+        (
+            &format!(r#"{logs};resource "aws_vpc" "v" {{}}"#),
+            &two_regions,
+            false,
+        ),
+        (
+            &format!(r#"{logs};resource "aws_vpc" "v" {{ region = "us-east-1" }}"#),
+            &two_regions,
+            true,
+        ),
+        (
+            &format!(r#"{logs};{alias};resource "aws_vpc" "v" {{ provider = aws.us }}"#),
+            &two_regions,
+            true,
+        ),
+    ] {
+        let topic = r#"provider "aws" {};resource "aws_sns_topic" "t" { name = "t" }"#;
+        let changes = changes(&format!("{topic};{blocks}"), rows);
+        let expected = is_known.then_some("arn:aws:sns:eu-west-1:111122223333:t");
+        assert_eq!(changes.iter().find_map(planned_id), expected, "{blocks}");
+    }
+}
+
+#[test]
+fn the_result_of_a_conflict_depends_on_the_type() {
+    for (resource_type, more, expected) in [
+        ("sqs_queue", "", Some(OnConflict::AdoptsIfEqual)),
+        ("cloudwatch_event_rule", "", Some(OnConflict::Adopts)),
+        ("ssm_parameter", "", Some(OnConflict::Fails)),
+        (
+            "ssm_parameter",
+            "overwrite = true",
+            Some(OnConflict::Adopts),
+        ),
+        ("ssm_parameter", "overwrite = var.o", None),
+    ] {
+        let block =
+            format!(r#"{PROVIDER}resource "aws_{resource_type}" "n" {{;name = "n";{more};}}"#);
+        assert_eq!(changes(&block, LOGS)[1].on_conflict, expected, "{block}");
+    }
+}
+
+#[test]
+fn prevent_destroy_is_the_reason_only_if_the_plan_fails() {
+    for (arguments, fails) in [("count = 0", true), (r#"name = "new""#, true), ("", false)] {
+        let arguments = format!("{arguments};lifecycle {{ prevent_destroy = true }}");
+        let change = change(LOGS, &arguments, PROVIDER);
+        assert_eq!((change.action, change.on_conflict), (Keep, None));
+        assert_eq!(change.reason() == Some(PlanReason::PreventDestroy), fails);
+    }
+}
+
+#[test]
+fn the_identity_stays_unless_the_fate_of_the_object_is_certain() {
+    for (resource_type, action, identity) in [
+        ("aws_default_security_group", Forget, IdentityAfter::Gone),
+        ("aws_default_vpc", Unknown, IdentityAfter::Unchanged),
+        ("aws_vpc", Destroy, IdentityAfter::Gone),
+    ] {
+        let change = change(
+            &format!("{resource_type}.x arn=arn:aws:ec2:HERE:x/y"),
+            "count = 0",
+            "",
+        );
+        assert_eq!((change.action, change.identity_after), (action, identity));
+    }
+}
+
+#[test]
+fn the_type_of_an_output_converts_its_value() {
+    for (constraint, value, arguments, without_type) in [
+        (
+            r#"object({ n = optional(string, "/shop/app") })"#,
+            "{}",
+            r#"name = try(module.m.o.n, "other")"#,
+            Replace,
+        ),
+        (
+            "bool",
+            r#""true""#,
+            "count = module.m.o == true ? 1 : 0",
+            Destroy,
+        ),
+        (
+            "set(string)",
+            r#"["app"]"#,
+            r#"name = [for k, v in module.m.o : "/shop/${k}"][0]"#,
+            Replace,
+        ),
+    ] {
+        for (line, expected) in [
+            (format!("type = {constraint}"), Keep),
+            (String::new(), without_type),
+        ] {
+            let module = format!(
+                r#"module "m" {{ source = "./m" }};#- m/main.tf;output "o" {{;{line};value = {value};}}"#
+            );
+            assert_eq!(
+                change(LOGS, arguments, &module).action,
+                expected,
+                "{module}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_module_can_import_its_own_resources() {
+    for (to, id, expected) in [
+        ("aws_s3_bucket.b", "var.name", (Import, None)),
+        (
+            "aws_s3_bucket.b",
+            r#""arn:aws:s3:::${var.name}""#,
+            (Import, None),
+        ),
+        (
+            "aws_s3_bucket.other",
+            "var.name",
+            (Create, Some(OnConflict::Fails)),
+        ),
+    ] {
+        let files = format!(
+            r#"module "m" {{;source = "./m";for_each = toset(["logs"]);name = each.key;}}
+#- m/main.tf
+variable "name" {{}};resource "aws_s3_bucket" "b" {{ bucket = var.name }};import {{;to = {to};id = {id};}}"#
+        );
+        let [_, change] = changes(&files, LOGS).try_into().unwrap();
+        assert_eq!((change.action, change.on_conflict), expected, "{to} {id}");
+        assert_eq!(planned_id(&change), Some("arn:aws:s3:::logs"));
+    }
+}
+
+#[test]
+fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
+    let arn = "arn:aws:cloudwatch::111122223333:dashboard/d";
+    let identity = "@account_id=111122223333 @region=eu-west-1 @dashboard_name=d";
+    for (columns, expected) in [
+        (format!(".dashboard_arn={arn}"), Some(arn)),
+        (
+            format!(".dashboard_arn={arn} {identity}"),
+            Some("aws:111122223333:eu-west-1:dashboard_name=d"),
+        ),
+        (String::new(), None),
+    ] {
+        let row = format!("aws_cloudwatch_dashboard.x {columns}");
+        let snapshot = Fixture::new(&format!("#- terraform.tfstate\n{row}\n")).snapshot();
+        let claim = snapshot.stacks[0].rows[0].recorded_claim();
+        assert_eq!(claim.map(|it| &*it.id), expected);
+        let action = change(&row, r#"dashboard_name = "e""#, PROVIDER).action;
+        assert_eq!(action == Replace, expected.is_some());
+    }
+}
+
+#[test]
+fn terragrunt_is_not_described_as_an_unreadable_file() {
+    for (file, expected) in [
+        (
+            "terragrunt.hcl;terraform { source = get_env(\"S\") }",
+            "Terragrunt may add files",
+        ),
+        ("broken.tf;resource {", "could not be read"),
+    ] {
+        let reason = changes(&format!("{PROVIDER}#- {file}"), LOGS)[0]
+            .reason()
+            .unwrap();
+        let text = reason.describe(gantrycd_identity::TagScheme::for_provider("aws"));
+        assert!(text.ends_with(expected), "{text}");
+    }
+}

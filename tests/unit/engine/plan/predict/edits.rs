@@ -1,0 +1,254 @@
+//! After an edit of a module, a stack has the same plan as in a fresh analysis.
+
+use std::fmt::Write as _;
+
+use gantrycd_analysis::{Analyzer, Snapshot, analyze};
+use gantrycd_base::text::Source;
+use gantrycd_fixture::Fixture;
+use gantrycd_plan::{Stack, Stacks, takes_tags};
+
+const STACK: &str = r#"
+#- stack/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity-realm" = "default" }
+  }
+}
+module "silent" {
+  source = "../team"
+  name   = "silent"
+}
+module "used" {
+  source = "../speaker"
+}
+resource "aws_sqs_queue" "root" {
+  tags = { "gantrycd:resource-identity" = "root" }
+}
+resource "aws_sqs_queue" "new" {
+  tags = { "gantrycd:resource-identity" = "new" }
+}
+resource "aws_sns_topic" "used" {
+  tags = { "gantrycd:resource-identity" = module.used.name }
+}
+#- stack/terraform.tfstate
+aws_sqs_queue.root arn=arn:aws:sqs:eu-west-1:111122223333:root
+aws_sns_topic.used arn=arn:aws:sns:eu-west-1:111122223333:used
+aws_sns_topic.gone arn=arn:aws:sns:eu-west-1:111122223333:gone
+module.silent.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+module.silent.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+module.silent.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
+module.silent.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
+module.used.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:t
+#- other/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+aws_sqs_queue.new id=silent
+aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-silent-a
+aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/1 realm=default
+aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/2 realm=default
+data.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+#- team/main.tf
+variable "name" {}
+locals {
+  realm = "of-${var.name}"
+}
+module "inner" {
+  source   = "../inner"
+  for_each = toset(["a", "b"])
+  realm    = "${local.realm}-${each.key}"
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = module.inner["a"].realm }
+}
+resource "aws_sqs_queue" "new" {
+  tags = { "gantrycd:resource-identity" = var.name }
+}
+data "aws_sqs_queue" "read" {
+  arn = "arn:aws:sqs:eu-west-1:111122223333:${var.name}"
+}
+data "aws_lb" "read" {
+  arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/${var.name}/1"
+}
+#- inner/main.tf
+variable "realm" {}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = var.realm }
+}
+output "realm" {
+  value = var.realm
+}
+#- speaker/main.tf
+resource "aws_sqs_queue" "q" {}
+output "name" {
+  value = "used"
+}
+"#;
+
+fn dump(stack: &Stack) -> String {
+    let mut out = String::new();
+    for (at, row) in stack.rows.unpack_all().iter_enumerated() {
+        let refactoring = row
+            .extras
+            .refactoring_block
+            .as_ref()
+            .map(|block| block.block().header);
+        let identities = (
+            &row.claim,
+            &row.change.identity_after,
+            &row.lookup,
+            row.config_index,
+        );
+        let declaration = (&row.extras.moved_to, row.resource_id, refactoring);
+        _ = writeln!(out, "{} {identities:?} {declaration:?}", stack.address(at));
+    }
+    for resource in &stack.resource_configs {
+        let provider = resource
+            .provider
+            .block
+            .as_ref()
+            .map(|block| block.block().header);
+        let tags = (
+            &resource.own_tags,
+            &resource.provider.default_tags,
+            &resource.provider.ignored_tags,
+            &resource.block_tags,
+        );
+        _ = writeln!(
+            out,
+            "{:?} {:?} {tags:?} {provider:?}",
+            resource.resource_id, resource.row
+        );
+    }
+    for provider in &stack.provider_configs {
+        let block = provider.block.block().header;
+        _ = writeln!(
+            out,
+            "{:?} {block:?} {:?} {:?}",
+            provider.module_node, provider.default_tags, provider.emulator
+        );
+    }
+    for resource_type in ["aws_sqs_queue", "aws_sns_topic"] {
+        let observed = takes_tags(stack, resource_type, "registry.terraform.io/hashicorp/aws");
+        _ = writeln!(out, "{resource_type} {observed:?}");
+    }
+    _ = writeln!(out, "{:?}", stack.realms);
+    out
+}
+
+fn check_edits(edits: &[(&str, &str, &str)]) {
+    edits.iter().for_each(|edit| check_edit(STACK, *edit));
+}
+
+/// Replaces a text in a file and compares the result with a fresh analysis.
+fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
+    let fixture = Fixture::new(fixture);
+    let mut workspace = fixture.workspace();
+    let mut analyzer = Analyzer::default();
+    let before = analyzer.update(&mut workspace).0;
+    let path = fixture.path(file);
+    let text = before.source(&path).expect("the fixture has it").text();
+    assert!(text.contains(from), "{file} has no {from}");
+    let text = Source::new(&text.replacen(from, to, 1));
+    workspace.open_document(&path, text.clone());
+    let after = analyzer.update(&mut workspace).0;
+    let mut fresh = fixture.workspace();
+    fresh.open_document(&path, text);
+    let fresh = analyze(&mut fresh);
+    let claims = |snapshot: &Snapshot| {
+        let groups: Vec<_> = snapshot.duplicates().cloned().collect();
+        (groups, snapshot.dependencies().copied().collect::<Vec<_>>())
+    };
+    assert_eq!(claims(&after), claims(&fresh), "{file}: {to}");
+    let (after, fresh) = (&after.stacks, &fresh.stacks);
+    let names = |stacks: &Stacks| {
+        stacks
+            .plan_all()
+            .map(|it| it.name.clone())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(names(after), names(fresh));
+    for (after, fresh) in after.plan_all().zip(fresh.plan_all()) {
+        assert_eq!(dump(after), dump(fresh), "{file}: {to}");
+    }
+}
+
+#[test]
+fn a_new_provider_block_is_followed() {
+    check_edits(&[(
+        "team/main.tf",
+        "variable \"name\" {}",
+        "provider \"aws\" {}\nvariable \"name\" {}",
+    )]);
+}
+
+#[test]
+fn an_edit_within_a_module_is_followed() {
+    let edits = [
+        ("team/main.tf", "of-", "by-"),
+        // Only the planned identity changes.
+        ("team/main.tf", "app/${var.name}/1", "app/${var.name}/2"),
+        ("team/main.tf", "variable", "\n\n# moved down\nvariable"),
+        (
+            "team/main.tf",
+            "\"gantrycd:resource-identity\" = var.name",
+            "",
+        ),
+        ("team/main.tf", "\"a\", \"b\"", "\"b\""),
+        ("team/main.tf", "\"q\"", "\"other\""),
+        ("team/main.tf", "arn = ", "no = "),
+        ("team/main.tf", "data \"aws_sqs", "data \"aws_sns"),
+        ("team/main.tf", "locals {", "locals {{"),
+        (
+            "team/main.tf",
+            "data",
+            "removed {\n  from = aws_sqs_queue.went\n}\ndata",
+        ),
+    ];
+    check_edits(&edits);
+}
+
+#[test]
+fn an_edit_with_wider_effects_is_followed() {
+    let edits = [
+        ("inner/main.tf", "var.realm }", "\"fixed\" }"),
+        ("inner/main.tf", "value = var.realm", "value = \"fixed\""),
+        ("speaker/main.tf", "{}", "{\n  count = 0\n}"),
+        ("speaker/main.tf", "used", "other"),
+        (
+            "team/main.tf",
+            "data",
+            "moved {\n  from = aws_sqs_queue.went\n  to = aws_sqs_queue.new\n}\ndata",
+        ),
+        ("team/main.tf", "../inner", "../speaker"),
+        ("team/main.tf", "module \"inner\"", "module \"other\""),
+        ("stack/main.tf", "\"silent\"\n}", "\"other\"\n}"),
+        ("stack/main.tf", "\"default\"", "\"another\""),
+    ];
+    check_edits(&edits);
+    // From now on, a file is read.
+    let reads = STACK.replacen("var.name }", "file(\"name.txt\") }", 1);
+    let edit = ("team/main.tf", "of-", "by-");
+    check_edit(&reads, edit);
+}
+
+#[test]
+fn the_first_gantrycd_tag_is_followed() {
+    const UNTAGGED: &str = r#"
+#- stack/main.tf
+module "m" {
+  source = "../m"
+}
+resource "aws_sqs_queue" "q" {}
+#- stack/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+#- m/main.tf
+resource "aws_sqs_queue" "q" {
+  tags = { a = "b" }
+}
+"#;
+    check_edit(
+        UNTAGGED,
+        ("m/main.tf", "a =", "\"gantrycd:resource-identity\" ="),
+    );
+}

@@ -1,0 +1,253 @@
+use gantrycd_fixture::Fixture;
+use gantrycd_plan::Action;
+use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
+
+const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
+const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
+const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+
+/// The effect on the first row of a stack, if OpenTofu, Terraform or an unknown tool applies it.
+fn effects(configuration: &str, row: &str) -> [Action; 3] {
+    [TOFU, TERRAFORM, ""].map(|tool| {
+        let stack = format!("#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n");
+        let module = "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {}\n";
+        let snapshot = Fixture::new(&[tool, &stack, module].concat()).snapshot();
+        snapshot.stacks[0].rows[0].change.action
+    })
+}
+
+fn queue(content: &str) -> String {
+    format!("resource \"aws_sqs_queue\" \"q\" {{\n  {content}\n}}")
+}
+
+fn removed(lifecycle: &str) -> String {
+    format!("removed {{\n  from = aws_sqs_queue.q\n  {lifecycle}\n}}")
+}
+
+const PREVENT: &str = "lifecycle {\n    prevent_destroy = true\n  }";
+const KEEP: &str = "lifecycle {\n    destroy = false\n  }";
+const DESTROY: &str = "lifecycle {\n    destroy = true\n  }";
+
+#[test]
+fn declared_resources_are_kept_or_replaced() {
+    let tainted = format!("{QUEUE} tainted");
+    for (configuration, row, expected) in [
+        (queue(""), QUEUE, Keep),
+        (queue(""), &tainted, Replace),
+        (queue(PREVENT), &tainted, Keep),
+        (queue(KEEP), &tainted, Forget),
+        // The block no longer has `destroy = false`.
+        (queue(""), &format!("{tainted} skip_destroy"), Replace),
+    ] {
+        assert_eq!(
+            effects(&configuration, row),
+            [expected; 3],
+            "{configuration}\n{row}"
+        );
+    }
+}
+
+#[test]
+fn objects_of_removed_instances_are_destroyed_unless_protected() {
+    let keyed = r#"aws_sqs_queue.q["b"] arn=arn:aws:sqs:eu-west-1:111122223333:q"#;
+    let in_module = format!("module.m.{QUEUE}");
+    for (configuration, row, expected) in [
+        ("locals {}".to_owned(), QUEUE, Destroy),
+        ("locals {}".to_owned(), &in_module, Destroy),
+        (
+            "module \"m\" {\n  source = \"./m\"\n  count = 0\n}".to_owned(),
+            &in_module,
+            Destroy,
+        ),
+        (queue("count = 0"), QUEUE, Destroy),
+        (queue("for_each = toset([\"a\"])"), keyed, Destroy),
+        (queue("for_each = var.unknown"), keyed, Unknown),
+        (queue(&format!("count = 0\n  {PREVENT}")), QUEUE, Keep),
+        (queue(&format!("count = 0\n  {KEEP}")), QUEUE, Forget),
+        ("resource \"aws_sqs_queue\" {".to_owned(), QUEUE, Unknown),
+    ] {
+        assert_eq!(
+            effects(&configuration, row),
+            [expected; 3],
+            "{configuration}\n{row}"
+        );
+    }
+}
+
+#[test]
+fn of_two_removed_blocks_opentofu_follows_the_last() {
+    let module = removed(DESTROY).replace("aws_sqs_queue.q", "module.m");
+    let resource = removed(KEEP).replace("aws_", "module.m.aws_");
+    let row = format!("module.m.{QUEUE}");
+    assert_eq!(effects(&format!("{module}\n{resource}"), &row), [Forget; 3]);
+    assert_eq!(
+        effects(&format!("{resource}\n{module}"), &row),
+        [Destroy, Forget, Forget]
+    );
+}
+
+#[test]
+fn a_file_elsewhere_may_override_an_automatic_value() {
+    let stack =
+        queue("name = var.name") + "\nvariable \"name\" {}\n#- a/terraform.tfvars\nname = \"new\"";
+    for (more, expected) in [
+        ("other = 1", Replace),
+        ("name = 1", Keep),
+        (
+            "name = 1\n#- gantrycd.hcl\nvariables = { name = \"new\" }",
+            Replace,
+        ),
+        (
+            "name = 1\n#- gantrycd.hcl\nstack \"a\" { var_files = [] }",
+            Replace,
+        ),
+    ] {
+        let files = format!(
+            "#- a/main.tf\n{stack}\n#- a/terraform.tfstate\n{QUEUE}\n#- prod.tfvars\n{more}\n"
+        );
+        assert_eq!(
+            Fixture::new(&files).snapshot().stacks[0].rows[0]
+                .change
+                .action,
+            expected,
+            "{more}"
+        );
+    }
+}
+
+#[test]
+fn the_provider_may_turn_a_tag_into_text() {
+    for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
+        let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
+        let configuration = queue("count = aws_vpc.v.tags.on == \"true\" ? 1 : 0") + &vpc;
+        assert_eq!(effects(&configuration, QUEUE), [expected; 3]);
+    }
+}
+
+#[test]
+fn an_arn_of_another_form_proves_no_new_name() {
+    let trail = "resource \"aws_cloudtrail\" \"t\" {\n  name = \"new\"\n}";
+    for (name, expected) in [("trail/old", Replace), ("cloudtrail/new", Keep)] {
+        let row = format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
+        assert_eq!(effects(trail, &row), [expected; 3]);
+    }
+}
+
+#[test]
+fn a_recorded_argument_can_make_the_provider_keep_the_object() {
+    for (argument, expected) in [
+        ("skip_destroy=true", Forget),
+        ("skip_destroy=false", Destroy),
+        ("deletion_policy=ABANDON", Forget),
+        ("deletion_policy=DELETE", Destroy),
+        ("disable_on_destroy=false", Forget),
+        ("disable_on_destroy=true", Destroy),
+    ] {
+        assert_eq!(
+            effects("", &format!("{QUEUE} .{argument}")),
+            [expected; 3],
+            "{argument}"
+        );
+    }
+}
+
+#[test]
+fn an_encrypted_file_may_declare_or_move_the_resource() {
+    for configuration in [queue("count = 0"), String::new()] {
+        let configuration = configuration + "\n#- secret.tf\n\0GITCRYPT\0";
+        assert_eq!(effects(&configuration, QUEUE), [Unknown; 3]);
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn the_missing_target_of_a_link_may_declare_the_resource() {
+    // Emacs locks a file with a link, which Terraform ignores.
+    for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
+        let fixture = Fixture::new(&format!("#- main.tf\n#- terraform.tfstate\n{QUEUE}\n"));
+        std::os::unix::fs::symlink("submodule/shared.tf", fixture.path(link)).unwrap();
+        assert_eq!(fixture.snapshot().stacks[0].rows[0].change.action, expected);
+    }
+}
+
+#[test]
+fn opentofu_moves_a_counted_module_only_if_it_has_rows_of_its_own() {
+    let calls = "module \"outer\" {\n  source = \"./outer\"\n  count = 1\n}\n\
+                 #- outer/main.tf\nmodule \"m\" {\n  source = \"../m\"\n}";
+    let inner = format!("module.outer.module.m.{QUEUE}");
+    assert_eq!(effects(calls, &inner), [Destroy; 3]);
+    let with_own_row = format!("{inner}\nmodule.outer.data.aws_region.r");
+    assert_eq!(effects(calls, &with_own_row), [Keep, Destroy, Unknown]);
+}
+
+#[test]
+fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
+    let deposed = format!("{QUEUE} deposed=abcd1234");
+    for (configuration, expected) in [
+        (queue(""), Destroy),
+        (queue(PREVENT), Destroy),
+        (queue(KEEP), Forget),
+        (removed(KEEP), Forget),
+        ("locals {}".to_owned(), Destroy),
+    ] {
+        assert_eq!(
+            effects(&configuration, &deposed),
+            [expected; 3],
+            "{configuration}"
+        );
+    }
+}
+
+#[test]
+fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
+    let protected = format!("{QUEUE} skip_destroy");
+    for (configuration, row, expected) in [
+        (removed(""), QUEUE, [Forget, Destroy, Unknown]),
+        (removed(KEEP), QUEUE, [Forget; 3]),
+        (removed(DESTROY), QUEUE, [Destroy; 3]),
+        (removed(DESTROY), &protected, [Destroy; 3]),
+        (
+            "locals {}".to_owned(),
+            &protected,
+            [Forget, Destroy, Unknown],
+        ),
+        (queue("count = 0"), &protected, [Forget, Destroy, Unknown]),
+    ] {
+        assert_eq!(
+            effects(&configuration, row),
+            expected,
+            "{configuration}\n{row}"
+        );
+    }
+}
+
+#[test]
+fn the_workspace_file_and_the_lock_file_also_tell_the_tool() {
+    let stack = format!(
+        "#- main.tf\n{}\n#- terraform.tfstate\n{QUEUE}\n",
+        removed("")
+    );
+    for (file, expected) in [
+        ("#- gantrycd.hcl\nstates {\n  tool = \"tofu\"\n}\n", Forget),
+        (
+            "#- gantrycd.hcl\nstack \".\" {\n  tool = \"terraform\"\n}\n",
+            Destroy,
+        ),
+        (
+            "#- .terraform.lock.hcl\nprovider \"registry.opentofu.org/hashicorp/aws\" {\n}\n",
+            Forget,
+        ),
+    ] {
+        let snapshot = Fixture::new(&[file, &stack].concat()).snapshot();
+        assert_eq!(snapshot.stacks[0].rows[0].change.action, expected, "{file}");
+    }
+}
+
+#[test]
+fn terraform_ignores_destroy_in_an_override_file() {
+    let block = "resource \"aws_sqs_queue\" \"q\" {\n";
+    let configuration =
+        format!("{block}count = 0\n}}\n#- override.tf\n{block}lifecycle {{ destroy = false }}\n}}");
+    let row = QUEUE.replacen(".q ", ".q[0] ", 1);
+    assert_eq!(effects(&configuration, &row), [Forget, Destroy, Unknown]);
+}

@@ -1,0 +1,476 @@
+use gantrycd_analysis::{Analyzer, count_coverage};
+use gantrycd_fixture::{Fixture, check};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_plan::{Action, ResolvedRow};
+
+const EC2: &str = "arn=arn:aws:ec2:eu-west-1:111122223333";
+
+/// A VPC with two subnets, and an instance in the first.
+fn network_state() -> String {
+    let subnet = |index, id, range, zone| {
+        format!(
+            "aws_subnet.s[{index}] {EC2}:subnet/{id} .id={id} .vpc_id=vpc-0a0a0a0a \
+             .cidr_block={range} .availability_zone={zone}"
+        )
+    };
+    [
+        format!("aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a .cidr_block=10.0.0.0/16"),
+        subnet(0, "subnet-0f0f0f0f", "10.0.0.0/24", "eu-west-1a"),
+        subnet(1, "subnet-01010101", "10.0.1.0/24", "eu-west-1b"),
+        format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .subnet_id=subnet-0f0f0f0f .ami=ami-1"),
+        "data.aws_availability_zones.z .names[]=eu-west-1a,eu-west-1b .state=available".to_owned(),
+        "data.aws_ami.latest .id=ami-1".to_owned(),
+    ]
+    .join("\n")
+}
+
+const NETWORK: &str = r#"
+data "aws_availability_zones" "z" { state = "available" }
+data "aws_ami" "latest" {}
+locals { vpc = try(aws_vpc.v.id, "") }
+resource "aws_vpc" "v" {
+  cidr_block = "10.0.0.0/16"
+}
+resource "aws_subnet" "s" {
+  count             = 2
+  vpc_id            = local.vpc
+  cidr_block        = cidrsubnet("10.0.0.0/16", 8, count.index)
+  availability_zone = data.aws_availability_zones.z.names[count.index]
+}
+resource "aws_instance" "i" {
+  ami       = data.aws_ami.latest.id
+  subnet_id = tolist(toset(aws_subnet.s[*].id))[1]
+}
+"#;
+
+/// `ADDRESS: CAUSE` for a replaced row, and `ADDRESS? DOUBT` for one in doubt.
+fn describe(row: &ResolvedRow) -> Option<String> {
+    let address = &row.address;
+    Some(match row.change.action {
+        Action::Replace => format!("{address}: {}", row.change.evidence.describe_cause()?),
+        _ => format!("{address}? {}", row.extras.replacement_doubt?.describe()),
+    })
+}
+
+fn predict(configuration: &str, state: &str) -> Vec<String> {
+    let files = format!("#- terraform.tfstate\n{state}\n#- main.tf\n{configuration}");
+    let snapshot = Fixture::new(&files).snapshot();
+    Vec::from_iter(
+        snapshot.stacks[0]
+            .rows
+            .unpack_all()
+            .iter()
+            .filter_map(describe),
+    )
+}
+
+#[track_caller]
+fn edit_network(old: &str, new: &str) -> Vec<String> {
+    assert!(NETWORK.contains(old), "{old}");
+    predict(&NETWORK.replacen(old, new, 1), &network_state())
+}
+
+const RANGE: &str = r#"cidr_block = "10.0.0.0/16""#;
+const NEW_RANGE: &str = r#"cidr_block = "10.9.0.0/16""#;
+
+#[test]
+fn unedited_code_has_neither_a_replacement_nor_a_doubt() {
+    assert_eq!(predict(NETWORK, &network_state()), [""; 0]);
+}
+
+#[test]
+fn a_new_id_replaces_the_rows_that_have_it() {
+    let cascade = "`cidr_block` of aws_vpc.v changes, which leads to a new";
+    assert_eq!(
+        edit_network(RANGE, NEW_RANGE),
+        [
+            "aws_vpc.v: `cidr_block` changes".to_owned(),
+            format!("aws_subnet.s[0]: {cascade} `vpc_id`"),
+            format!("aws_subnet.s[1]: {cascade} `vpc_id`"),
+            format!("aws_instance.i: {cascade} `subnet_id`"),
+        ]
+    );
+    let tainted = network_state().replace(".id=subnet-0f0f0f0f", ".id=subnet-0f0f0f0f tainted");
+    assert_eq!(
+        predict(NETWORK, &tainted)[1],
+        "aws_instance.i: aws_subnet.s[0] is tainted, which leads to a new `subnet_id`"
+    );
+}
+
+#[test]
+fn a_cascade_reaches_only_the_instance_that_an_argument_selects() {
+    let configuration = NETWORK
+        .replace("8, count.index)", "8, count.index * 2)")
+        .replace(
+            "tolist(toset(aws_subnet.s[*].id))[1]",
+            "element(aws_subnet.s[*].id, 0)",
+        );
+    assert_eq!(
+        predict(&configuration, &network_state()),
+        ["aws_subnet.s[1]: `cidr_block` changes"]
+    );
+}
+
+#[test]
+fn a_reference_to_another_object_replaces() {
+    assert_eq!(
+        edit_network("id))[1]", "id))[0]"),
+        ["aws_instance.i: `subnet_id` changes"]
+    );
+    let subnet = "tolist(toset(aws_subnet.s[*].id))[1]\n}";
+    let new = "aws_subnet.new.id\n}\nresource \"aws_subnet\" \"new\" {}\n";
+    assert_eq!(
+        edit_network(subnet, new),
+        ["aws_instance.i: aws_subnet.new is new, which leads to a new `subnet_id`"]
+    );
+    let import = "import {\n  to = aws_subnet.new\n  id = \"subnet-0f0f0f0f\"\n}";
+    assert_eq!(
+        edit_network(subnet, &format!("{new}{import}")),
+        ["aws_instance.i? subnet_id may differ from its recorded value"]
+    );
+}
+
+#[test]
+fn the_lifecycle_block_can_prevent_a_replacement() {
+    for (setting, count) in [
+        ("ignore_changes = [cidr_block]", 0),
+        ("ignore_changes = all", 0),
+        ("prevent_destroy = true", 0),
+        ("ignore_changes = [tags]", 4),
+        ("create_before_destroy = true", 4),
+    ] {
+        let edited = format!("{NEW_RANGE}\n  lifecycle {{ {setting} }}");
+        assert_eq!(edit_network(RANGE, &edited).len(), count, "{setting}");
+    }
+}
+
+#[test]
+fn a_moved_row_is_compared_with_its_new_block() {
+    let renamed = NETWORK
+        .replace("\"v\"", "\"main\"")
+        .replace("aws_vpc.v.", "aws_vpc.main.");
+    let moved = renamed + "moved {\n  from = aws_vpc.v\n  to = aws_vpc.main\n}";
+    assert_eq!(predict(&moved, &network_state()), [""; 0]);
+    assert_eq!(
+        predict(&moved.replace(RANGE, NEW_RANGE), &network_state()).len(),
+        4
+    );
+}
+
+#[test]
+fn recorded_zones_count_while_their_data_source_has_no_edit() {
+    assert_eq!(
+        edit_network("names[count.index]", "names[0]")[0],
+        "aws_subnet.s[1]: `availability_zone` changes"
+    );
+    let doubts = edit_network(
+        r#"state = "available""#,
+        r#"exclude_names = ["eu-west-1a"]"#,
+    );
+    assert_eq!(
+        doubts[0],
+        "aws_subnet.s[0]? availability_zone may differ from its recorded value"
+    );
+}
+
+#[test]
+fn an_unknown_value_is_a_doubt_that_spreads() {
+    let with_variable = |variable: &str| {
+        let configuration = NETWORK.replacen(RANGE, "cidr_block = var.range", 1);
+        predict(
+            &format!("{configuration}variable \"range\" {variable}"),
+            &network_state(),
+        )
+    };
+    let doubts = [
+        "aws_vpc.v? cidr_block may differ from its recorded value",
+        "aws_subnet.s[0]? vpc_id may differ from its recorded value",
+        "aws_subnet.s[1]? vpc_id may differ from its recorded value",
+        "aws_instance.i? subnet_id may differ from its recorded value",
+    ];
+    assert_eq!(with_variable("{}"), doubts);
+    // The pipeline may override a default.
+    assert_eq!(with_variable(r#"{ default = "10.9.0.0/16" }"#), doubts);
+    assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), [""; 0]);
+    let file = "{}\n#- terraform.tfvars\nrange = \"10.9.0.0/16\"";
+    assert_eq!(with_variable(file)[0], "aws_vpc.v: `cidr_block` changes");
+}
+
+#[test]
+fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
+    let doubt = ["aws_instance.i? ami may differ from its recorded value"];
+    assert_eq!(
+        edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
+        doubt
+    );
+    assert_eq!(
+        predict(
+            &NETWORK.replace("latest", "other"),
+            &network_state().replace("data.aws_ami.latest", "data.aws_x.x")
+        ),
+        doubt
+    );
+}
+
+#[test]
+fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement() {
+    let state = network_state() + "\ndata.aws_subnet.second .id=subnet-01010101";
+    let read = "data \"aws_subnet\" \"second\" { id = aws_subnet.s[1].id }";
+    let (ami, subnet) = ("data.aws_ami.latest.id", "aws_subnet.s[0].id");
+    for (ami, subnet, doubted) in [
+        (ami, subnet, None),
+        (ami, "concat(aws_subnet.s[*].id)[0]", None),
+        (ami, "compact(aws_subnet.s[*].id)[0]", Some("subnet_id")),
+        (ami, "try(aws_subnet.s[*].id, [])[0]", Some("subnet_id")),
+        ("data.aws_subnet.second.owner_id", subnet, Some("ami")),
+    ] {
+        let unedited = NETWORK
+            .replace("data.aws_ami.latest.id", ami)
+            .replace("tolist(toset(aws_subnet.s[*].id))[1]", subnet)
+            + read;
+        assert_eq!(predict(&unedited, &state), [""; 0], "{ami}, {subnet}");
+        let found = predict(
+            &unedited.replace("8, count.index", "8, 5 * count.index"),
+            &state,
+        );
+        let doubt =
+            doubted.map(|it| format!("aws_instance.i? {it} may differ from its recorded value"));
+        assert_eq!(found[0], "aws_subnet.s[1]: `cidr_block` changes");
+        assert_eq!(found.get(1), doubt.as_ref(), "{ami}, {subnet}");
+    }
+}
+
+#[test]
+fn a_newer_major_version_of_the_provider_only_may_replace() {
+    for (version, expected) in [
+        ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
+        (
+            "99.0.0",
+            "aws_vpc.v? cidr_block differs from its recorded value",
+        ),
+    ] {
+        let lock = format!(
+            "#- .terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  version = \"{version}\"\n}}"
+        );
+        let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &lock;
+        assert_eq!(predict(&configuration, &network_state())[0], expected);
+    }
+}
+
+fn require(provider: &str, constraint: &str) -> String {
+    format!(
+        "terraform {{\nrequired_providers {{\n{provider} = {{ version = \"{constraint}\" }}\n}}\n}}\n"
+    )
+}
+
+#[test]
+fn the_version_in_use_decides_whether_an_argument_replaces() {
+    let state = "aws_cognito_user_pool.p arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
+    for (constraint, expected) in [
+        ("4.67.0", Some("aws_cognito_user_pool.p: `name` changes")),
+        ("5.40.0", Some("aws_cognito_user_pool.p: `name` changes")),
+        (
+            "6.0.0",
+            Some("aws_cognito_user_pool.p? name differs from its recorded value"),
+        ),
+        ("6.46.0", None),
+        (">= 5.0", None),
+    ] {
+        let predict = |name| {
+            let block = format!("resource \"aws_cognito_user_pool\" \"p\" {{ name = \"{name}\" }}");
+            predict(&(require("aws", constraint) + &block), state)
+        };
+        assert_eq!(predict("store"), expected.as_slice(), "{constraint}");
+        assert!(predict("shop").is_empty(), "{constraint}");
+    }
+}
+
+#[test]
+fn a_constraint_can_demand_a_newer_major_version() {
+    let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
+    let expected = "aws_vpc.v? cidr_block differs from its recorded value";
+    assert_eq!(predict(&configuration, &network_state())[0], expected);
+}
+
+#[test]
+fn a_type_that_the_newest_version_lacks_is_compared() {
+    let state = "azurerm_sql_server.s .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop .name=shop";
+    let found = predict(
+        "resource \"azurerm_sql_server\" \"s\" { name = \"store\" }",
+        state,
+    );
+    assert_eq!(found, ["azurerm_sql_server.s: `name` changes"]);
+}
+
+#[test]
+fn nested_and_dynamic_blocks_are_compared() {
+    let state =
+        format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .root_block_device.encrypted=false");
+    let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
+    let dynamic = "dynamic \"root_block_device\" {\nfor_each = [true]\ncontent { encrypted = root_block_device.value }\n}";
+    for (blocks, expected) in [
+        ("root_block_device { encrypted = true }", &replaced[..]),
+        (dynamic, &replaced),
+        (&dynamic.replace("true", "false"), &[]),
+        (
+            &format!(
+                "{dynamic}\nlifecycle {{ ignore_changes = [root_block_device[0].encrypted] }}"
+            ),
+            &[],
+        ),
+        ("root_block_device { volume_size = 50 }", &[]),
+        ("", &[]),
+    ] {
+        let configuration = format!("resource \"aws_instance\" \"i\" {{\n{blocks}\n}}");
+        assert_eq!(predict(&configuration, &state), expected, "{blocks}");
+    }
+}
+
+#[test]
+fn a_trigger_follows_a_replacement_or_a_new_input() {
+    let state = format!(
+        "aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .cidr_block=10.0.0.0/16\n\
+         terraform_data.d .input.value=v1 .input.type=string .triggers_replace.value=a\n\
+         aws_ebs_volume.e {EC2}:volume/vol-0e0e0e0e"
+    );
+    let volume = |trigger: &str, data: &str, range: &str| {
+        let configuration = format!(
+            "resource \"aws_vpc\" \"v\" {{ {range} }}\nresource \"terraform_data\" \"d\" {{\n{data}\n}}\n\
+             resource \"aws_ebs_volume\" \"e\" {{\n  lifecycle {{ replace_triggered_by = [{trigger}] }}\n}}"
+        );
+        let mut found = predict(&configuration, &state).into_iter();
+        found
+            .find_map(|it| Some(it.strip_prefix("aws_ebs_volume.e")?.to_owned()))
+            .unwrap_or_default()
+    };
+    let cause = |first: &str| format!(": {first} changes, which sets off `replace_triggered_by`");
+    let (same, new_input) = (
+        "input = \"v1\"\ntriggers_replace = [\"a\"]",
+        "input = { v = \"v2\" }\ntriggers_replace = [\"a\"]",
+    );
+    assert_eq!(volume("terraform_data.d", same, RANGE), "");
+    assert_eq!(
+        volume("terraform_data.d", new_input, RANGE),
+        cause("`input` of terraform_data.d")
+    );
+    assert_eq!(
+        volume("terraform_data.d.output", new_input, RANGE),
+        cause("`input` of terraform_data.d")
+    );
+    assert_eq!(volume("terraform_data.d.id", new_input, RANGE), "");
+    assert_eq!(
+        volume("terraform_data.d.id", "triggers_replace = 2", RANGE),
+        cause("`triggers_replace` of terraform_data.d")
+    );
+    assert_eq!(volume("aws_vpc.v.id", same, RANGE), "");
+    assert_eq!(
+        volume("aws_vpc.v", same, NEW_RANGE),
+        cause("`cidr_block` of aws_vpc.v")
+    );
+    // Any update of the VPC would set it off.
+    assert_eq!(
+        volume("aws_vpc.v", same, RANGE),
+        "? a resource in `replace_triggered_by` may change"
+    );
+}
+
+#[test]
+fn the_finding_is_a_warning_at_the_argument() {
+    check(&format!(
+        r#"
+#- a/main.tf
+resource "aws_security_group" "g" {{
+  name = "new"
+  ^^^^^^^^^^^^ warning breaks-reader: a replaces aws_security_group.g, because `name` changes
+}}
+resource "aws_ebs_volume" "unused" {{
+  availability_zone = "eu-west-1b"
+}}
+#- a/terraform.tfstate
+aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
+aws_ebs_volume.unused {EC2}:volume/vol-0e0e0e0e .availability_zone=eu-west-1a
+#- b/main.tf
+data "aws_security_group" "g" {{
+  name = "old"
+}}
+#- b/terraform.tfstate
+data.aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
+"#
+    ));
+}
+
+#[test]
+fn a_data_source_reads_the_database_in_its_arn_attribute() {
+    let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
+    check(&format!(
+        r#"
+#- a/main.tf
+resource "aws_db_instance" "d" {{
+  identifier        = "shop"
+  storage_encrypted = true
+  ^^^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: empties
+}}
+#- a/terraform.tfstate
+aws_db_instance.d arn={arn} .storage_encrypted=false
+#- b/main.tf
+data "aws_db_instance" "d" {{
+  db_instance_identifier = "shop"
+}}
+#- b/terraform.tfstate
+data.aws_db_instance.d .db_instance_arn={arn}
+"#
+    ));
+}
+
+#[test]
+fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
+    let network = NETWORK.replacen(RANGE, "cidr_block = uuid()", 1);
+    let gaps = |used: &str| {
+        let snapshot = Fixture::new(&format!(
+            "#- a/main.tf\n{network}#- a/terraform.tfstate\n{}\n\
+             #- b/terraform.tfstate\naws_instance.j {EC2}:instance/i-0d0d0d0d .subnet_id={used}\n",
+            network_state()
+        ))
+        .snapshot();
+        let coverage = count_coverage(&snapshot, &Default::default(), std::time::SystemTime::now());
+        assert_eq!(coverage.total(), 5);
+        let gaps = coverage.gaps.iter().flat_map(|gap| {
+            gap.extent
+                .causes
+                .iter()
+                .map(|cause| format!("{}: {cause}", gap.reason.name()))
+        });
+        Vec::from_iter(gaps)
+    };
+    assert_eq!(
+        gaps("subnet-01010101"),
+        ["may-replace: aws_subnet.s[1] of a"]
+    );
+    assert_eq!(gaps("subnet-02020202"), [""; 0]);
+}
+
+/// `GANTRYCD_WORKSPACES` is a directory of workspaces. In applied code, each listed row is false.
+#[test]
+#[ignore = "it needs workspaces with real states"]
+fn list_the_replacements_of_workspaces() {
+    let directory = std::env::var_os("GANTRYCD_WORKSPACES").expect("GANTRYCD_WORKSPACES");
+    let mut compared = 0;
+    for entry in std::fs::read_dir(directory).unwrap() {
+        let root = entry.unwrap().path();
+        let mut workspace = Workspace::open(&root, IdentityRegistry::built_in().into());
+        let (snapshot, _) = Analyzer::default().update(&mut workspace);
+        for stack in snapshot.stacks.plan_all() {
+            for (row, record) in stack.rows.unpack_all().iter().zip(stack.records()) {
+                compared += usize::from(
+                    row.resource_id.is_some() && record.row.attributes.arguments.is_some(),
+                );
+                if let Some(verdict) = describe(row) {
+                    println!("{} {verdict}", stack.directory.display());
+                }
+            }
+        }
+    }
+    println!("{compared} resources have a block and digests");
+    assert!(compared > 0);
+}

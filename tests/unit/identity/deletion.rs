@@ -1,0 +1,95 @@
+use gantrycd_fixture::{Fixture, check};
+use gantrycd_plan::Action;
+
+/// The action on the first row after its block was deleted.
+#[track_caller]
+fn assert_removal(rows: &str, expected: Action) {
+    let text = format!("#- main.tf\nlocals {{}}\n#- terraform.tfstate\n{rows}\n");
+    let snapshot = Fixture::new(&text).snapshot();
+    let stack = &snapshot.stacks[0];
+    let mut rows_of_stack = stack.rows.unpack_all().iter_enumerated();
+    let (_, row) = rows_of_stack
+        .find(|(id, _)| &*stack.address(*id).name == "x")
+        .unwrap();
+    assert_eq!(row.change.action, expected, "{rows}");
+}
+
+#[test]
+fn several_stacks_may_ask_for_one_service_agent() {
+    let stack = |name: &str, block: &str| {
+        format!(
+            "#- {name}/main.tf\n{block}\n#- {name}/terraform.tfstate\n\
+             google_project_service_identity.x .id=projects/shop-prod/services/pubsub.googleapis.com\n"
+        )
+    };
+    let block = "resource \"google_project_service_identity\" \"x\" {}";
+    check(
+        &[
+            stack("a", block),
+            stack("b", block),
+            stack("c", "locals {}"),
+        ]
+        .concat(),
+    );
+}
+
+#[test]
+fn types_and_names_that_the_provider_does_not_delete_are_forgotten() {
+    for (row, expected) in [
+        (
+            "google_identity_platform_config.x .id=projects/shop-prod/config",
+            Action::Forget,
+        ),
+        (
+            "google_logging_project_sink.x .id=projects/shop-prod/sinks/_Default",
+            Action::Forget,
+        ),
+        (
+            "google_logging_project_sink.x .id=projects/shop-prod/sinks/audit",
+            Action::Destroy,
+        ),
+        (
+            "google_logging_folder_bucket_config.x .id=folders/1/locations/global/buckets/_Required",
+            Action::Forget,
+        ),
+        (
+            "google_logging_project_bucket_config.x .id=projects/shop-prod/locations/eu/buckets/my_Default",
+            Action::Destroy,
+        ),
+        (
+            "aws_servicequotas_service_quota.x arn=arn:aws:servicequotas:eu-west-1:111122223333:vpc/L-1",
+            Action::Forget,
+        ),
+        ("azurerm_role_management_policy.x", Action::Forget),
+    ] {
+        assert_removal(row, expected);
+    }
+}
+
+#[test]
+fn the_records_of_an_apex_are_forgotten_and_a_delegation_is_destroyed() {
+    let google = |name: &str, kind: &str| {
+        let zone = "projects/shop-prod/managedZones/z";
+        [
+            format!("google_dns_record_set.x .id={zone}/rrsets/{name}./{kind}\n"),
+            format!("google_dns_managed_zone.z .id={zone} .dns_name=example.com."),
+        ]
+    };
+    let aws = |name: &str, kind: &str| {
+        [
+            format!("aws_route53_record.x .zone_id=Z1 .fqdn={name} .type={kind}\n"),
+            "data.aws_route53_zone.z .zone_id=Z1 .name=example.com".to_owned(),
+        ]
+    };
+    for (name, kind, with_zone, without_zone) in [
+        ("example.com", "SOA", Action::Forget, Action::Forget),
+        ("example.com", "NS", Action::Forget, Action::Unknown),
+        ("dev.example.com", "NS", Action::Destroy, Action::Unknown),
+        ("example.com", "A", Action::Destroy, Action::Destroy),
+    ] {
+        for rows in [google(name, kind), aws(name, kind)] {
+            assert_removal(&rows.concat(), with_zone);
+            assert_removal(&rows[0], without_zone);
+        }
+    }
+}

@@ -1,0 +1,263 @@
+use std::time::UNIX_EPOCH;
+
+use gantrycd_identity::overlap::KeyValues;
+use gantrycd_identity::template::known;
+use gantrycd_identity::{IdentityRegistry, ImportRefusal, StateRow};
+use gantrycd_inputs::state;
+use gantrycd_inputs::state::{InventoryWriter, RowVerdict, State, binary};
+use serde_json::{Value as Json, json};
+
+const TABLE_ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/Orders";
+
+fn parse(file: &Json) -> State {
+    state::read(file.to_string().as_bytes()).unwrap()
+}
+
+/// A state with one resource, whose attribute `marked` is sensitive.
+fn read_state(resource_type: &str, attributes: &Json, marked: &str) -> State {
+    let marks = json!([[{ "type": "get_attr", "value": marked }]]);
+    let instance = json!({ "attributes": attributes, "sensitive_attributes": marks });
+    parse(&json!({ "version": 4, "resources": [
+        { "mode": "managed", "type": resource_type, "name": "r", "instances": [instance] },
+    ] }))
+}
+
+fn write_inventory(state: &State) -> Json {
+    let verdict = RowVerdict {
+        identity: IdentityRegistry::built_in().claim(&state.rows.unpack_all()[0].row, false),
+        looks_up: None,
+        is_by_comment: false,
+    };
+    let writer = InventoryWriter {
+        name: "a",
+        directory: "a",
+        workspace: "default",
+        address: None,
+        cached_at: UNIX_EPOCH,
+        source_version: None,
+        state,
+        verdicts: &[verdict],
+    };
+    let mut inventory: Json = serde_json::from_slice(&writer.write().unwrap().json).unwrap();
+    // The keys get another order.
+    inventory["checksum"].take();
+    inventory
+}
+
+/// The id that each format of the state gives. No format may keep a text with `hunter2`.
+#[track_caller]
+fn marked_id(
+    resource_type: &str,
+    attributes: &Json,
+    marked: &str,
+) -> Result<String, ImportRefusal> {
+    let local = read_state(resource_type, attributes, marked);
+    let values = json!({ "root_module": { "resources": [{
+        "mode": "managed", "type": resource_type, "name": "r",
+        "values": attributes, "sensitive_values": { marked: true },
+    }] } });
+    let plan = json!({ "format_version": "1.2", "terraform_version": "1.11.5", "planned_values": {},
+        "prior_state": { "values": values }, "resource_changes": [], "configuration": {} });
+    let id = local.rows.unpack_all()[0].row.import_id();
+    for state in [
+        parse(&json!({ "format_version": "1.0", "values": values })),
+        state::saved_plan::read_plan(&mut plan.to_string().as_bytes(), |_, _| true)
+            .unwrap()
+            .0,
+        parse(&write_inventory(&local)),
+        binary::decode(&binary::encode(&local).unwrap()).unwrap(),
+    ] {
+        assert_eq!(
+            state.rows.unpack_all()[0].row.import_id(),
+            id,
+            "{:?}",
+            state.format
+        );
+        assert!(!format!("{state:?}").contains("hunter2"), "{state:?}");
+    }
+    id
+}
+
+#[track_caller]
+fn id(resource_type: &str, attributes: &Json) -> Result<String, ImportRefusal> {
+    marked_id(resource_type, attributes, "unused")
+}
+
+/// The row as a release without import values stored it.
+fn older_row(resource_type: &str, attributes: &Json) -> StateRow {
+    let mut inventory = write_inventory(&read_state(resource_type, attributes, "unused"));
+    let resource = inventory["resources"][0].as_object_mut().unwrap();
+    resource.remove("import_values");
+    let state = parse(&inventory);
+    assert!(!state.is_from_older_release());
+    state.rows.unpack_all()[0].row.clone()
+}
+
+#[test]
+fn an_id_has_the_recorded_spelling() {
+    let group = "/subscriptions/s/resourceGroups/Shop";
+    let queue = "https://sqs.cn-north-1.amazonaws.com.cn/111122223333/Jobs";
+    for (resource_type, attributes, expected) in [
+        (
+            "aws_dynamodb_table",
+            json!({ "arn": TABLE_ARN, "restore_to_latest_time": false }),
+            "Orders",
+        ),
+        ("aws_sqs_queue", json!({ "url": queue }), queue),
+        ("aws_sqs_queue_policy", json!({ "queue_url": queue }), queue),
+        (
+            "aws_route53_record",
+            json!({ "zone_id": "Z1", "name": "Www", "type": "A" }),
+            "Z1_Www_A",
+        ),
+        (
+            "aws_glue_catalog_database",
+            json!({ "catalog_id": "1", "name": "d" }),
+            "1:d",
+        ),
+        (
+            "aws_db_snapshot",
+            json!({ "db_snapshot_identifier": "last" }),
+            "last",
+        ),
+        ("azurerm_resource_group", json!({ "id": group }), group),
+        (
+            "google_pubsub_topic",
+            json!({ "id": "projects/p/topics/T", "tags": null }),
+            "projects/p/topics/T",
+        ),
+        (
+            "google_storage_bucket",
+            json!({ "project": "p", "self_link": "https://a.test/b/logs" }),
+            "p/logs",
+        ),
+        (
+            "google_project_iam_member",
+            json!({ "project": "p", "role": "roles/viewer", "condition": [],
+                "member": "serviceAccount:CI@p.iam.gserviceaccount.com" }),
+            "p roles/viewer serviceAccount:CI@p.iam.gserviceaccount.com",
+        ),
+        (
+            "kubernetes_secret_v1",
+            json!({ "metadata": [{ "namespace": "n", "name": "s" }] }),
+            "n/s",
+        ),
+        (
+            "terraform_data",
+            json!({ "id": "a1", "input": "hunter2", "triggers_replace": null }),
+            "a1",
+        ),
+    ] {
+        assert_eq!(id(resource_type, &attributes).as_deref(), Ok(expected));
+    }
+}
+
+#[test]
+fn a_type_without_a_safe_import_is_refused() {
+    let refusal = |resource_type| id(resource_type, &json!({ "id": "a" })).unwrap_err();
+    for resource_type in ["aws_new_type", "acme_thing", "google_new_iam_member"] {
+        assert_eq!(refusal(resource_type), ImportRefusal::NoTemplate);
+    }
+    for resource_type in ["null_resource", "google_service_account_key"] {
+        assert_eq!(refusal(resource_type), ImportRefusal::Unsupported);
+    }
+    for resource_type in ["aws_iam_access_key", "random_password"] {
+        assert!(matches!(refusal(resource_type), ImportRefusal::Harmful(_)));
+    }
+    assert_eq!(refusal("aws_route"), ImportRefusal::NotRecorded);
+}
+
+#[test]
+fn another_provider_with_the_same_type_has_no_template() {
+    let mut row = older_row("postgresql_database", &json!({ "name": "shop" }));
+    assert_eq!(row.import_id().unwrap(), "shop");
+    row.provider = "registry.terraform.io/acme/postgresql".into();
+    assert_eq!(row.import_id(), Err(ImportRefusal::NoTemplate));
+}
+
+#[test]
+fn an_argument_that_the_import_does_not_use_is_refused() {
+    let row = older_row("vault_policy", &json!({ "name": "read" }));
+    let id = |namespace: Option<&'static str>| {
+        row.import_id_for_block(&|name| known(namespace.filter(|_| name == "namespace")))
+    };
+    assert_eq!(id(None).unwrap(), "read");
+    assert_eq!(id(Some("a")), Err(ImportRefusal::RefusedWith("namespace")));
+}
+
+#[test]
+fn a_service_has_one_id_for_both_spellings_of_its_cluster() {
+    for cluster in ["main", "arn:aws:ecs:r:1:cluster/main"] {
+        let service = json!({ "arn": "arn:aws:ecs:r:1:service/main/shop", "cluster": cluster });
+        assert_eq!(id("aws_ecs_service", &service).unwrap(), "main/shop");
+    }
+}
+
+#[test]
+fn a_sensitive_value_is_in_no_id() {
+    for (resource_type, attributes, marked) in [
+        ("aws_dynamodb_table", json!({ "arn": TABLE_ARN }), "name"),
+        (
+            "aws_s3_bucket_logging",
+            json!({ "bucket": "b", "expected_bucket_owner": "hunter2" }),
+            "expected_bucket_owner",
+        ),
+    ] {
+        assert_eq!(
+            marked_id(resource_type, &attributes, marked),
+            Err(ImportRefusal::Sensitive)
+        );
+    }
+    let group = marked_id("aws_security_group", &json!({ "id": "sg-1" }), "name");
+    assert_eq!(group.unwrap(), "sg-1");
+}
+
+#[test]
+fn only_the_new_block_can_supply_the_name_behind_a_hash() {
+    let member = "user:hunter2@Example.com";
+    let grant = json!({ "project": "p", "role": "r", "member": member });
+    let refusal = Err(ImportRefusal::Personal("member"));
+    assert_eq!(id("google_project_iam_member", &grant), refusal);
+    let row = older_row("google_project_iam_member", &grant);
+    let with = |written: &'static str| row.import_id_for_block(&|_| known(Some(written)));
+    assert_eq!(with(member), Ok(format!("p r {member}")));
+    assert_eq!(with("user:other@example.com"), refusal);
+
+    let user = json!({ "project": "p", "instance": "i", "name": "hunter2" });
+    assert_eq!(
+        id("google_sql_user", &user),
+        Err(ImportRefusal::Personal("name"))
+    );
+    let state = read_state("google_sql_user", &user, "unused");
+    let id = state.rows.unpack_all()[0]
+        .row
+        .import_id_for_block(&|_| known(Some("hunter2")));
+    assert_eq!(id.unwrap(), "p/i/hunter2");
+}
+
+#[test]
+fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
+    let route = json!({ "route_table_id": "rtb-1", "destination_ipv6_cidr_block": "::/0" });
+    let mut route = older_row("aws_route", &route);
+    assert_eq!(route.import_id().unwrap(), "rtb-1_::/0");
+    route.attributes.missing.overlaps = true;
+    assert_eq!(route.import_id(), Err(ImportRefusal::NotStored));
+
+    for (resource_type, attributes, for_plain_block) in [
+        (
+            "aws_s3_bucket_versioning",
+            json!({ "bucket": "b" }),
+            Ok("b"),
+        ),
+        (
+            "aws_eip",
+            json!({ "id": "eipalloc-1" }),
+            Err(&ImportRefusal::NotStored),
+        ),
+    ] {
+        let row = older_row(resource_type, &attributes);
+        assert_eq!(row.import_id(), Err(ImportRefusal::NotStored));
+        let id = row.import_id_for_block(&|_| KeyValues::new());
+        assert_eq!(id.as_deref(), for_plain_block);
+    }
+}

@@ -1,0 +1,6 @@
+mod config;
+mod github;
+mod project;
+mod settings;
+mod state;
+mod terragrunt;

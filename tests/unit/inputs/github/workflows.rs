@@ -1,0 +1,2 @@
+mod mentions;
+mod scripts;

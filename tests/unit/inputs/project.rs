@@ -1,0 +1,4 @@
+mod discovery;
+mod loading;
+mod states;
+mod variables;

@@ -1,0 +1,7 @@
+mod completeness;
+mod discover;
+mod module_sources;
+mod root_modules;
+mod stack_origin;
+mod stack_trees;
+mod unused_directories;

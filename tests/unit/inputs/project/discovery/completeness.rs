@@ -1,0 +1,31 @@
+use gantrycd_fixture::Fixture;
+
+#[test]
+fn each_gap_has_its_reason() {
+    let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
+    let partial = "terraform {\n  backend \"gcs\" {}\n}\n";
+    let remote = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n";
+    let workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
+    #[rustfmt::skip]
+    let cases = [
+        (state, "", "Complete Complete Complete"),
+        ("", "", "Complete Partial(MayBeModule) Partial(NoLocalState)"),
+        ("", "#- gantrycd.hcl\nstack \"a\" {}\n", "Complete Complete Partial(NoLocalState)"),
+        (workspace, "", "Complete Partial(Environment) Complete"),
+        (remote, "", "Complete Complete Partial(NotFetched)"),
+        (remote, state, "Complete Complete Partial(RemoteCopy)"),
+        (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
+        (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
+        (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
+        (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),
+        (state, "#- a/terragrunt.hcl\nterraform { source = \"x\" }\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
+        (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
+    ];
+    for (first, second, expected) in cases {
+        let main = "#- a/main.tf\nvariable \"v\" {}\nresource \"aws_vpc\" \"v\" {}\n";
+        let snapshot = Fixture::new(&format!("{main}{first}{second}")).snapshot();
+        let found = snapshot.stacks[0].completeness;
+        let found = format!("{:?} {:?} {:?}", found.files, found.inputs, found.state);
+        assert_eq!(found, expected, "{first}{second}");
+    }
+}

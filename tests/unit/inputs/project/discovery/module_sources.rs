@@ -1,0 +1,151 @@
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_fixture::Fixture;
+use gantrycd_plan::Action;
+
+const MODULES: &str = r#"
+#- modules/kept/main.tf
+resource "aws_s3_bucket" "b" { bucket = "files" }
+#- modules/emptied/main.tf
+resource "aws_s3_bucket" "b" { count = 0 }
+module "inner" { source = "../../shared/inner" }
+#- shared/inner/main.tf
+resource "aws_vpc" "v" {}
+"#;
+
+const STATE: &str = "#- app/terraform.tfstate\nmodule.m.aws_s3_bucket.b arn=arn:aws:s3:::files\n";
+
+fn app(source: &str, variable: &str) -> String {
+    format!("variable \"kind\" {{ {variable} }}\nmodule \"m\" {{ source = {source} }}\n")
+}
+
+fn workspace(main: &str, other_files: &str) -> Fixture {
+    Fixture::new(&format!("#- app/main.tf\n{main}{other_files}{MODULES}"))
+}
+
+fn installed(name: &str) -> String {
+    format!(
+        "#- app/.terraform/modules/modules.json\n\
+         {{\"Modules\": [{{\"Key\": \"m\", \"Source\": \"../modules/{name}\", \"Dir\": \"../modules/{name}\"}}]}}\n"
+    )
+}
+
+fn first_action(snapshot: &Snapshot) -> Action {
+    snapshot.stacks[0].rows[0].change.action
+}
+
+#[test]
+fn only_a_certain_source_predicts_a_destruction() {
+    let given = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
+    let default = "default = \"emptied\"";
+    for (variable, files, is_destroyed) in [
+        ("", given.to_owned(), true),
+        ("", given.to_owned() + &installed("kept"), true),
+        (default, installed("emptied"), true),
+        (default, installed("kept"), false),
+        (default, String::new(), false),
+        ("", installed("emptied"), false),
+    ] {
+        let main = app("\"../modules/${var.kind}\"", variable);
+        let snapshot = workspace(&main, &format!("{STATE}{files}")).snapshot();
+        assert_eq!(
+            first_action(&snapshot) == Action::Destroy,
+            is_destroyed,
+            "{variable}{files}"
+        );
+        assert_eq!(snapshot.stacks.len(), 1, "{variable}{files}");
+    }
+}
+
+#[test]
+fn a_new_value_selects_another_module() {
+    let files = format!("{STATE}#- app/terraform.tfvars\nkind = \"kept\"\n");
+    let fixture = workspace(&app("\"../modules/${var.kind}\"", ""), &files);
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    assert_ne!(
+        first_action(&analyzer.update(&mut workspace).0),
+        Action::Destroy
+    );
+    let values = Source::new("kind = \"emptied\"\n");
+    workspace.open_document(&fixture.path("app/terraform.tfvars"), values);
+    assert_eq!(
+        first_action(&analyzer.update(&mut workspace).0),
+        Action::Destroy
+    );
+}
+
+#[test]
+fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
+    let locals =
+        "locals {\n  start = \"../modules/${var.kind}\"\n  cycle = \"${local.cycle}\"\n}\n";
+    for (source, expected) in [
+        (
+            "\"../modules/${var.kind}\"",
+            "modules/kept modules/emptied modules/deleted shared/inner",
+        ),
+        ("\"../modules/k${var.kind}\"", "modules/kept"),
+        (
+            "\"${local.start}ed/\"",
+            "modules/emptied modules/deleted shared/inner",
+        ),
+        ("\"${var.kind}/../inner\"", "shared/inner"),
+        (
+            "local.cycle",
+            "modules/kept modules/emptied modules/deleted shared/inner",
+        ),
+        ("\"git::https://example.test/${var.kind}\"", ""),
+        ("\"${path.root}/../modules/kept\"", ""),
+    ] {
+        let fixture = workspace(&(app(source, "") + locals), STATE);
+        let snapshot = fixture.snapshot();
+        let possible = &snapshot.stacks[0].tree.as_ref().unwrap().possible_modules;
+        let all = [
+            "modules/kept",
+            "modules/emptied",
+            "modules/deleted",
+            "shared/inner",
+        ];
+        let found = all
+            .into_iter()
+            .filter(|it| possible.contains(&fixture.path(it)));
+        assert_eq!(Vec::from_iter(found).join(" "), expected, "{source}");
+    }
+}
+
+#[test]
+fn shared_files_and_unused_modules_are_no_stacks() {
+    let unused = "provider \"aws\" { region = \"r\" }\ndata \"aws_vpc\" \"v\" {}\n";
+    let live =
+        "terraform {\n  backend \"s3\" {}\n}\nmodule \"m\" { source = \"../modules/kept\" }\n";
+    let names = |fixture: &Fixture| {
+        let snapshot = fixture.snapshot();
+        Vec::from_iter(snapshot.stacks.plan_all().map(|it| it.name.to_string())).join(" ")
+    };
+    for (files, expected) in [
+        (format!("#- modules/old/main.tf\n{unused}"), "app"),
+        (
+            format!("#- modules/old/main.tf\n{unused}#- modules/old/.terraform.lock.hcl\n"),
+            "app modules/old",
+        ),
+        (
+            format!("#- modules/x/main.tf\n{unused}module \"m\" {{ source = \"../kept\" }}\n"),
+            "app modules/x",
+        ),
+        (format!("#- bootstrap/main.tf\n{unused}"), "app bootstrap"),
+    ] {
+        let fixture = Fixture::new(&format!(
+            "#- app/main.tf\n{live}#- modules/kept/main.tf\n{files}"
+        ));
+        assert_eq!(names(&fixture), expected, "{files}");
+    }
+    #[cfg(unix)]
+    {
+        let fixture = Fixture::new(&format!(
+            "#- app/main.tf\n{live}#- shared/providers.tf\n{unused}"
+        ));
+        assert_eq!(names(&fixture), "app shared");
+        let link = fixture.path("app/providers.tf");
+        std::os::unix::fs::symlink("../shared/providers.tf", link).unwrap();
+        assert_eq!(names(&fixture), "app");
+    }
+}

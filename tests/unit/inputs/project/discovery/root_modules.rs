@@ -1,0 +1,29 @@
+use gantrycd_fixture::Fixture;
+
+#[test]
+fn examples_and_modules_of_a_library_are_no_stacks() {
+    let provider = "provider \"aws\" {}\n";
+    let standard = "#- vpc/variables.tf\n#- vpc/outputs.tf\n";
+    #[rustfmt::skip]
+    let cases = [
+        ("vpc", String::new(), true),
+        ("vpc", standard.to_owned(), false),
+        ("vpc", format!("{provider}{standard}"), true),
+        ("vpc", format!("{standard}#- vpc/terraform.tfvars\n"), true),
+        ("vpc", format!("{standard}#- vpc/.terraform.lock.hcl\n"), true),
+        ("modules/aws/vpc", String::new(), false),
+        ("modules/vpc", provider.to_owned(), true),
+        ("examples/vpc", provider.to_owned(), false),
+        ("cmd/testdata/vpc", provider.to_owned(), false),
+        ("example", provider.to_owned(), false),
+        ("example", "terraform {\nbackend \"s3\" {}\n}\n".to_owned(), true),
+        ("example", "#- gantrycd.hcl\nstack \"example\" {}\n".to_owned(), true),
+        ("example", "#- example/terraform.tfstate\naws_vpc.v id=x\n".to_owned(), true),
+        ("test/vpc", provider.to_owned(), true),
+    ];
+    for (directory, rest, is_stack) in cases {
+        let text = format!("#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{rest}");
+        let count = Fixture::new(&text).snapshot().stacks.iter_lazy().count();
+        assert_eq!(count, usize::from(is_stack), "{text}");
+    }
+}

@@ -1,0 +1,34 @@
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use gantrycd_analysis::analyze;
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::project::{InputSources, StackTrees};
+use gantrycd_plan::{Action, plan_stack};
+
+#[test]
+fn the_root_module_can_be_in_another_directory() {
+    let fixture = Fixture::new(
+        r#"
+#- module/main.tf
+variable "n" {}
+resource "aws_s3_bucket" "b" { count = var.n }
+#- unit/terraform.tfvars
+n = 1
+#- unit/terraform.tfstate
+aws_s3_bucket.b[0] arn=arn:aws:s3:::first
+aws_s3_bucket.b[1] arn=arn:aws:s3:::second
+"#,
+    );
+    let mut workspace = fixture.workspace();
+    let snapshot = analyze(&mut workspace);
+    let module = snapshot.stacks[0].module().unwrap();
+    let mut unit = snapshot.stacks[1].definition.clone();
+    Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
+    let modules = HashMap::from([(module.directory.clone(), module.clone())]);
+    let tree = StackTrees::new(&workspace, &modules).get(&unit);
+    let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);
+    let stack = plan_stack(input, &workspace.registry, None);
+    let actions = stack.rows.unpack_all().iter().map(|row| row.change.action);
+    assert_eq!(Vec::from_iter(actions), [Action::Keep, Action::Destroy]);
+}

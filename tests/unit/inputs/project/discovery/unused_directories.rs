@@ -1,0 +1,49 @@
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::project::LikelyRole::{Module, Stack, Unclear};
+
+const BOOTSTRAP: &str = "#- bootstrap/main.tf\nterraform {\nbackend \"s3\" {}\n}\n";
+const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
+
+#[test]
+fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
+    let (needs_value, call) = (
+        "variable \"v\" {}\n",
+        "module \"m\" { source = \"../stacks/a\" }\n",
+    );
+    #[rustfmt::skip]
+    let cases = [
+        ("stacks/a", String::new(), Some(Stack)),
+        ("stacks/a", "variable \"v\" { default = 1 }\n#- stacks/a/variables.tf\n#- stacks/a/outputs.tf\n".to_owned(), Some(Stack)),
+        ("stacks/a", needs_value.to_owned(), Some(Unclear)),
+        ("stacks/a", format!("{needs_value}#- stacks/a/env/dev.tfvars\nv = 1\n"), Some(Stack)),
+        ("stacks/a", format!("{needs_value}#- stacks/ab/dev.tfvars\nv = 1\n"), Some(Unclear)),
+        ("modules/a", String::new(), Some(Module)),
+        ("terraform-modules/aws/a", String::new(), Some(Module)),
+        ("stacks/.a", String::new(), Some(Module)),
+        ("modules/a", "#- modules/a/.terraform.lock.hcl\n".to_owned(), Some(Module)),
+        ("examples/a", String::new(), Some(Module)),
+        ("stacks/a", format!("#- bootstrap/call.tf\n{call}"), None),
+        ("stacks/a", "#- unit/terragrunt.hcl\nterraform { source = \"../stacks/a\" }\n".to_owned(), None),
+        ("stacks/a", "#- gantrycd.hcl\nstack \"stacks/*\" {}\n".to_owned(), None),
+        ("stacks/a", "#- gantrycd.hcl\nexclude = [\"stacks\"]\n".to_owned(), None),
+    ];
+    for (directory, rest, expected) in cases {
+        let text = format!("{BOOTSTRAP}#- {directory}/main.tf\n{VPC}{rest}");
+        let snapshot = Fixture::new(&text).snapshot();
+        let roles = Vec::from_iter(snapshot.unused_directories.iter().map(|it| it.role()));
+        assert_eq!(roles, Vec::from_iter(expected), "{text}");
+    }
+}
+
+#[test]
+fn a_glob_with_backend_arguments_names_stacks_unless_it_completes_a_backend() {
+    for (label, stacks) in [("stacks/*", 2), ("**", 1)] {
+        let block = format!("stack \"{label}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
+        let text = format!("{BOOTSTRAP}#- stacks/a/main.tf\n{VPC}#- gantrycd.hcl\n{block}");
+        assert_eq!(
+            Fixture::new(&text).snapshot().stacks.len(),
+            stacks,
+            "{label}"
+        );
+    }
+}

@@ -1,0 +1,3 @@
+mod first_stacks;
+mod layout;
+mod manifest;

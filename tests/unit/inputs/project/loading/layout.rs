@@ -1,0 +1,376 @@
+use std::collections::BTreeSet;
+use std::fs;
+
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_fixture::{Fixture, check};
+
+/// A fixture with short forms of common blocks.
+fn expand(text: &str) -> String {
+    text.replace(
+        "BACKEND",
+        "terraform {\n  backend \"s3\" {\n    key = \"own\"\n  }\n}",
+    )
+    .replace("PROVIDER", "provider \"aws\" {}")
+    .replace("RESOURCE", "resource \"aws_vpc\" \"v\" {}")
+    .replace("VARIABLE", "variable \"v\" {\n  default = \"default\"\n}")
+    .replace("ENCRYPTED", "\0GITCRYPT\0{\"")
+}
+
+/// Each stack's name, the `key` of its backend, and the value that it passes to the variable `v`.
+fn describe(snapshot: &Snapshot) -> Vec<String> {
+    let lines = snapshot.stacks.plan_all().map(|stack| {
+        let mut line = stack.name.to_string();
+        if let Some(backend) = &stack.backend {
+            line += &format!(" key={}", backend.text("key").unwrap_or("?"));
+        }
+        match stack.input_variables.values.get("v") {
+            Some(value) => format!("{line} v={}", value.as_text().unwrap_or("?")),
+            None if stack.input_variables.is_complete => line,
+            None => line + " v=?",
+        }
+    });
+    lines.collect()
+}
+
+fn stacks(text: &str) -> Vec<String> {
+    describe(&Fixture::new(&expand(text)).snapshot())
+}
+
+fn inventory(name: &str, lineage: &str) -> String {
+    let state = serde_json::json!({ "version": 1, "name": name, "state": { "lineage": lineage }, "resources": [] });
+    format!("#- .gantrycd/state/{name}.json\n{state}\n")
+}
+
+#[test]
+fn a_called_module_is_a_stack_only_with_proof() {
+    let is_stack = |module: &str| {
+        let caller = "#- a/main.tf\nPROVIDER\nmodule \"m\" {\n  source = \"./../m/\"\n}\n";
+        stacks(&format!("{caller}#- m/main.tf\nRESOURCE\n{module}\n")).len() == 2
+    };
+    assert!(is_stack("BACKEND"));
+    assert!(is_stack("terraform {\n  cloud {}\n}"));
+    assert!(is_stack("#- m/terraform.tfstate\naws_vpc.v id=x"));
+    assert!(is_stack("PROVIDER\n#- m/.terraform.lock.hcl"));
+    assert!(!is_stack("PROVIDER"));
+    assert!(!is_stack("#- m/.terraform.lock.hcl"));
+    assert!(!is_stack("#- gantrycd.hcl\nstack \"*\" {}"));
+}
+
+#[test]
+fn a_folder_of_shared_files_is_not_a_stack() {
+    let text = r#"
+#- shared/providers.tf
+PROVIDER
+VARIABLE
+#- a/main.tf
+RESOURCE
+#- b/main.tf.json
+{"data": {"aws_vpc": {"v": {}}}}
+#- empty/terraform.tfstate
+#- node_modules/x/main.tf
+RESOURCE
+#- .terragrunt-cache/x/main.tf
+RESOURCE
+"#;
+    assert_eq!(stacks(text), ["a", "b"]);
+}
+
+#[test]
+fn beside_backends_an_unused_module_is_not_a_stack() {
+    let with = |more: &str| {
+        stacks(&format!(
+            "#- a/main.tf\nBACKEND\n#- m/main.tf\nRESOURCE\n{more}\n"
+        ))
+    };
+    assert_eq!(with(""), ["a key=own"]);
+    for proof in [
+        "PROVIDER",
+        "#- m/.terraform.lock.hcl",
+        "#- gantrycd.hcl\nstack \"m\" {}",
+        "#- gantrycd.hcl\nstack \"*\" {}",
+        "#- m/show.json\n{\"format_version\": \"1.0\", \"values\": {\"root_module\": {}}}",
+    ] {
+        assert_eq!(with(proof), ["a key=own", "m"], "{proof}");
+    }
+    let cached = format!(
+        "VARIABLE\n#- m/terraform.tfvars\nv = \"read\"\n{}",
+        inventory("m", "l")
+    );
+    assert_eq!(with(&cached), ["a key=own", "m v=read"]);
+}
+
+#[test]
+fn excluded_folders_are_not_read() {
+    let text = r#"
+#- gantrycd.hcl
+exclude = ["tests/**", "**/examples", "live/tests/main.tf"]
+#- tests/main.tf
+BACKEND
+#- tests/a/terraform.tfstate
+aws_vpc.v id=x
+#- live/examples/a/main.tf
+RESOURCE
+#- live/tests/main.tf
+RESOURCE
+"#;
+    assert_eq!(
+        stacks(&format!("{text}{}", inventory("tests", "l"))),
+        ["live/tests"]
+    );
+}
+
+#[test]
+fn each_backend_file_beside_a_remote_backend_is_a_stack() {
+    let text = r#"
+#- a/main.tf
+BACKEND
+#- a/dev.tfbackend
+bucket = "dev"
+#- a/prod.eu.s3.tfbackend
+key = "prod"
+#- a/locked.tfbackend
+ENCRYPTED
+#- a/below/other.tfbackend
+#- local/main.tf
+terraform {
+  backend "local" {}
+}
+#- local/dev.tfbackend
+#- none/main.tf
+PROVIDER
+RESOURCE
+#- none/dev.tfbackend
+"#;
+    let snapshot = Fixture::new(&expand(text)).snapshot();
+    assert_eq!(
+        describe(&snapshot),
+        [
+            "a@dev key=own",
+            "a@locked key=?",
+            "a@prod.eu key=prod",
+            "local key=?",
+            "none"
+        ]
+    );
+    assert!(
+        snapshot
+            .stacks
+            .plan_all()
+            .all(|stack| *stack.workspace == *"default")
+    );
+}
+
+#[test]
+fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
+    let with_lineage = |lineage| {
+        let states = inventory("a@dev", "dev") + &inventory("a", lineage);
+        stacks(&format!(
+            "#- a/main.tf\nBACKEND\n#- a/dev.tfbackend\n{states}"
+        ))
+    };
+    assert_eq!(with_lineage("other"), ["a key=own", "a@dev key=own"]);
+    assert_eq!(with_lineage("dev"), ["a@dev key=own"]);
+}
+
+#[test]
+fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
+    let text = r#"
+#- gantrycd.hcl
+stack "live/us/api" {
+  backend_files = ["../../common.conf"]
+}
+stack "live/*/api" {
+  backend_files = ["../../common.conf", "env/*/backend.hcl"]
+  var_files     = ["env/*/terraform.tfvars"]
+}
+#- live/common.conf
+key = "common"
+#- live/eu/api/main.tf
+BACKEND
+VARIABLE
+#- live/eu/api/unused.tfbackend
+#- live/eu/api/env/README.md
+#- live/eu/api/env/dev/backend.hcl
+#- live/eu/api/env/prod/backend.hcl
+key = "prod"
+#- live/eu/api/env/prod/terraform.tfvars
+v = "prod"
+#- live/us/api/main.tf
+BACKEND
+#- live/us/api/env/prod/backend.hcl
+"#;
+    assert_eq!(
+        stacks(text),
+        [
+            "live/eu/api@dev key=common v=?",
+            "live/eu/api@prod key=prod v=prod",
+            "live/us/api key=common"
+        ]
+    );
+}
+
+#[test]
+fn var_files_win_over_automatic_files_and_lose_against_variables() {
+    let files = r#"
+#- a/main.tf
+RESOURCE
+VARIABLE
+#- a/z.auto.tfvars
+v = "auto"
+#- a/one.tfvars
+v = "one"
+#- two.json
+{"v": "two"}
+"#;
+    for (top, block, expected) in [
+        ("", "", "?"),
+        ("", "var_files = []", "auto"),
+        ("", r#"var_files = ["one.tfvars", "../two.json"]"#, "two"),
+        ("", r#"var_files = ["../two.json", "one.tfvars"]"#, "one"),
+        ("", r#"var_files = ["one.tfvars", "missing"]"#, "?"),
+        (
+            r#"variables = { v = "top" }"#,
+            r#"var_files = ["one.tfvars"]"#,
+            "top",
+        ),
+        (
+            r#"variables = { v = "top" }"#,
+            r#"variables = { v = "own" }"#,
+            "own",
+        ),
+    ] {
+        let text = format!("{files}#- gantrycd.hcl\n{top}\nstack \"*\" {{\n{block}\n}}\n");
+        assert_eq!(stacks(&text), [format!("a v={expected}")], "{block}");
+    }
+}
+
+#[test]
+fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
+    check(
+        r#"
+#- gantrycd.hcl
+stack "a*" {
+  var_files = ["../values/prod.vars"]
+}
+stack "nothing/*" {
+       ^^^^^^^^^ workspace-file
+  var_files = ["**/x"]
+                ^^^^ error workspace-file: has a wildcard other than `*`. Note: the list is ignored.
+  backend_files = ["/etc/x"]
+                    ^^^^^^ error workspace-file: is not a path relative
+}
+#- a/main.tf
+variable "realm" {}
+resource "aws_vpc" "v" {
+  tags = { "gantrycd:resource-identity-realm" = var.realm }
+}
+#- values/prod.vars
+realm = "not valid"
+         ^^^^^^^^^ malformed-realm
+"#,
+    );
+}
+
+#[test]
+fn defaults_do_not_prove_that_two_backend_files_create_one_object() {
+    let duplicates = |settings: &str| {
+        let text = r#"
+#- a/main.tf
+BACKEND
+VARIABLE
+resource "aws_vpc" "v" {
+  tags = { "gantrycd:resource-identity" = var.v }
+}
+#- a/dev.tfbackend
+key = "dev"
+#- a/prod.tfbackend
+#- gantrycd.hcl
+"#;
+        Fixture::new(&(expand(text) + settings))
+            .snapshot()
+            .duplicate_count()
+    };
+    assert_eq!(duplicates("stack \"a\" {}\n"), 0);
+    assert_eq!(duplicates("stack \"a\" {\n  var_files = []\n}\n"), 1);
+}
+
+#[test]
+fn an_encrypted_file_has_no_finding_and_unknown_values() {
+    for (file, expected) in [
+        ("a/terraform.tfvars", "a v=?"),
+        ("a/secrets.tfvars", "a v=?"),
+        ("a/secrets.tf", "a v=?"),
+        ("gantrycd.hcl", "a v=?"),
+        ("b/secrets.tfvars", "a"),
+    ] {
+        let text = expand(&format!(
+            "#- a/main.tf\nRESOURCE\nVARIABLE\n#- {file}\nENCRYPTED\n"
+        ));
+        let fixture = Fixture::new(&text);
+        let mut workspace = fixture.workspace();
+        workspace.open_document(&fixture.path(file), Source::new(&expand("ENCRYPTED")));
+        let snapshot = gantrycd_analysis::analyze(&mut workspace);
+        assert_eq!(describe(&snapshot), [expected], "{file}");
+        assert!(
+            gantrycd_checks::run(&snapshot, &Default::default()).is_empty(),
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn unsaved_settings_and_new_files_change_the_stacks() {
+    let text =
+        "#- a/main.tf\nBACKEND\nVARIABLE\n#- a/dev.conf\n#- dev.vars\n#- m/main.tf\nRESOURCE\n";
+    let fixture = Fixture::new(&expand(text));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let settings =
+        "stack \"a\" {\n  backend_files = [\"*.conf\"]\n  var_files = [\"../*.vars\"]\n}\n";
+    for (file, text, expected) in [
+        ("a/dev.conf", "key = \"early\"", "a key=own"),
+        ("m/main.tf", "PROVIDER\nRESOURCE", "a key=own, m"),
+        ("gantrycd.hcl", "exclude = [\"m\"]", "a key=own"),
+        ("m/new.tf", "BACKEND", "a key=own"),
+        ("gantrycd.hcl", settings, "a@dev key=early, m key=own"),
+        ("a/dev.conf", "key = \"late\"", "a@dev key=late, m key=own"),
+        ("dev.vars", "v = \"x\"", "a@dev key=late v=x, m key=own"),
+    ] {
+        workspace.open_document(&fixture.path(file), Source::new(&expand(text)));
+        assert_eq!(
+            describe(&analyzer.update(&mut workspace).0).join(", "),
+            expected
+        );
+    }
+    fs::write(fixture.path("a/new.conf"), "").unwrap();
+    workspace.reload_paths(&BTreeSet::from([fixture.path("a/new.conf")]));
+    assert_eq!(
+        describe(&analyzer.update(&mut workspace).0)[1],
+        "a@new key=own v=?"
+    );
+    workspace.close_document(&fixture.path("gantrycd.hcl"));
+    assert_eq!(
+        describe(&analyzer.update(&mut workspace).0),
+        ["a key=own", "m key=own"]
+    );
+}
+
+#[test]
+fn stacks_share_a_state_while_their_backend_files_are_equal() {
+    let state = gantrycd_fixture::state_json("one lineage", "aws_vpc.v id=x\n");
+    let text = format!(
+        "#- gantrycd.hcl\nstack \"*\" {{\n  backend_files = [\"b.conf\"]\n}}\n\
+         #- a/main.tf\nBACKEND\n#- a/b.conf\n#- a/terraform.tfstate\n{state}\n\
+         #- b/main.tf\nBACKEND\n#- b/b.conf\n#- b/terraform.tfstate\n{state}\n"
+    );
+    let fixture = Fixture::new(&expand(&text));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    for (text, duplicates) in [("", 0), ("key = \"other\"", 1), ("key = \"own\"", 0)] {
+        workspace.open_document(&fixture.path("b/b.conf"), Source::new(text));
+        assert_eq!(
+            analyzer.update(&mut workspace).0.duplicate_count(),
+            duplicates,
+            "{text}"
+        );
+    }
+}

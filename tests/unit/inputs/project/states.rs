@@ -1,0 +1,2 @@
+mod external;
+mod same_state;

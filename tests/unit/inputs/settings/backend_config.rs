@@ -1,0 +1,160 @@
+use gantrycd_fixture::{Fixture, check};
+
+const PARTIAL: &str = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n";
+
+/// `STACK ADDRESS` for each stack. `live/a` and `live/b` have an empty backend.
+fn addresses(settings: &str) -> Vec<String> {
+    let files = format!("#- live/a/main.tf\n{PARTIAL}#- live/b/main.tf\n{PARTIAL}");
+    let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}")).snapshot();
+    let stacks = snapshot.stacks.iter_lazy().map(|stack| {
+        let address = stack.find_state_address();
+        let address = address.map_or("?".to_owned(), |it| it.describe(&snapshot.root));
+        format!("{} {address}", stack.name)
+    });
+    stacks.collect()
+}
+
+#[test]
+fn one_block_locates_all_states() {
+    let settings = r#"stack "**" {
+  backend_config = { bucket = "st", key = "{directory:2..}/terraform.tfstate" }
+}
+#- modules/unused/main.tf
+resource "aws_vpc" "v" {}
+#- local/main.tf
+terraform {
+  backend "local" {}
+}
+"#;
+    assert_eq!(
+        addresses(settings),
+        [
+            "live/a s3:st/a/terraform.tfstate",
+            "live/b s3:st/b/terraform.tfstate",
+            "local local/terraform.tfstate"
+        ]
+    );
+}
+
+#[test]
+fn blocks_merge_and_the_exact_label_wins() {
+    let settings = r#"stack "live/a" { backend_config = { key = "old" } }
+stack "live/*" { backend_config = { bucket = "st", key = "{directory}" } }
+stack "*/b" { variables = {} }
+"#;
+    assert_eq!(
+        addresses(settings),
+        ["live/a s3:st/old", "live/b s3:st/live/b"]
+    );
+    let removed = settings.replace("\"old\"", "null");
+    assert_eq!(addresses(&removed)[0], "live/a ?");
+}
+
+#[test]
+fn each_environment_is_a_stack() {
+    let settings = r#"stack "live/*" {
+  backend_environments = ["dev", "prod"]
+  backend_config       = { bucket = "st", key = "{directory:-1}/{environment}" }
+}
+stack "live/*@prod" { backend_config = { bucket = "live" } }
+stack "live/b" { backend_environments = [] }
+"#;
+    assert_eq!(
+        addresses(settings),
+        [
+            "live/a@dev s3:st/a/dev",
+            "live/a@prod s3:live/a/prod",
+            "live/b@prod s3:live/b/prod"
+        ]
+    );
+}
+
+#[test]
+fn arguments_win_over_backend_files() {
+    let settings = r#"stack "live/a" { backend_config = { key = "a/{environment}" } }
+#- live/a/dev.tfbackend
+bucket = "dev"
+key    = "replaced"
+"#;
+    assert_eq!(addresses(settings), ["live/a@dev s3:dev/a/dev", "live/b ?"]);
+}
+
+#[test]
+fn a_placeholder_without_a_value_leaves_the_address_unknown() {
+    for key in ["{environment}", "{directory:3}"] {
+        let settings = format!(
+            "stack \"live/*\" {{ backend_config = {{ bucket = \"st\", key = \"{key}\" }} }}"
+        );
+        assert_eq!(addresses(&settings), ["live/a ?", "live/b ?"], "{key}");
+    }
+}
+
+#[test]
+fn mistakes_and_secrets_are_refused() {
+    check(
+        r#"
+#- gantrycd.hcl
+stack "." {
+  backend_config = {
+    bukcet     = "st"
+    ^^^^^^ workspace-file: No backend has the argument `bukcet`. Note: `backend_config` of this block is ignored. Help: did you mean `bucket`?
+    key        = "{dir}/x"
+                  ^^^^^^^ workspace-file: `{dir}` is no placeholder
+    secret_key = "x"
+    ^^^^^^^^^^ workspace-file: `secret_key` has a secret
+    address    = "https://me:x@states.example/a"
+    ^^^^^^^ workspace-file: `address` has a secret
+    endpoints  = { s3 = "x" }
+                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value
+  }
+  backend_environments = ["dev", "a/b"]
+                                  ^^^ workspace-file: "a/b" is not a name of an environment
+}
+#- main.tf
+"#,
+    );
+    let settings =
+        r#"stack "live/*" { backend_config = { bucket = "st", key = "x", token = "t" } }"#;
+    assert_eq!(addresses(settings), ["live/a ?", "live/b ?"]);
+}
+
+/// Two stacks whose workflow passes `key`. The second reads an output of the first.
+fn two_stacks(key: &str, marks: [&str; 2]) -> String {
+    let [backend, output] = marks;
+    format!(
+        r#"
+#- gantrycd.hcl
+stack "*/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}
+#- .github/workflows/apply.yml
+jobs: {{ apply: {{ steps: [{{ run: "./init -backend-config=key=$KEY" }}] }} }}
+#- dev/net/main.tf
+terraform {{
+  backend "s3" {{}}
+{backend}
+}}
+resource "aws_vpc" "v" {{}}
+#- prod/net/main.tf
+terraform {{
+  backend "s3" {{}}
+{backend}
+}}
+data "terraform_remote_state" "dev" {{
+  backend = "s3"
+  config  = {{ bucket = "st", key = "dev/net" }}
+}}
+resource "aws_subnet" "s" {{
+  vpc_id = data.terraform_remote_state.dev.outputs.vpc
+{output}
+}}
+"#
+    )
+}
+
+#[test]
+fn checks_use_the_arguments() {
+    let output = format!("{:51}^^^ missing-output", "");
+    check(&two_stacks("{directory}", ["", &output]));
+    let shared =
+        "  ^^^^^^^^^^^^ shared-state: `backend_config` in gantrycd.hcl completes the backend";
+    check(&two_stacks("{directory:-1}", [shared, ""]));
+}

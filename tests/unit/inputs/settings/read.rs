@@ -1,0 +1,172 @@
+use gantrycd_checks::read_editor_settings;
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::{Settings, SeveritySetting, Tool, keys};
+use serde_json::{Value as Json, json};
+
+use super::named;
+
+#[test]
+fn a_syntax_error_disables_only_its_own_block() {
+    let before = "# é\nchecks {\n  syntax = \"off\"\n}\nstates {\n  parallelism = ";
+    let after = "\n  timeout_seconds = 5\n}\nstack \"a\" {\n  tool = \"tofu\"\n}\n";
+    let read = |value: &str| {
+        let text = format!("#- gantrycd.hcl\n{before}{value}{after}");
+        let snapshot = Fixture::new(&text).snapshot();
+        let settings = snapshot.merged_settings(&Settings::default());
+        let severity = settings.check("syntax").and_then(|it| it.severity);
+        assert_eq!(severity, Some(SeveritySetting::Off), "{value}");
+        assert_eq!(
+            settings.states.tool(named("a")),
+            Some(Tool::Tofu),
+            "{value}"
+        );
+        settings.states.timeout().as_secs()
+    };
+    assert_eq!(read("8"), 5);
+    assert_eq!(read("\"é\""), 5, "a wrong value disables nothing else");
+    for broken in [
+        "",
+        ")",
+        "\"",
+        "\"é",
+        "8 8",
+        "{",
+        "${",
+        "= 1",
+        &format!("{}1{}", "[for x in ".repeat(10_000), ": x]".repeat(10_000)),
+        "8\n  timeout_seconds = 9",
+    ] {
+        assert_eq!(read(broken), keys::TIMEOUT_SECONDS, "{broken}");
+    }
+}
+
+#[test]
+fn a_repeated_key_of_an_object_is_reported() {
+    let text =
+        "#- gantrycd.hcl\nchecks {\n  syntax = { severity = \"off\", severity = \"hint\" }\n}\n";
+    let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Settings::default());
+    let [finding] = &findings[..] else {
+        panic!("{findings:#?}");
+    };
+    assert!(
+        finding.message().starts_with("`severity` is set twice"),
+        "{finding:#?}"
+    );
+}
+
+#[test]
+fn a_repeated_environment_variable_is_no_mistake() {
+    let text = "#- gantrycd.hcl\nenvironment = { A = \"1\", A = \"2\" }\n";
+    let snapshot = Fixture::new(text).snapshot();
+    assert!(gantrycd_checks::run(&snapshot, &Settings::default()).is_empty());
+    assert_eq!(snapshot.settings().environment("a")["A"], "2");
+}
+
+#[test]
+fn escapes_in_labels_and_texts_are_decoded() {
+    let text = r#"#- gantrycd.hcl
+environment = { A = "$${b} \u00e9\n" }
+stack "a\\[\u00e9" { tool = "tofu" }
+"#;
+    let snapshot = Fixture::new(text).snapshot();
+    let settings = snapshot.settings();
+    assert_eq!(settings.environment("a")["A"], "${b} é\n");
+    assert_eq!(settings.states.tool(named("a[é")), Some(Tool::Tofu));
+    assert!(settings.location("environment.A").is_some());
+    assert!(settings.location("stack.a\\[é.tool").is_some());
+}
+
+#[test]
+fn empty_tables_of_lua_are_valid() {
+    for json in [
+        json!([]),
+        json!({ "checks": [], "states": [], "variables": [], "codeLens": [], "inlayHints": [] }),
+        json!({ "checks": { "lonely-realm": [] } }),
+        json!({ "checks": { "lonely-realm": { "exclude": [] } } }),
+    ] {
+        let (_, messages) = read_editor_settings(&json);
+        assert_eq!(messages, [""; 0], "{json}");
+    }
+}
+
+#[test]
+fn code_lenses_and_inlay_hints_can_be_turned_on_and_off() {
+    let shown = |json: Json| {
+        let (settings, messages) = read_editor_settings(&json);
+        let shown = (settings.shows_code_lenses(), settings.shows_inlay_hints());
+        (shown, messages.concat())
+    };
+    let fine = |code_lens, inlay_hints| ((code_lens, inlay_hints), String::new());
+    assert_eq!(shown(json!({})), fine(true, false));
+    let other = json!({ "codeLens": { "enable": false }, "inlayHints": { "enable": true } });
+    assert_eq!(shown(other), fine(false, true));
+    let unset = json!({ "codeLens": { "enable": null }, "inlayHints": {} });
+    assert_eq!(shown(unset), fine(true, false));
+    for (json, message) in [
+        (
+            json!({ "codeLens": { "enable": "off" } }),
+            "`enable` has an invalid value: it takes true or false, not \"off\". It is ignored.",
+        ),
+        (
+            json!({ "codeLens": false }),
+            "`codeLens` has an invalid value: it takes an object, not `false`. It is ignored.",
+        ),
+        (
+            json!({ "inlayHints": { "enabled": true } }),
+            "`inlayHints` has no key `enabled`: did you mean `enable`? It is ignored.",
+        ),
+    ] {
+        assert_eq!(shown(json), ((true, false), message.to_owned()));
+    }
+}
+
+#[test]
+fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
+    let (settings, messages) = read_editor_settings(&json!({
+        "check": {},
+        "checks": {
+            "private": "off",
+            "sintax": "off",
+            "syntax": "warn",
+            "untaggable-type": { "severity": 4, "exclude": ["[", "a/**"] },
+            "malformed-realm": "hint",
+        },
+        "stack": {},
+        "states": { "external": {}, "max_age_days": 7, "parallelism": 0, "refresh_on_save": 1 },
+        "variables": ["a"],
+    }));
+    let expected = [
+        "There is no setting `check`: did you mean `checks`? It is ignored.",
+        "There is no check `private`. It is ignored.",
+        "There is no check `sintax`: did you mean `syntax`? It is ignored.",
+        "`syntax` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", or an \
+             object with `severity` and `exclude`, not \"warn\": did you mean \"warning\"? It is \
+             ignored.",
+        "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs still apply.",
+        "`severity` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", not \
+             `4`. It is ignored.",
+        "`stack` can only be set in gantrycd.hcl. It is ignored.",
+        "`external` can only be set in gantrycd.hcl. It is ignored.",
+        "`parallelism` has an invalid value: it takes a whole number from 1 upward, not `0`. It is ignored.",
+        "`refresh_on_save` has an invalid value: it takes true or false, not `1`. It is ignored.",
+        "`variables` has an invalid value: it takes an object of names and constant values, not `[\"a\"]`. It is ignored.",
+    ];
+    assert_eq!(messages.join("\n"), expected.join("\n"));
+    assert_eq!(settings.states.max_age_days, Some(7));
+    assert_eq!(settings.states.parallelism, keys::PARALLELISM);
+    let severity = settings.check("malformed-realm").unwrap().severity;
+    assert_eq!(severity, Some(SeveritySetting::Hint));
+    let exclude = settings.check("untaggable-type").unwrap().exclude.as_ref();
+    assert_eq!(exclude.unwrap().texts, ["a/**"]);
+
+    for json in [json!(7), json!([1]), json!("off")] {
+        let (_, messages) = read_editor_settings(&json);
+        let message = format!("The settings must be an object, not `{json}`.");
+        assert_eq!(messages, [message]);
+    }
+    let (_, messages) = read_editor_settings(&json!({ "checks": true }));
+    assert_eq!(
+        messages,
+        ["`checks` has an invalid value: it takes an object, not `true`. It is ignored."]
+    );
+}

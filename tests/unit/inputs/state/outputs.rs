@@ -1,0 +1,168 @@
+use gantrycd_fixture::state_json;
+use gantrycd_inputs::state::saved_plan::read_plan;
+use gantrycd_inputs::state::{OutputShapes, State, binary, read};
+use gantrycd_language::eval::{KeyLookup, Value, ValueData};
+use serde_json::{Value as Json, json};
+
+const ROWS: &str = "
+aws_subnet.a arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0
+aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/app/url .value=hunter2
+aws_ecs_task_definition.t arn=arn:aws:ecs:eu-west-1:111122223333:task-definition/web:7
+aws_vpc_peering_connection.p .id=pcx-0123456789abcdef0
+aws_s3_bucket.b arn=arn:aws:s3:::logs
+aws_sqs_queue.old arn=arn:aws:sqs:eu-west-1:111122223333:deposed deposed=745ba0c6
+random_string.s .id=generated-secret untaggable
+github_membership.m .id=acme:alice .name=alice untaggable
+";
+
+fn state_with(outputs: Json) -> State {
+    let mut state: Json = state_json("", ROWS).parse().unwrap();
+    state["outputs"] = outputs;
+    read(state.to_string().as_bytes()).unwrap()
+}
+
+fn output(state: &State, name: &str) -> Option<Value> {
+    let outputs = state.output_shapes.to_value(&state.rows, true);
+    outputs.entry_value(name).cloned()
+}
+
+#[test]
+fn only_the_ids_and_names_of_rows_stay_known() {
+    for (text, is_known) in [
+        ("arn:aws:s3:::logs", true),
+        ("logs", true),
+        ("subnet-0123456789abcdef0", true),
+        ("pcx-0123456789abcdef0", true),
+        ("/app/url", true),
+        ("subnet-0fedcba9876543210", false),
+        ("arn:aws:s3:::logs/key", false),
+        ("ogs", false),
+        ("7", false),
+        ("", false),
+        ("deposed", false),
+        ("hunter2", false),
+        ("generated-secret", false),
+        ("alice", false),
+    ] {
+        let state = state_with(json!({ "x": { "value": text } }));
+        let value = output(&state, "x").unwrap();
+        assert_eq!(value.as_text(), is_known.then_some(text), "{text}");
+    }
+}
+
+#[test]
+fn a_sensitive_output_has_no_shape() {
+    for mark in [json!(true), json!("true"), json!({})] {
+        let state = state_with(json!({ "x": { "value": ["logs"], "sensitive": mark } }));
+        assert!(state.output_shapes.is_empty(), "{mark}");
+        assert_eq!(*state.outputs.unwrap(), ["x"]);
+    }
+}
+
+#[test]
+fn stored_shapes_have_no_key_and_no_value_and_can_be_read_again() {
+    let value = json!({ "alice@example.com": {
+        "password": "hunter2", "pin": 987654321, "on": true, "none": null,
+        "ids": ["logs", "pcx-0123456789abcdef0"],
+    }});
+    let ty = json!(["map", ["object", { "ids": ["set", "string"] }]]);
+    let state = state_with(json!({ "x": { "value": value, "type": ty } }));
+    let json = state.output_shapes.to_json(state.rows.unpack_all());
+    let bytes = binary::encode(&state).unwrap();
+    for text in ["example.com", "password", "hunter2", "987654321"] {
+        assert!(!json.to_string().contains(text), "{text}");
+        assert!(!String::from_utf8_lossy(&bytes).contains(text), "{text}");
+    }
+    assert!(!json.to_string().contains("logs"));
+    let shapes = &state.output_shapes;
+    assert_eq!(
+        OutputShapes::from_json(&json, state.rows.unpack_all().iter().map(|it| &it.row)),
+        *shapes
+    );
+    assert_eq!(binary::decode(&bytes).unwrap().output_shapes, *shapes);
+
+    let value = output(&state, "x").unwrap();
+    assert!(matches!(value.get("bob@example.com"), KeyLookup::Absent));
+    let ids = value.entry_value("alice@example.com").unwrap();
+    let ids = ids.entry_value("ids").unwrap();
+    assert!(matches!(ids.data, ValueData::Set(..)) && ids.is_wholly_known());
+}
+
+#[test]
+fn a_damaged_shape_is_unknown() {
+    let state = state_with(json!({}));
+    for shape in [
+        json!(7),
+        json!("new"),
+        json!({ "keys": { "no hash": null } }),
+        json!({ "list": 7 }),
+        json!({ "resource": "aws_vpc.gone", "attribute": "arn", "start": 0 }),
+        json!({ "resource": "aws_subnet.a", "attribute": "other", "start": 0 }),
+    ] {
+        let shapes = OutputShapes::from_json(
+            &json!({ "x": shape }),
+            state.rows.unpack_all().iter().map(|it| &it.row),
+        );
+        assert!(shapes.is_empty(), "{shape}");
+    }
+    let beyond = json!({ "x": { "resource": "aws_subnet.a", "attribute": "arn", "start": 999 } });
+    let outputs =
+        OutputShapes::from_json(&beyond, state.rows.unpack_all().iter().map(|it| &it.row))
+            .to_value(&state.rows, true);
+    assert!(!outputs.entry_value("x").unwrap().is_known());
+}
+
+#[test]
+fn a_huge_or_deep_output_leaves_the_others_known() {
+    let deep = format!("{}{}", "[".repeat(500), "]".repeat(500));
+    let huge = Json::from(vec![0; 20_000]);
+    let state = format!(
+        r#"{{"version": 4, "outputs": {{"deep": {{"value": {deep}}}, "huge": {{"value": {huge}}},
+            "small": {{"value": [1]}}}}}}"#
+    );
+    let state = read(state.as_bytes()).unwrap();
+    assert!(output(&state, "huge").is_none());
+    assert_eq!(output(&state, "small").unwrap().elements().len(), 1);
+    let stored = state
+        .output_shapes
+        .to_json(state.rows.unpack_all())
+        .to_string();
+    assert!(stored.parse::<Json>().is_ok());
+}
+
+#[test]
+fn a_value_that_rust_cannot_hold_is_unknown() {
+    let state =
+        b"{\"version\": 4, \"outputs\": {\"x\": {\"value\": [\"\xe9\", 1e999, {\"\xe9\": 1}]}}}";
+    let value = output(&read(state).unwrap(), "x").unwrap();
+    assert_eq!(value.elements(), vec![Value::unknown(); 3]);
+}
+
+#[test]
+fn a_plan_has_unknown_parts_and_nothing_of_a_sensitive_output() {
+    let change = |is_sensitive: bool| {
+        json!({
+            "actions": ["update"],
+            "before": { "a": "hunter2" },
+            "after": { "list": [null, "hunter2"] },
+            "after_unknown": { "list": [true, false], "id": true },
+            "before_sensitive": is_sensitive, "after_sensitive": is_sensitive,
+        })
+    };
+    let plan = json!({
+        "format_version": "1.2", "planned_values": {},
+        "output_changes": { "open": change(false), "secret": change(true) },
+    });
+    let (state, plan) = read_plan(&mut plan.to_string().as_bytes(), |_, _| false).unwrap();
+    assert!(!format!("{state:?} {plan:?}").contains("hunter2"));
+    assert!(output(&state, "open").is_some() && output(&state, "secret").is_none());
+    assert_eq!(
+        plan.changed_outputs["secret"].to_planned_value(),
+        Value::unknown()
+    );
+    let open = plan.changed_outputs["open"].to_planned_value();
+    assert_eq!(open.entry_value("id"), Some(&Value::unknown()));
+    assert!(matches!(open.get("a"), KeyLookup::Absent));
+    let list = open.entry_value("list").unwrap().elements();
+    assert!(list[0] == Value::unknown() && list[1].is_primitive());
+}

@@ -1,0 +1,55 @@
+//! A file that Terragrunt cannot parse is a finding, like a `.tf` file.
+
+use gantrycd_fixture::check;
+
+const BROKEN: &str = "locals {\n  a = )\n      ^ warning syntax\n}\n";
+
+#[test]
+fn each_file_that_terragrunt_parses_is_checked() {
+    let unit = "#- a/main.tf\nlocals {}\n#- a/terragrunt.hcl\n";
+    for before in [
+        "",
+        "include { path = \"../root.hcl\" }\n#- root.hcl\n",
+        "include { path = \"../.common.hcl\" }\n#- .common.hcl\n",
+        "locals { a = read_terragrunt_config(\"../env.hcl\") }\n#- env.hcl\n",
+        "inputs = values\n#- a/terragrunt.values.hcl\n",
+        "#- a/terragrunt.autoinclude.hcl\n",
+        "#- terragrunt.stack.hcl\n",
+    ] {
+        check(&format!("{unit}{before}{BROKEN}"));
+    }
+}
+
+#[test]
+fn an_unreadable_file_is_reported() {
+    check(
+        r#"
+#- a/terragrunt.hcl
+include { path = "../root.hcl" }
+#- root.hcl (UTF-16)
+locals {}
+^^^^^^^^^ unreadable-file
+"#,
+    );
+}
+
+#[test]
+fn other_files_and_templates_are_not_checked() {
+    check(
+        r#"
+#- a/main.tf
+locals {}
+#- a/terragrunt.hcl
+inputs = { policy = file("policy.hcl") }
+#- a/policy.hcl
+path {{ .name }}
+#- packer/image.pkr.hcl
+source {{
+#- modules/m/.boilerplate/terragrunt.hcl
+inputs = {{ .inputs }}
+#- templates/unit/boilerplate.yml
+#- templates/unit/terragrunt.hcl
+inputs = {{ .inputs }}
+"#,
+    );
+}

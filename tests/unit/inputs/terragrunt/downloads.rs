@@ -1,0 +1,71 @@
+//! Terragrunt's copies in a `download_dir` are not units, and supply remote modules.
+
+use std::fs;
+
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::internals::hash_text;
+use gantrycd_inputs::project::is_editable;
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_plan::Action;
+
+#[test]
+fn a_copy_of_a_unit_is_no_stack() {
+    let unit = |directory: &str| {
+        format!(
+            "#- {directory}/terragrunt.hcl\n#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n\
+             #- {directory}/terraform.tfstate\naws_vpc.v id=x\n"
+        )
+    };
+    let marker = "#- .cache/x/y/.terragrunt-source-version\n";
+    let text = ["a", ".cache/x/y", ".cache/x/y/sub", ".cache/x/yz"]
+        .map(unit)
+        .concat();
+    let snapshot = Fixture::new(&format!("{marker}{text}")).snapshot();
+    let names = snapshot.stacks.iter_lazy().map(|it| &*it.name);
+    assert_eq!(Vec::from_iter(names), [".cache/x/yz", "a"]);
+}
+
+#[test]
+fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
+    let found = (None, Action::Destroy);
+    let missing = (Some(UnitGap::NotDownloaded), Action::Unknown);
+    let unknown = (Some(UnitGap::UnknownDownloadDirectory), Action::Unknown);
+    let variable = "\"/other\"\n#- gantrycd.hcl\nenvironment = { TG_DOWNLOAD_DIR = \"../.cache\" }";
+    for (directory, owner, expected) in [
+        ("\"${get_repo_root()}/.cache\"", "a", found),
+        ("\"${get_repo_root()}/.cache\"", "b", missing),
+        (variable, "a", found),
+        ("\"\"", "a", missing),
+        ("\"/other\"", "a", unknown),
+        ("get_env(\"CACHE\")", "a", unknown),
+    ] {
+        let fixture = Fixture::new(&format!(
+            "#- .git/HEAD\n#- a/terraform.tfstate\nmodule.m.aws_vpc.v id=x\n#- a/terragrunt.hcl\n\
+             terraform {{ source = \"git::https://example.com/m?ref=v1\" }}\ndownload_dir = {directory}\n"
+        ));
+        let unit = hash_text(fixture.path(owner).to_str().unwrap());
+        let copy = fixture.path(&format!(".cache/{unit}/{}", hash_text("source")));
+        fs::create_dir_all(copy.join("inner")).unwrap();
+        for (name, text) in [
+            (".terragrunt-source-version", &*hash_text("ref=v1")),
+            ("main.tf", "module \"m\" { source = \"./inner\" }"),
+            ("inner/main.tf", "locals {}"),
+        ] {
+            fs::write(copy.join(name), text).unwrap();
+        }
+        let snapshot = fixture.snapshot();
+        let stack = &snapshot.stacks[snapshot.stack_id("a").unwrap()];
+        let gap = stack.unit.as_ref().unwrap().gap;
+        assert_eq!((gap, stack.rows[0].change.action), expected, "{directory}");
+        assert!(!is_editable(&copy.join("main.tf")));
+    }
+}
+
+#[test]
+fn long_names_of_the_user_are_no_hashes() {
+    let name = "customer-portal-eu-west-1-0";
+    assert!(is_editable(format!("/{name}/{name}/main.tf").as_ref()));
+    assert!(is_editable(
+        format!("/{0}/a/{0}/main.tf", hash_text("")).as_ref()
+    ));
+}

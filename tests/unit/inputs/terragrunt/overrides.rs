@@ -1,0 +1,197 @@
+//! An input proves a destruction only if nothing can override it.
+
+use gantrycd_fixture::{Fixture, check};
+use gantrycd_plan::Action;
+
+const MODULE: &str = r#"
+#- modules/bucket/main.tf
+variable "is_on" { type = bool }
+resource "aws_s3_bucket" "b" { count = var.is_on == true ? 1 : 0 }
+#- live/a/terraform.tfstate
+aws_s3_bucket.b[0] arn=arn:aws:s3:::files
+"#;
+
+const OFF: &str = "inputs = { is_on = false }\n";
+const FEATURE: &str = "feature \"q\" { default = false }\n";
+
+/// `blocks` are in the `terraform` block of the unit. `rest` follows it, and can begin more files.
+#[track_caller]
+fn assert_action(blocks: &str, rest: &str, expected: Action) {
+    let snapshot = Fixture::new(&format!(
+        "{MODULE}#- live/a/terragrunt.hcl\nterraform {{\nsource = \"../../modules/bucket\"\n{blocks}\n}}\n{rest}\n"
+    ))
+    .snapshot();
+    let stack = &snapshot.stacks[snapshot.stack_id("live/a").unwrap()];
+    assert_eq!(stack.rows[0].change.action, expected, "{blocks}{rest}");
+}
+
+fn settings(environment: &str) -> String {
+    format!("\n#- gantrycd.hcl\nenvironment = {{ {environment} }}\n")
+}
+
+#[test]
+fn the_default_of_a_feature_destroys_nothing_on_any_path() {
+    for rest in [
+        "inputs = { is_on = feature.q.value }",
+        "inputs = feature.q.value ? { is_on = true } : { is_on = false }",
+        "inputs = { is_on = { \"true\" = true, \"false\" = false }[feature.q.value] }",
+        "inputs = { is_on = feature.q.value ? true : null }",
+        "inputs = read_terragrunt_config(\"x.hcl\").inputs\n#- live/a/x.hcl\n\
+         feature \"q\" { default = false }\ninputs = { is_on = feature.q.value }",
+        "generate \"g\" {\npath = \"x.auto.tfvars\"\nif_exists = \"overwrite\"\n\
+         contents = \"is_on = ${feature.q.value}\"\n}",
+    ] {
+        assert_action("", &format!("{FEATURE}{rest}"), Action::Unknown);
+    }
+    let option = "extra_arguments \"a\" {\ncommands = [\"apply\"]\n\
+                  arguments = [\"-var=is_on=${feature.q.value}\"]\n}";
+    assert_action(option, FEATURE, Action::Unknown);
+    let other_input = "inputs = { is_on = false, other = feature.q.value }";
+    assert_action("", &format!("{FEATURE}{other_input}"), Action::Destroy);
+    let stronger_file =
+        "inputs = { is_on = feature.q.value }\n#- live/a/terraform.tfvars\nis_on = false";
+    assert_action("", &format!("{FEATURE}{stronger_file}"), Action::Destroy);
+}
+
+#[test]
+fn the_environment_makes_a_feature_certain() {
+    for (list, expected) in [
+        ("q=true", Action::Keep),
+        ("q=true, q = F", Action::Destroy),
+        ("other=false", Action::Unknown),
+        ("q=perhaps", Action::Unknown),
+    ] {
+        let settings = settings(&format!("TG_FEATURE = \"{list}\""));
+        let rest = format!("{FEATURE}inputs = {{ is_on = feature.q.value }}{settings}");
+        assert_action("", &rest, expected);
+    }
+}
+
+#[test]
+fn the_default_of_a_feature_counts_for_a_new_object() {
+    check(
+        r#"
+#- a/terragrunt.hcl
+feature "name" { default = "files" }
+inputs = { name = feature.name.value }
+remote_state {
+  backend = "s3"
+  config  = { bucket = "states", key = "a" }
+}
+#- a/main.tf
+terraform {
+  backend "s3" {}
+}
+provider "aws" { region = "eu-west-1" }
+variable "name" {}
+resource "aws_s3_bucket" "b" { bucket = var.name }
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+#- b/main.tf
+resource "aws_s3_bucket" "b" { bucket = "files" }
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::files
+"#,
+    );
+}
+
+#[test]
+fn an_autoinclude_file_overrides_the_file_beside_it() {
+    let on = "locals { on = true }\ninputs = { is_on = local.on }\n";
+    let include = "include { path = \"../root.hcl\" }\n";
+    let (own, parent) = (
+        "#- live/a/terragrunt.autoinclude.hcl\n",
+        "#- live/terragrunt.autoinclude.hcl\n",
+    );
+    let root = "#- live/root.hcl\n";
+    for (files, expected) in [
+        (vec![OFF, own, on], Action::Keep),
+        (vec![on, own, OFF], Action::Destroy),
+        (vec![OFF, own, "inputs = { other = 1 }"], Action::Destroy),
+        (vec![OFF, own, "inputs = {{"], Action::Unknown),
+        (vec![OFF, parent, on], Action::Destroy),
+        (vec![include, root, OFF, parent, on], Action::Keep),
+        (vec![include, OFF, root, parent, on], Action::Destroy),
+        (vec![include, root, OFF, parent, include], Action::Destroy),
+    ] {
+        assert_action("", &files.concat(), expected);
+    }
+}
+
+#[test]
+fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
+    let stack =
+        "#- s/terragrunt.stack.hcl\nunit \"a\" {\nsource = \"../live/a\"\npath = \"a\"\n}\n";
+    let text = format!("{stack}#- live/a/terragrunt.hcl\n#- s/terragrunt.autoinclude.stack.hcl\n");
+    assert_eq!(Fixture::new(&text).snapshot().unread_stack_files().len(), 1);
+}
+
+#[test]
+fn a_unit_that_may_be_disabled_may_never_be_applied() {
+    for (enabled, is_excluded) in [("true", false), ("false", true), ("get_env(\"X\")", true)] {
+        for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
+            let text = format!(
+                "#- s/terragrunt.stack.hcl\n{keyword} \"a\" {{\nsource = \"../{source}\"\n\
+                 path = \"a\"\nenabled = {enabled}\n}}\n#- inner/terragrunt.stack.hcl\n\
+                 unit \"b\" {{\nsource = \"${{get_repo_root()}}/unit\"\npath = \"b\"\n}}\n\
+                 #- .git/HEAD\n#- unit/terragrunt.hcl\n#- unit/main.tf\n"
+            );
+            let snapshot = Fixture::new(&text).snapshot();
+            let mut stacks = snapshot.stacks.plan_all();
+            let generated = stacks.find(|it| it.name.starts_with("s/")).unwrap();
+            let unit = generated.unit.as_ref().unwrap();
+            assert_eq!(unit.is_excluded, is_excluded, "{keyword} {enabled}");
+        }
+    }
+}
+
+#[test]
+fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
+    for (command, is_harmless) in [
+        ("aws s3 cp s3://c/a.auto.tfvars .", false),
+        ("aws --profile UNKNOWN s3 sync s3://c .", false),
+        ("aws s3api get-object --bucket c --key k out", false),
+        (
+            "aws lambda invoke --function-name f a.auto.tfvars.json",
+            false,
+        ),
+        ("aws s3 UNKNOWN", false),
+        ("az storage blob download-batch -s c -d .", false),
+        ("gcloud storage rsync gs://c .", false),
+        ("tofu state rm aws_s3_bucket.b", false),
+        ("terraform -chdir=. import a.b c", false),
+        ("aws sso login --profile UNKNOWN", true),
+        ("gcloud auth list", true),
+        ("tofu state list", true),
+        ("terraform fmt UNKNOWN", true),
+        ("tflint --var-file a.tfvars", true),
+    ] {
+        let words = format!("{:?}", Vec::from_iter(command.split(' ')));
+        let words = words.replace("\"UNKNOWN\"", "get_env(\"A\")");
+        let hook = format!("before_hook \"h\" {{\ncommands = [\"apply\"]\nexecute = {words}\n}}");
+        let expected = if is_harmless {
+            Action::Destroy
+        } else {
+            Action::Unknown
+        };
+        assert_action(&hook, OFF, expected);
+    }
+}
+
+#[test]
+fn environment_variables_override_inputs_and_sources() {
+    for (variable, expected) in [
+        ("TF_VAR_is_on = \"true\"", Action::Keep),
+        ("TF_VAR_other = \"true\"", Action::Destroy),
+        ("TF_CLI_ARGS_apply = \"-var is_on=true\"", Action::Unknown),
+        ("TF_CLI_ARGS = \"-no-color\"", Action::Destroy),
+    ] {
+        assert_action("", &format!("{OFF}{}", settings(variable)), expected);
+        let block = format!(
+            "extra_arguments \"a\" {{\ncommands = [\"apply\"]\nenv_vars = {{ {variable} }}\n}}"
+        );
+        assert_action(&block, OFF, expected);
+    }
+    let source = settings("TG_SOURCE = \"../../other\"");
+    assert_action("", &format!("{OFF}{source}"), Action::Unknown);
+}

@@ -1,0 +1,238 @@
+//! Compares units with the answers of the real programs in `tests/cases/terragrunt`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_fixture::{Fixture, REPOSITORY};
+use gantrycd_inputs::internals::{
+    FileCache, FileScope, STACK_FILE, SharedContext, StackContents, UnitContext, UnitPlacement,
+    find_own_file,
+};
+use gantrycd_language::eval::{Value, ValueData, value_to_json};
+use gantrycd_language::syntax::parse_expression;
+use gantrycd_plan::{Evaluation, InstanceId, Repetition, Stack};
+use serde_json::{Value as Json, json};
+
+/// The recorded values that are unknown here: from the environment, a program, a mock, a function
+/// that the evaluator lacks, a remote module, or an object that arrives as text.
+const UNKNOWN_VALUES: usize = 17;
+
+#[derive(Default)]
+struct Comparison {
+    known: usize,
+    unknown: Vec<String>,
+    differences: Vec<String>,
+}
+
+impl Comparison {
+    fn compare(&mut self, path: &str, ours: Option<&Value>, recorded: &Json) {
+        match (ours, recorded) {
+            (None, Json::Bool(false)) if path.ends_with(".disable") => {}
+            (None, _) => self.differences.push(format!("{path} is missing")),
+            (Some(ours), _) if matches!(ours.data, ValueData::Unknown(_)) => {
+                self.unknown.push(path.to_owned());
+            }
+            (Some(ours), Json::Object(entries)) => {
+                for (key, recorded) in entries {
+                    let unknown = (!ours.is_known()).then(Value::unknown);
+                    let ours = ours.entry_value(key).or(unknown.as_ref());
+                    self.compare(&format!("{path}.{key}"), ours, recorded);
+                }
+                let is_data = [".inputs", ".variables.", ".outputs."]
+                    .iter()
+                    .any(|it| path.contains(it));
+                if is_data && ours.is_known() && ours.entries().len() != entries.len() {
+                    self.differences.push(format!("{path} has other keys"));
+                }
+            }
+            (Some(ours), Json::Array(elements)) if ours.elements().len() == elements.len() => {
+                for (ours, recorded) in ours.elements().iter().zip(elements) {
+                    self.compare(&format!("{path}[]"), Some(ours), recorded);
+                }
+            }
+            (Some(ours), _) => self.compare_json(path, &json!(value_to_json(ours)), recorded),
+        }
+    }
+
+    fn compare_json(&mut self, path: &str, ours: &Json, recorded: &Json) {
+        self.known += 1;
+        if ours != recorded {
+            self.differences
+                .push(format!("{path} is {ours}, not {recorded}"));
+        }
+    }
+}
+
+#[test]
+fn known_values_equal_those_of_terragrunt_and_opentofu() {
+    let directory = Path::new(REPOSITORY).join("tests/cases/terragrunt");
+    let cases = Vec::from_iter(
+        fs::read_dir(directory)
+            .unwrap()
+            .map(|it| it.unwrap().path()),
+    );
+    assert_eq!(cases.len(), 35);
+    let mut comparison = Comparison::default();
+    for case in cases {
+        let before = comparison.known;
+        compare_case(&case, &mut comparison);
+        assert!(
+            comparison.known > before,
+            "{} proves nothing",
+            case.display()
+        );
+    }
+    assert!(
+        comparison.differences.is_empty(),
+        "{:#?}",
+        comparison.differences
+    );
+    println!("{} values are equal", comparison.known);
+    assert_eq!(
+        comparison.unknown.len(),
+        UNKNOWN_VALUES,
+        "{:#?}",
+        comparison.unknown
+    );
+}
+
+fn compare_case(case: &Path, comparison: &mut Comparison) {
+    let text = fs::read_to_string(case).unwrap();
+    let mut parts = text.split_once('\n').unwrap().1.split("#- RECORDED ");
+    let fixture = Fixture::new(parts.next().unwrap());
+    let snapshot = fixture.snapshot();
+    let mut expected_stacks = BTreeSet::new();
+    let mut stacks = BTreeSet::from_iter(snapshot.stacks.plan_all().map(|it| &*it.name));
+    for part in parts {
+        let (name, answer) = part.split_once('\n').unwrap();
+        let answer = answer.replace("$ROOT", snapshot.root.to_str().unwrap());
+        let answer: Json = serde_json::from_str(&answer).unwrap();
+        let path = format!("{} {name}", file_name(case));
+        let stack = snapshot.stack_id(name).map(|id| &*snapshot.stacks[id]);
+        if let Some(render) = answer.get("render") {
+            compare_render(&path, &snapshot, name, render, comparison);
+        }
+        if answer.get("refused").is_some() {
+            stacks.remove(name);
+            let findings = gantrycd_checks::run(&snapshot, &Default::default());
+            assert!(
+                !findings.iter().any(|it| it.stack_name() == Some(name)),
+                "{path}"
+            );
+            continue;
+        }
+        expected_stacks.insert(name);
+        let stack = stack.unwrap_or_else(|| panic!("{path} is no stack"));
+        compare_stack(&path, &snapshot, stack, &answer, comparison);
+    }
+    assert_eq!(stacks, expected_stacks, "{}", case.display());
+}
+
+/// Evaluates the unit again, because a `Unit` keeps only a part of its configuration.
+fn compare_render(
+    path: &str,
+    snapshot: &Snapshot,
+    name: &str,
+    recorded: &Json,
+    comparison: &mut Comparison,
+) {
+    let (files, root) = (FileCache::default(), &*snapshot.root);
+    let shared = SharedContext::new([root, root], snapshot.settings(), &files);
+    let directory = gantrycd_base::files::normalize(&root.join(name));
+    let stack_files = snapshot
+        .editable_files()
+        .map(|it| &it.path)
+        .filter(|it| file_name(it) == STACK_FILE);
+    let mut placements = stack_files.flat_map(|it| StackContents::read(&shared, it).units);
+    let placement = placements.find(|it| it.directory == directory);
+    let placement = placement.unwrap_or_else(UnitPlacement::default);
+    let context = UnitContext::new(&shared, &directory, &placement.mounts);
+    let file = context
+        .shared_file(&find_own_file(&context).unwrap())
+        .unwrap();
+    let scope = FileScope::new(&context, file, &directory, placement.values);
+    let sections = scope.unit_sections(placement.autoinclude.clone());
+    let mut recorded = recorded.clone();
+    if placement.autoinclude.is_some() {
+        // Terragrunt makes this path relative. The dependencies of the stack show it too.
+        recorded.as_object_mut().unwrap().remove("dependency");
+    }
+    if let Some(paths) = recorded.as_object_mut().unwrap().remove("dependencies") {
+        let lists = sections.dependency_paths.iter();
+        let ours = Vec::from_iter(lists.flat_map(|it| it.value.elements()).cloned());
+        comparison.compare(path, Some(&Value::tuple(ours)), &paths["paths"]);
+    }
+    comparison.compare(path, Some(&sections.to_value(&scope)), &recorded);
+}
+
+fn compare_stack(
+    path: &str,
+    snapshot: &Snapshot,
+    stack: &Stack,
+    answer: &Json,
+    comparison: &mut Comparison,
+) {
+    let dependencies = snapshot.dependencies_of(stack.id).iter();
+    let owners = Vec::from_iter(dependencies.map(|it| it.owner.stack.to_string()));
+    let recorded = answer.get("dependencies").cloned().unwrap_or(json!([]));
+    comparison.compare_json(path, &json!(owners), &recorded);
+
+    let unit = stack.unit.as_ref().unwrap();
+    if unit.gap.is_some() {
+        return comparison.unknown.push(format!("{path}: {:?}", unit.gap));
+    }
+    let variable_files = unit
+        .variable_files
+        .iter()
+        .filter_map(|(_, file)| file.as_ref());
+    let files = unit.module.files.iter().chain(variable_files);
+    let files = files.map(|file| (file_name(&file.path), file));
+    let files = BTreeMap::from_iter(files);
+    for (name, recorded) in answer["files"].as_object().unwrap() {
+        let origin = match files.get(&**name) {
+            Some(file) if snapshot.is_generated_in_memory(&file.path) => "generated".into(),
+            // The stack file copies it.
+            Some(file) if snapshot.relative(&file.path).starts_with("catalog") => {
+                format!("{}/{name}", stack.name).into()
+            }
+            Some(file) => snapshot.relative(&file.path),
+            None if unit.backend.is_some() => "generated".into(),
+            None => "missing".into(),
+        };
+        comparison.compare_json(&format!("{path} {name}"), &json!(origin), recorded);
+    }
+    let mut read = files
+        .keys()
+        .filter(|it| !it.ends_with(".tfvars") || it.contains("auto"));
+    assert!(
+        read.all(|name| answer["files"].get(name).is_some()),
+        "{path}"
+    );
+
+    let evaluation = Evaluation::new(stack.tree.as_ref().unwrap(), &stack.input_variables, stack);
+    let file = &unit.module.files[0];
+    for (name, recorded) in answer["variables"].as_object().into_iter().flatten() {
+        let reference = Source::new(&format!("var.{name}"));
+        let reference = parse_expression(&reference, Span::new(0, reference.text().len()));
+        let value = reference.into();
+        let ours = evaluation.evaluate(
+            InstanceId::ROOT,
+            &Repetition::Single,
+            gantrycd_inputs::config::Argument { file, value },
+        );
+        comparison.compare(&format!("{path}.variables.{name}"), Some(&ours), recorded);
+    }
+    for (name, recorded) in answer["outputs"].as_object().into_iter().flatten() {
+        let value = unit
+            .module
+            .outputs
+            .get(name)
+            .and_then(|it| it.attribute("value"));
+        let ours = value.map(|it| evaluation.evaluate(InstanceId::ROOT, &Repetition::Single, it));
+        comparison.compare(&format!("{path}.outputs.{name}"), ours.as_ref(), recorded);
+    }
+}

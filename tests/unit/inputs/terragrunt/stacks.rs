@@ -1,0 +1,274 @@
+//! Which directories are stacks, which state each has, and what its next apply does.
+
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_plan::Action;
+
+const MODULE: &str = r#"
+#- modules/bucket/main.tf
+terraform {
+  backend "s3" {}
+}
+variable "is_on" {
+  type    = bool
+  default = false
+}
+resource "aws_s3_bucket" "b" { count = var.is_on ? 1 : 0 }
+#- modules/bucket/.terraform.lock.hcl
+"#;
+
+const STATE: &str = "#- live/a/terraform.tfstate\naws_s3_bucket.b[0] arn=arn:aws:s3:::files\n";
+const SOURCE: &str = "terraform {\n  source = \"../../modules/bucket\"\n}\n";
+
+fn names(text: &str) -> Vec<String> {
+    let snapshot = Fixture::new(text).snapshot();
+    snapshot
+        .stacks
+        .plan_all()
+        .map(|it| it.name.to_string())
+        .collect()
+}
+
+/// The gap of `live/a`, and the action on its first row.
+fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
+    let snapshot = fixture.snapshot();
+    let stack = &snapshot.stacks[snapshot.stack_id("live/a").unwrap()];
+    (
+        stack.unit.as_ref().unwrap().gap,
+        stack.rows[0].change.action,
+    )
+}
+
+#[test]
+fn a_source_is_a_stack_only_with_a_state_and_then_proves_nothing() {
+    let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
+    assert_eq!(names(&text), ["live/a"]);
+    let state = STATE.replace("live/a", "modules/bucket");
+    let snapshot = Fixture::new(&format!("{text}{state}")).snapshot();
+    assert_eq!(&*snapshot.stacks[1].name, "modules/bucket");
+    assert_eq!(snapshot.stacks[1].rows[0].change.action, Action::Unknown);
+}
+
+#[test]
+fn parents_and_templates_are_no_stacks() {
+    let parent = "#- live/terragrunt.hcl\nterraform { source = \"../../modules/bucket\" }\n";
+    let child = "#- live/a/terragrunt.hcl\ninclude { path = find_in_parent_folders() }\n";
+    let template = "#- units/q/terragrunt.hcl\ninputs = values\n#- units/q/main.tf\nlocals {}\n";
+    let output = format!("#- live/.terragrunt-stack/q/terragrunt.hcl\n{SOURCE}");
+    assert_eq!(
+        names(&[MODULE, parent, child, template, &output].concat()),
+        ["live/a"]
+    );
+}
+
+#[test]
+fn variables_beside_a_parent_do_not_make_it_a_unit_but_resources_do() {
+    let files = "#- terragrunt.hcl\n#- a/terragrunt.hcl\ninclude { path = find_in_parent_folders() }\n\
+                 #- a/main.tf\nlocals {}\n#- main.tf\n";
+    assert_eq!(names(&format!("{files}variable \"v\" {{}}\n")), ["a"]);
+    assert_eq!(
+        names(&format!("{files}resource \"aws_vpc\" \"v\" {{}}\n")),
+        [".", "a"]
+    );
+}
+
+#[test]
+fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
+    for (value, expected) in [
+        (
+            r#"try(yamldecode(file("local.yaml")), "none")"#,
+            Some("none"),
+        ),
+        (
+            r#"fileexists("local.yaml") ? "some" : "none""#,
+            Some("none"),
+        ),
+        (r#"try(file(get_env("F")), "none")"#, None),
+        (r#"try(file("/etc/missing"), "none")"#, None),
+    ] {
+        let text = format!(
+            "#- a/main.tf\nvariable \"v\" {{}}\n#- a/terragrunt.hcl\ninputs = {{ v = {value} }}\n"
+        );
+        let snapshot = Fixture::new(&text).snapshot();
+        assert_eq!(
+            snapshot.stacks[0].input_variables.values["v"].as_text(),
+            expected,
+            "{value}"
+        );
+    }
+}
+
+#[test]
+fn plain_stacks_stay_beside_units() {
+    let plain = "#- plain/main.tf\nterraform {\n  backend \"s3\" {}\n}\n";
+    let unused = "#- modules/unused/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
+    let text = format!("{MODULE}{plain}{unused}#- live/a/terragrunt.hcl\n{SOURCE}");
+    assert_eq!(names(&text), ["live/a", "plain"]);
+}
+
+#[test]
+fn an_inventory_keeps_its_stack() {
+    let inventory = |name: &str| {
+        format!(
+            "#- .gantrycd/state/{name}.json\n{{\"version\": 1, \"name\": \"{name}\", \"resources\": []}}\n"
+        )
+    };
+    let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
+    let inventories = ["live/a", "live/a@dev", "modules/bucket"]
+        .map(inventory)
+        .concat();
+    let snapshot = Fixture::new(&format!("{text}{inventories}")).snapshot();
+    let stacks = snapshot
+        .stacks
+        .plan_all()
+        .map(|it| (&*it.name, it.state.is_some(), it.unit.is_some()));
+    let expected = [
+        ("live/a", true, true),
+        ("live/a@dev", true, true),
+        ("modules/bucket", true, false),
+    ];
+    assert_eq!(Vec::from_iter(stacks), expected);
+}
+
+#[test]
+fn a_local_state_needs_an_absolute_path() {
+    let generated = "generate \"b\" {\npath = \"b.tf\"\nif_exists = \"overwrite\"\n\
+                     contents = <<E\nterraform {\nbackend \"local\" { path = \"PATH\" }\n}\nE\n}\n";
+    let remote_state = "remote_state {\nbackend = \"local\"\nconfig = { path = \"PATH\" }\n}\n";
+    for backend in [generated, remote_state] {
+        for (start, has_state) in [("${get_terragrunt_dir()}/", true), ("", false)] {
+            let backend = backend.replace("PATH", &format!("{start}../../states/a.tfstate"));
+            let state = "#- states/a.tfstate\naws_vpc.v id=x\n";
+            let text = format!("{MODULE}{state}#- live/a/terragrunt.hcl\n{SOURCE}{backend}");
+            let snapshot = Fixture::new(&text).snapshot();
+            assert_eq!(snapshot.stacks[0].state.is_some(), has_state, "{backend}");
+            assert_eq!(
+                snapshot.stacks.len(),
+                2 - usize::from(has_state),
+                "{backend}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_destruction_is_predicted_only_from_a_complete_unit() {
+    let generate =
+        |path: &str, rest: &str| format!("generate \"g\" {{\npath = {path}\n{rest}\n}}\n");
+    let hook = |program: &str| {
+        let hook = format!(
+            "before_hook \"h\" {{\ncommands = [\"plan\"]\nexecute = [\"{program}\"]\n}}\n}}"
+        );
+        SOURCE.replace('}', &hook)
+    };
+    let unknown_file = SOURCE.replace(
+        '}',
+        "extra_arguments \"a\" {\ncommands = [\"plan\"]\noptional_var_files = [get_env(\"F\")]\n}\n}",
+    );
+    let off = "inputs = { is_on = false }\n";
+    #[rustfmt::skip]
+    let cases = [
+        (SOURCE.to_owned(), None, Action::Destroy),
+        (hook("echo"), None, Action::Destroy),
+        (SOURCE.to_owned() + &generate("\"notes.txt\"", "contents = get_env(\"A\")"), None, Action::Destroy),
+        (unknown_file, None, Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"x.auto.tfvars\"", "contents = get_env(\"A\")"), None, Action::Unknown),
+        (hook("cp"), Some(UnitGap::ChangedFiles), Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"x.tf\"", "contents = get_env(\"A\")"), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
+        (SOURCE.to_owned() + &generate("get_env(\"A\")", ""), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"main.tf\"", "if_exists = \"error\""), Some(UnitGap::ExistingFile), Action::Unknown),
+        (SOURCE.to_owned() + "include { path = \"missing.hcl\" }\n", Some(UnitGap::UnknownInclude), Action::Unknown),
+        (SOURCE.to_owned() + "locals { a = }\n", Some(UnitGap::UnreadableFile), Action::Destroy),
+        (SOURCE.to_owned() + "generate \"g\" { path = }\n", Some(UnitGap::UnreadableFile), Action::Unknown),
+        (SOURCE.replace("\"../../modules/bucket\"", "get_env(\"S\")"), Some(UnitGap::UnknownSource), Action::Unknown),
+        (SOURCE.replace("bucket", "gone"), Some(UnitGap::MissingSource), Action::Unknown),
+    ];
+    for (unit, gap, action) in cases {
+        let fixture = Fixture::new(&format!(
+            "{MODULE}{STATE}#- live/a/terragrunt.hcl\n{off}{unit}"
+        ));
+        assert_eq!(outcome(&fixture), (gap, action), "{unit}");
+    }
+}
+
+/// Terragrunt 1.0.6 wrote this hash for `?ref=v1`.
+#[test]
+fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
+    let download = |name: &str| {
+        let directory = format!("#- live/a/.terragrunt-cache/x/{name}");
+        format!(
+            "{directory}/.terragrunt-source-version\nvN4PpUkEyKNU3wFbbsRUcBD8YLI\n\
+             {directory}/bucket/main.tf\nmodule \"m\" {{ source = \"../inner\" }}\n\
+             {directory}/bucket/old.tf\n# Generated by Terragrunt. Sig: nIlQXj57tbuaRZEa\nlocals {{ a = }}\n\
+             {directory}/inner/main.tf\nlocals {{}}\n"
+        )
+    };
+    let state = STATE.replace("aws_s3", "module.m.aws_s3");
+    for (version, downloads, expected) in [
+        ("v1", download("y"), (None, Action::Destroy)),
+        (
+            "v2",
+            download("y"),
+            (Some(UnitGap::OutdatedDownload), Action::Unknown),
+        ),
+        (
+            "v1",
+            download("y") + &download("z"),
+            (Some(UnitGap::NotDownloaded), Action::Unknown),
+        ),
+        (
+            "v1",
+            String::new(),
+            (Some(UnitGap::NotDownloaded), Action::Unknown),
+        ),
+    ] {
+        let source = format!(
+            "terraform {{ source = \"git::https://example.com/m//bucket?ref={version}\" }}"
+        );
+        let fixture = Fixture::new(&format!(
+            "{state}{downloads}#- live/a/terragrunt.hcl\n{source}\n"
+        ));
+        assert_eq!(outcome(&fixture), expected, "{version}");
+    }
+}
+
+#[test]
+fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
+    let doubling: String = (0..60)
+        .map(|it| format!("a{} = <<E\n${{local.a{it}}}${{local.a{it}}}\nE\n", it + 1))
+        .collect();
+    let text = format!(
+        "{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}inputs = read_terragrunt_config(\"b.hcl\").inputs\n\
+         #- live/a/b.hcl\ninputs = read_terragrunt_config(\"terragrunt.hcl\").inputs\n\
+         #- live/b/terragrunt.hcl\n{SOURCE}locals {{\na0 = get_env(\"A\")\n{doubling}}}\ninputs = {{ a = local.a60 }}\n\
+         #- loop/terragrunt.stack.hcl\nstack \"s\" {{\nsource = \"${{get_repo_root()}}/inner\"\npath = \"s\"\n}}\n\
+         #- inner/terragrunt.stack.hcl\nstack \"s\" {{\nsource = \"${{get_repo_root()}}/inner\"\npath = \"s\"\n}}\n\
+         #- .git/HEAD\n"
+    );
+    let snapshot = Fixture::new(&text).snapshot();
+    let gaps = Vec::from_iter(
+        snapshot
+            .stacks
+            .plan_all()
+            .map(|it| it.unit.as_ref().unwrap().gap),
+    );
+    assert!(
+        matches!(gaps[..], [None, Some(UnitGap::Limit(_))]),
+        "{gaps:?}"
+    );
+    assert!(!snapshot.stacks[0].input_variables.is_complete);
+    assert_eq!(snapshot.unread_stack_files().len(), 1);
+}
+
+#[test]
+fn no_file_outside_of_the_repository_is_read() {
+    let fixture = Fixture::new(
+        "#- secret.txt\nsecret\n#- repository/.git/HEAD\n#- repository/a/main.tf\nvariable \"v\" {}\n\
+         #- repository/a/terragrunt.hcl\ninputs = { v = file(\"../../secret.txt\") }\n",
+    );
+    let registry = gantrycd_identity::IdentityRegistry::built_in().into();
+    let mut workspace =
+        gantrycd_inputs::project::Workspace::open(&fixture.path("repository"), registry);
+    let snapshot = gantrycd_analysis::analyze(&mut workspace);
+    assert!(!snapshot.stacks[0].input_variables.values["v"].is_known());
+}

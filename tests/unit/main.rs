@@ -1,0 +1,6 @@
+mod cases;
+mod engine;
+mod identity;
+mod inputs;
+mod network;
+mod views;

@@ -1,0 +1,2 @@
+#[cfg(unix)]
+mod backend_copy;

@@ -1,0 +1,4 @@
+mod graph;
+mod ide;
+mod report;
+mod setup;

@@ -1,0 +1,419 @@
+//! The stacks and lines of a graph, and its formats.
+
+mod layout;
+
+use gantrycd_fixture::Fixture;
+use gantrycd_views::graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
+
+fn arn(name: &str) -> String {
+    format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
+}
+
+/// A stack with a queue of the same name that reads the queues of other stacks.
+pub(super) fn stack(name: &str, realm: &str, reads: &[&str]) -> String {
+    let mut configuration = format!("#- {name}/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let realm = match realm {
+        "" => String::new(),
+        realm => format!(" realm={realm}"),
+    };
+    let mut state = format!("#- {name}/terraform.tfstate\n");
+    state += &format!("aws_sqs_queue.q {}{realm}\n", arn(name));
+    for (at, other) in reads.iter().enumerate() {
+        configuration += &format!("data \"aws_sqs_queue\" \"r{at}\" {{}}\n");
+        state += &format!("data.aws_sqs_queue.r{at} {}{realm}\n", arn(other));
+    }
+    configuration + &state
+}
+
+/// A stack with a bucket. Several stacks can have the same bucket.
+pub(super) fn stack_with_bucket(name: &str, bucket: &str) -> String {
+    format!(
+        "#- {name}/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n\
+         #- {name}/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::{bucket}\n"
+    )
+}
+
+/// `a` ← `b` ← `c` ← `d`, `x` ⇄ `y`, and `z` by itself.
+fn chain() -> String {
+    [
+        stack("a", "", &[]),
+        stack("b", "", &["a"]),
+        stack("c", "", &["b"]),
+        stack("d", "", &["c", "a"]),
+        stack("x", "", &["y"]),
+        stack("y", "", &["x"]),
+        stack("z", "", &[]),
+    ]
+    .concat()
+}
+
+/// The selected stacks and lines as text.
+#[track_caller]
+fn describe_selection(text: &str, selection: &Selection) -> Result<String, SelectionError> {
+    let snapshot = Fixture::new(text).snapshot();
+    let graph = Graph::new(&snapshot, selection)?;
+    let name = |at: usize| graph.name(at);
+    let stacks: Vec<_> = (0..graph.stacks.len()).map(name).collect();
+    let mut lines: Vec<String> = Vec::new();
+    for dependency in &graph.dependencies {
+        let mark = dependency
+            .cycle
+            .map_or(String::new(), |it| format!(" in {it}"));
+        lines.push(format!(
+            "{}→{}{mark}",
+            name(dependency.reader),
+            name(dependency.owner)
+        ));
+    }
+    for line in &graph.duplicate_lines {
+        let [a, b] = line.stacks.map(name);
+        lines.push(format!("{a}={b} of {:?}", line.duplicates));
+    }
+    let left_out = match graph.left_out {
+        0 => String::new(),
+        more => format!(" without {more}"),
+    };
+    Ok(format!(
+        "{}: {}{left_out}",
+        stacks.join(" "),
+        lines.join(", ")
+    ))
+}
+
+fn selection_near(stacks: &[&str], depth: usize) -> Selection {
+    let stacks: Vec<_> = stacks.iter().map(ToString::to_string).collect();
+    Selection::new(&stacks, depth, None).unwrap()
+}
+
+#[test]
+fn a_graph_has_all_stacks_and_dependencies() {
+    assert_eq!(
+        describe_selection(&chain(), &Selection::default()).unwrap(),
+        "a b c d x y z: b→a, c→b, d→a, d→c, x→y in 0, y→x in 0"
+    );
+}
+
+#[test]
+fn depth_limits_the_distance_from_a_stack() {
+    let near = |stacks: &[&str], depth| {
+        describe_selection(&chain(), &selection_near(stacks, depth)).unwrap()
+    };
+    assert_eq!(near(&["b"], 0), "b:  without 6");
+    assert_eq!(near(&["b"], 1), "a b c: b→a, c→b without 4");
+    assert_eq!(near(&["b"], 2), "a b c d: b→a, c→b, d→a, d→c without 3");
+    assert_eq!(near(&["b"], 99), near(&["b"], 2));
+    assert_eq!(near(&["b", "z"], 0), "b z:  without 5");
+    assert_eq!(
+        near(&["?"], 0),
+        describe_selection(&chain(), &Selection::default()).unwrap()
+    );
+}
+
+#[test]
+fn a_cycle_is_marked_if_parts_of_it_are_hidden() {
+    let snapshot = Fixture::new(&chain()).snapshot();
+    let graph = Graph::new(&snapshot, &selection_near(&["x"], 0)).unwrap();
+    assert_eq!(graph.cycles, [["x", "y"]]);
+    assert_eq!(graph.stacks[0].cycle, Some(0));
+    let others = Graph::new(&snapshot, &selection_near(&["a"], 9)).unwrap();
+    assert!(others.cycles.is_empty());
+}
+
+#[test]
+fn a_glob_without_a_match_is_an_error() {
+    let error = describe_selection(&chain(), &selection_near(&["a", "live/*"], 1)).unwrap_err();
+    assert_eq!(error.to_string(), "no stack is called live/*");
+    let error = Selection::new(&["[".to_owned()], 1, None).unwrap_err();
+    let expected = "[ is not a valid glob: unclosed character class; missing ']'";
+    assert!(matches!(error, SelectionError::InvalidGlob(_)));
+    assert_eq!(error.to_string(), expected);
+}
+
+#[test]
+fn a_star_stays_within_a_directory() {
+    let text = [stack("live/a", "", &[]), stack("live/b/c", "", &[])].concat();
+    assert_eq!(
+        describe_selection(&text, &selection_near(&["live/*"], 0)).unwrap(),
+        "live/a:  without 1"
+    );
+    assert_eq!(
+        describe_selection(&text, &selection_near(&["live/**"], 0)).unwrap(),
+        "live/a live/b/c: "
+    );
+}
+
+#[test]
+fn lines_about_objects_of_one_realm() {
+    let text = [
+        stack("a", "", &[]),
+        stack("b", "", &["a"]),
+        stack("c", "one", &[]),
+        stack("d", "one", &["c"]),
+    ]
+    .concat();
+    let in_realm =
+        |realm| describe_selection(&text, &Selection::new(&[], 1, realm).unwrap()).unwrap();
+    assert_eq!(in_realm(None), "a b c d: b→a, d→c");
+    assert_eq!(in_realm(Some("one")), "c d: d→c without 2");
+    assert_eq!(in_realm(Some("")), "a b: b→a without 2");
+    let nowhere = describe_selection(&text, &Selection::new(&[], 1, Some("two")).unwrap());
+    assert_eq!(
+        nowhere.unwrap_err().to_string(),
+        "nothing is in a realm \"two\""
+    );
+    let alone = stack("e", "one", &[]);
+    let of_alone = describe_selection(&alone, &Selection::new(&[], 1, Some("one")).unwrap());
+    assert_eq!(of_alone.unwrap(), ":  without 1");
+
+    let both = text + &stack_with_bucket("x", "logs") + &stack_with_bucket("y", "logs");
+    let in_realm =
+        |realm| describe_selection(&both, &Selection::new(&[], 1, realm).unwrap()).unwrap();
+    assert_eq!(in_realm(Some("one")), "c d: d→c without 4");
+    assert_eq!(in_realm(Some("")), "a b x y: b→a, x=y of [0] without 2");
+    let near = Selection::new(&["x".to_owned()], 1, Some("one")).unwrap();
+    assert_eq!(describe_selection(&both, &near).unwrap(), "x:  without 5");
+}
+
+#[test]
+fn duplicates_are_lines_of_their_own() {
+    let text = ["a", "b", "c"]
+        .map(|it| stack_with_bucket(it, "logs"))
+        .concat();
+    let all = Selection::default();
+    assert_eq!(
+        describe_selection(&text, &all).unwrap(),
+        "a b c: a=b of [0], a=c of [0], b=c of [0]"
+    );
+    assert_eq!(
+        describe_selection(&text, &selection_near(&["b"], 1)).unwrap(),
+        describe_selection(&text, &all).unwrap()
+    );
+    // a duplicate within one stack is no line
+    let one = "#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n\
+               aws_s3_bucket.y arn=arn:aws:s3:::logs\n#- a/main.tf\n";
+    assert_eq!(describe_selection(one, &all).unwrap(), "a: ");
+    // larger groups only have lines from the first stack
+    let many: Vec<_> = ('a'..='g')
+        .map(|name| stack_with_bucket(&name.to_string(), "logs"))
+        .collect();
+    let star =
+        "a b c d e f g: a=b of [0], a=c of [0], a=d of [0], a=e of [0], a=f of [0], a=g of [0]";
+    assert_eq!(describe_selection(&many.concat(), &all).unwrap(), star);
+}
+
+#[test]
+fn duplicates_have_a_timing() {
+    let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n";
+    let text = format!(
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{{realm}}}\n\
+         #- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n\
+         #- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n\
+         #- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n"
+    );
+    let document = render(&text, GraphFormat::Json);
+    let document: serde_json::Value = serde_json::from_str(&document).unwrap();
+    let duplicate = &document["duplicates"][0];
+    assert_eq!(duplicate["when"], "until-applied");
+    assert_eq!(duplicate["claims"][1]["stack"], "b");
+    assert_eq!(duplicate["claims"][1]["address"], "aws_s3_bucket.y");
+    assert_eq!(duplicate["claims"][1]["source"]["path"], "b/main.tf");
+}
+
+#[test]
+fn planned_dependencies_are_marked() {
+    let arn = "arn:aws:s3:::logs";
+    let text = format!(
+        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n\
+         #- a/terraform.tfstate\naws_s3_bucket.x arn={arn}\n\
+         #- b/main.tf\ndata \"aws_s3_bucket\" \"y\" {{\n  arn = \"{arn}\"\n}}\n\
+         #- b/terraform.tfstate\naws_vpc.v\n"
+    );
+    let document = render(&text, GraphFormat::Json);
+    let document: serde_json::Value = serde_json::from_str(&document).unwrap();
+    let object = &document["dependencies"][0]["objects"][0];
+    assert_eq!(object["when"], "after-apply");
+    assert_eq!(object["cloud_identity_id"], arn);
+    assert!(render(&text, GraphFormat::Svg).contains("class=\"reads after-apply\""));
+    assert!(render(&text, GraphFormat::Dot).contains("style=dotted"));
+}
+
+#[test]
+fn a_cycle_needs_dependencies_of_the_same_time() {
+    let reads = "data \"aws_s3_bucket\" \"b\" {}\n";
+    let cycles = |reads: &str| {
+        let text = format!(
+            "#- a/main.tf\nresource \"aws_s3_bucket\" \"a\" {{}}\n{reads}\
+             #- a/terraform.tfstate\naws_s3_bucket.a arn=arn:aws:s3:::a\n\
+             data.aws_s3_bucket.b arn=arn:aws:s3:::b\n\
+             #- b/main.tf\nresource \"aws_s3_bucket\" \"b\" {{}}\n\
+             data \"aws_s3_bucket\" \"a\" {{\n  arn = \"arn:aws:s3:::a\"\n}}\n\
+             #- b/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::b\n"
+        );
+        let document = render(&text, GraphFormat::Json);
+        let document: serde_json::Value = serde_json::from_str(&document).unwrap();
+        assert_eq!(document["dependencies"].as_array().unwrap().len(), 2);
+        document["cycles"].clone()
+    };
+    assert_eq!(cycles(reads), serde_json::json!([["a", "b"]]));
+    // one dependency ends with the apply that starts the other
+    assert_eq!(cycles(""), serde_json::json!([]));
+}
+
+#[track_caller]
+fn render(text: &str, format: GraphFormat) -> String {
+    let snapshot = Fixture::new(text).snapshot();
+    let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
+    graph.render(format, DEFAULT_LINKS)
+}
+
+#[test]
+fn json_has_the_objects_of_a_dependency() {
+    let text = [stack("a", "one", &[]), stack("b", "one", &["a"])].concat();
+    let document: serde_json::Value =
+        serde_json::from_str(&render(&text, GraphFormat::Json)).unwrap();
+    let range = |line: u32, end: u32| {
+        let position = |character: u32| serde_json::json!({ "line": line, "character": character });
+        serde_json::json!({ "start": position(0), "end": position(end) })
+    };
+    let expected = serde_json::json!([{
+        "reader": "b",
+        "owner": "a",
+        "cycle": null,
+        "objects": [{
+            "cloud_identity_id": "arn:aws:sqs:eu-west-1:111122223333:a",
+            "cloud_identity_realm": "one",
+            "type": "aws_sqs_queue",
+            "when": "now",
+            "kind": "inferred",
+            "reader": {
+                "address": "data.aws_sqs_queue.r0",
+                "source": { "path": "b/main.tf", "range": range(1, 25) },
+            },
+            "owner": {
+                "address": "aws_sqs_queue.q",
+                "source": { "path": "a/main.tf", "range": range(0, 28) },
+            },
+        }],
+    }]);
+    assert_eq!(document["version"], 1);
+    assert_eq!(document["dependencies"], expected);
+    let stack = &document["stacks"][1];
+    assert_eq!(stack["name"], "b");
+    assert_eq!((&stack["rows"], &stack["claims"]), (&2.into(), &1.into()));
+    assert_eq!(stack["state"]["path"], "b/terraform.tfstate");
+    assert_eq!(stack["source"]["path"], "b/main.tf");
+}
+
+/// A name and an id with characters that are special in all formats.
+const ODD_NAME: &str = r#"a"b\c<d>&e`f#g;'h<∕script><!--"#;
+const ODD_ID: &str = r#"</script><!--"&"#;
+
+/// The stack with the odd name and `b` manage the same object.
+fn odd_workspace() -> String {
+    let text = stack_with_bucket(ODD_NAME, "logs") + &stack_with_bucket("b", "logs");
+    text.replace("arn=arn:aws:s3:::logs", &format!("id={ODD_ID}"))
+}
+
+#[test]
+fn dot_output() {
+    let text = [
+        stack("live/a", "one", &[]),
+        stack("live/b", "one", &["live/a"]),
+    ]
+    .concat();
+    let text = text + &stack_with_bucket("x", "logs") + &stack_with_bucket("y", "logs");
+    assert_eq!(
+        render(&text, GraphFormat::Dot),
+        r##"digraph stacks {
+  rankdir=RL
+  node [shape=box, style=rounded, fontname="sans-serif"]
+  edge [fontname="sans-serif", fontsize=10]
+  "live/a" [label="live/a\n1 known object"]
+  "live/b" [label="live/b\n1 known object"]
+  "x" [label="x\n1 known object"]
+  "y" [label="y\n1 known object"]
+  "live/b" -> "live/a" [label="1", edgetooltip="arn:aws:sqs:eu-west-1:111122223333:live/a in realm one"]
+  "x" -> "y" [label="1 duplicate", edgetooltip="arn:aws:s3:::logs, now", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
+}
+"##
+    );
+    let odd = render(&odd_workspace(), GraphFormat::Dot);
+    let name = r##""a\"b\\c<d>&amp;e`f#g;'h<∕script><!--""##;
+    assert!(odd.contains(&format!("  {name} -> \"b\" [")), "{odd}");
+    let id = r#"edgetooltip="</script><!--\"&amp;, until-applied""#;
+    assert!(odd.contains(id), "{odd}");
+}
+
+#[test]
+fn mermaid_output() {
+    let text = chain() + &stack_with_bucket("m", "logs") + &stack_with_bucket("n", "logs");
+    assert_eq!(
+        render(&text, GraphFormat::Mermaid),
+        "flowchart RL\n  n0[\"a<br>1 known object\"]\n  n1[\"b<br>1 known object\"]\n  n2[\"c<br>1 known object\"]\n  \
+         n3[\"d<br>1 known object\"]\n  n4[\"m<br>1 known object\"]\n  n5[\"n<br>1 known object\"]\n  \
+         n6[\"x<br>1 known object\"]:::cycle\n  n7[\"y<br>1 known object\"]:::cycle\n  n8[\"z<br>1 known object\"]\n  \
+         n1 -->|1| n0\n  n2 -->|1| n1\n  n3 -->|1| n0\n  n3 -->|1| n2\n  n6 -->|1| n7\n  \
+         n7 -->|1| n6\n  n4 -.-|1 duplicate| n5\n  \
+         classDef cycle stroke:#c2410c,stroke-width:3px\n  \
+         linkStyle 4,5 stroke:#c2410c,stroke-width:3px\n  linkStyle 6 stroke:#be123c\n"
+    );
+    let odd = render(&odd_workspace(), GraphFormat::Mermaid);
+    let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;#39;h#60;∕script#62;#60;#33;--";
+    assert!(
+        odd.contains(&format!("[\"{name}<br>1 known object\"]")),
+        "{odd}"
+    );
+}
+
+#[test]
+fn svg_output_has_every_stack_and_line() {
+    let text = chain()
+        + &stack_with_bucket("m", "logs")
+        + &stack_with_bucket("n", "logs")
+        + &odd_workspace().replace("#- b/", "#- o/");
+    let picture = render(&text, GraphFormat::Svg);
+    let count = |what: &str| picture.matches(what).count();
+    assert_eq!(count("<g class=\"stack"), 11);
+    assert_eq!(count("<g class=\"stack cycle\""), 2);
+    assert_eq!(count("<path class=\"reads"), 6);
+    assert_eq!(count("<path class=\"reads cycle\""), 2);
+    assert_eq!(count("<path class=\"duplicate"), 2);
+    let name = "a&quot;b\\c&lt;d&gt;&amp;e`f#g;'h&lt;∕script&gt;&lt;!--";
+    assert!(
+        picture.contains(&format!("<title>{name}</title>")),
+        "{picture}"
+    );
+    let summary =
+        "aria-label=\"11 stacks, 6 dependencies, 2 pairs with the same objects, 1 cycle\"";
+    assert!(picture.contains(summary), "{picture}");
+}
+
+#[test]
+fn names_cannot_close_html_elements() {
+    let page = render(&odd_workspace(), GraphFormat::Html);
+    let count = |what: &str| page.matches(what).count();
+    assert_eq!((count("<script"), count("</script")), (2, 2));
+    assert_eq!(count("<!--"), 0);
+    // browsers read carriage returns as line feeds, and then the hashes of the policy do not match
+    assert!(!page.contains('\r'));
+    assert!(
+        page.contains(r#""cloud_identity_id":"\u003c/script>\u003c!--\"&""#),
+        "{page}"
+    );
+    assert!(
+        page.contains(r#""name":"a\"b\\c\u003cd>&e`f#g;'h\u003c∕script>\u003c!--""#),
+        "{page}"
+    );
+}
+
+#[test]
+fn a_page_has_the_root_only_if_links_need_it() {
+    let fixture = Fixture::new(&chain());
+    let snapshot = fixture.snapshot();
+    let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
+    let root = fixture.path("").display().to_string();
+    let root = root.trim_end_matches('/');
+    let page = |links: &str| graph.render(GraphFormat::Html, links);
+    assert!(page(DEFAULT_LINKS).contains(root));
+    assert!(!page("https://forge.example/shop/blob/main/{relative}#L{line}").contains(root));
+}

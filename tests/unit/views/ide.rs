@@ -1,0 +1,20 @@
+mod action;
+mod call_tests;
+#[cfg(unix)]
+mod completion;
+mod definition;
+mod github;
+mod hierarchy;
+mod hints;
+mod hover;
+mod lens;
+mod link_tests;
+mod links;
+mod references;
+mod remote_output;
+mod rename;
+mod scope_settings;
+mod settings;
+mod symbols;
+mod tree;
+mod use_tests;

@@ -1,0 +1,144 @@
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::text::Span;
+use gantrycd_checks as checks;
+use gantrycd_checks::{Edit, Fix, FixKind};
+use gantrycd_fixture::{Fixture, apply_edits};
+use gantrycd_language::eval::Location;
+use gantrycd_views::ide::{actions, fix_all};
+use gantrycd_views::internals::merge_fixes;
+
+const WORKSPACE: &str = r#"
+#- a/main.tf
+resource "aws_s3_bucket" "b" {
+  tags = {
+    "gantrycd:resource-identity-realm" = null
+    Name                               = "b"
+  }
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-relam" = "x" }
+}
+resource "aws_sqs_queue" "r" {
+  tags = { "gantrycd:resource-identity-relam" = "y" }
+}
+#- a/other.tf
+resource "aws_sqs_queue" "s" {
+  tags = { "gantrycd:resource-identity-relam" = "z" }
+}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#;
+
+#[test]
+fn all_safe_fixes_of_one_file_and_no_others() {
+    let fixture = Fixture::new(WORKSPACE);
+    let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
+    let findings = checks::run(&snapshot, &Default::default());
+    let fix = fix_all(&snapshot, &findings, &path).unwrap();
+    assert!(fix.is_safe);
+    // the bucket stays a duplicate, because no safe fix resolves that
+    assert_eq!(
+        apply_edits(&path, &fix.edits),
+        r#"resource "aws_s3_bucket" "b" {
+  tags = {
+    Name = "b"
+  }
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = "x" }
+}
+resource "aws_sqs_queue" "r" {
+  tags = { "gantrycd:resource-identity-realm" = "y" }
+}
+"#
+    );
+    std::fs::write(&path, apply_edits(&path, &fix.edits)).unwrap();
+    let snapshot = fixture.snapshot();
+    let findings = checks::run(&snapshot, &Default::default());
+    assert!(!findings.is_empty());
+    assert_eq!(fix_all(&snapshot, &findings, &path), None);
+}
+
+#[test]
+fn equal_titles_get_a_position() {
+    let fixture = Fixture::new(WORKSPACE);
+    let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
+    let findings = checks::run(&snapshot, &Default::default());
+    let titles = |span| {
+        let actions = actions(&snapshot, &findings, &path, span, &[]).into_iter();
+        let titles = actions.map(|it| it.fix.title);
+        let corrections = titles.filter(|it| it.starts_with("Write "));
+        corrections.collect::<Vec<_>>()
+    };
+    let text = std::fs::read_to_string(&path).unwrap();
+    assert_eq!(
+        titles(Span::new(0, text.len())),
+        [
+            "Write gantrycd:resource-identity-realm at 8:12",
+            "Write gantrycd:resource-identity-realm at 11:12",
+        ]
+    );
+    let one = text.find("relam").unwrap();
+    assert_eq!(
+        titles(Span::empty_at(one)),
+        ["Write gantrycd:resource-identity-realm"]
+    );
+}
+
+/// A fix that replaces these bytes of a file.
+fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
+    let edit = |(start, end): &(usize, usize)| Edit {
+        location: Location {
+            path: Arc::from(Path::new(path)),
+            span: Span::new(*start, *end),
+        },
+        new_text: String::new(),
+    };
+    Fix {
+        title: String::new(),
+        edits: edits.iter().map(edit).collect(),
+        is_safe: true,
+        kind: FixKind::Code,
+    }
+}
+
+#[test]
+fn of_overlapping_fixes_the_first_is_applied() {
+    for (fixes, made) in [
+        (&[&[(4, 8)][..], &[(0, 2)]][..], &[(0, 2), (4, 8)][..]),
+        // a fix inside another, and a fix that starts inside another
+        (&[&[(4, 8)], &[(5, 6)], &[(7, 9)]], &[(4, 8)]),
+        (&[&[(5, 6)], &[(4, 8)]], &[(5, 6)]),
+        // adjacent edits do not overlap
+        (
+            &[&[(4, 8)], &[(8, 9)], &[(2, 4)]],
+            &[(2, 4), (4, 8), (8, 9)],
+        ),
+        // insertions: inside an edit, at its end, and two at the same offset
+        (&[&[(4, 8)], &[(6, 6)]], &[(4, 8)]),
+        (&[&[(4, 8)], &[(8, 8)]], &[(4, 8), (8, 8)]),
+        (&[&[(6, 6)], &[(6, 6)]], &[(6, 6)]),
+        // either all edits of a fix are applied, or none
+        (&[&[(4, 8)], &[(0, 2), (7, 9)]], &[(4, 8)]),
+        (&[&[(0, 2), (7, 9)], &[(4, 8)]], &[(0, 2), (7, 9)]),
+    ] {
+        let fixes = fixes.iter().map(|it| fix("/a.tf", it));
+        let merged = merge_fixes(fixes, Path::new("/a.tf")).unwrap();
+        let spans = merged.edits.iter().map(|it| it.location.span.range());
+        let spans: Vec<_> = spans.map(|range| (range.start, range.end)).collect();
+        assert_eq!(spans, made);
+    }
+}
+
+#[test]
+fn no_other_file_is_changed_and_no_installed_module() {
+    let other = fix("/b.tf", &[(0, 1)]);
+    assert_eq!(merge_fixes([other].into_iter(), Path::new("/a.tf")), None);
+    let installed = "/a/.terraform/modules/m/main.tf";
+    let fix = fix(installed, &[(0, 1)]);
+    assert_eq!(merge_fixes([fix].into_iter(), Path::new(installed)), None);
+}

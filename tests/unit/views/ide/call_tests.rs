@@ -1,0 +1,304 @@
+//! Lenses, references and definitions for module calls, units and pasted ids.
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_fixture as fixture;
+use gantrycd_fixture::{Fixture, describe_targets};
+use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
+
+const CALLS: &str = r#"
+#- modules/vpc/main.tf
+module "groups" {
+  source = "../groups"
+}
+resource "aws_iam_role" "logs" {}
+#- modules/groups/main.tf
+resource "aws_security_group" "web" {}
+#- net/main.tf
+module "vpc" {
+  source   = "../modules/vpc"
+  for_each = toset(["a"])
+}
+module "vpc_unused" {
+  source = "../modules/groups"
+}
+module "far" {
+  source = "far/away/aws"
+}
+module "unread" {
+  source = "not/installed/aws"
+}
+#- net/.terraform/modules/modules.json
+{"Modules":[{"Key":"far","Source":"registry.terraform.io/far/away/aws","Dir":".terraform/modules/far"}]}
+#- net/.terraform/modules/far/main.tf
+resource "aws_s3_bucket" "b" {}
+#- net/terraform.tfstate
+module.vpc["a"].module.groups.aws_security_group.web .id=sg-0123456789abcdef0
+module.vpc["a"].aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
+module.vpc_unused.aws_security_group.web .id=sg-0fedcba9876543210
+module.far.aws_s3_bucket.b arn=arn:aws:s3:::far
+module.unread.aws_s3_bucket.b arn=arn:aws:s3:::unread
+#- web/main.tf
+data "aws_iam_role" "logs" {}
+data "aws_s3_bucket" "far" {}
+data "aws_s3_bucket" "unread" {}
+resource "aws_instance" "web" {
+  vpc_security_group_ids = var.groups
+}
+variable "groups" {}
+# Replaces sg-0123456789abcdef0, and not sg-0aaaaaaaaaaaaaaaa
+#- web/terraform.tfvars
+groups = ["sg-0123456789abcdef0"]
+#- web/terraform.tfstate
+data.aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
+data.aws_s3_bucket.far arn=arn:aws:s3:::far
+data.aws_s3_bucket.unread arn=arn:aws:s3:::unread
+aws_instance.web .vpc_security_group_ids[]=sg-0123456789abcdef0
+"#;
+
+const WITHOUT_STATES: &str = r#"
+#- m/main.tf
+variable "name" {}
+resource "aws_db_parameter_group" "tuned" {
+  name = var.name
+}
+#- a/main.tf
+module "tuned" {
+  source = "../m"
+  name   = "shop-tuned"
+}
+module "other" {
+  source = "../m"
+  name   = "shop-other"
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+terraform {
+  backend "s3" {}
+}
+#- b/main.tf
+resource "aws_db_instance" "direct" {
+  parameter_group_name = "shop-tuned" # direct
+  description          = "shop-tuned" # text
+}
+resource "aws_db_instance" "indirect" {
+  parameter_group_name = local.group
+}
+locals {
+  group = "shop-tuned" # passed
+  title = "shop-tuned" # unrelated
+}
+provider "aws" { allowed_account_ids = ["111122223333"] }
+terraform {
+  backend "s3" {}
+}
+"#;
+
+const UNITS: &str = r#"
+#- root.hcl
+terraform {
+  extra_arguments "retry" { commands = ["plan"] }
+}
+#- common.hcl
+terraform {
+  source = "../modules/queue"
+}
+#- modules/net/a.tf
+output "id" { value = 1 }
+#- modules/net/main.tf
+resource "aws_vpc" "main" {}
+#- modules/queue/queue.tf
+resource "aws_sqs_queue" "q" {}
+#- net/terragrunt.hcl
+include "root" {
+  path = find_in_parent_folders("root.hcl")
+}
+terraform {
+  source = "../modules//net"
+}
+#- queue/terragrunt.hcl
+include "base" { path = "../root.hcl" }
+include "common" { path = "../common.hcl" }
+dependency "net" { config_path = "../net" }
+#- app/terragrunt.hcl
+terraform {
+  source = "git::https://example.com/app"
+}
+dependency "vpc" { config_path = "../net" }
+dependency "queue" { config_path = "../queue" }
+#- app/extra.tf
+locals {}
+"#;
+
+/// `path:line` of each target.
+fn list_lines(snapshot: &Snapshot, targets: &[NavigationTarget]) -> String {
+    let targets = describe_targets(snapshot, targets);
+    Vec::from_iter(targets.iter().filter_map(|it| it.split(' ').next())).join(" ")
+}
+
+/// `line: title -> targets` for each lens. The references of its block must have these targets too.
+fn lenses(text: &str, file: &str) -> Vec<String> {
+    let fixture = Fixture::new(text);
+    let (snapshot, path) = (fixture.snapshot(), fixture.path(file));
+    let lenses = lens_spans(&snapshot, &path)
+        .into_iter()
+        .map(|(span, relation)| {
+            let lens = lens(&snapshot, &path, span.start, relation).unwrap();
+            let references = references(&snapshot, &path, span.start, false);
+            assert!(lens.targets.iter().all(|it| references.contains(it)));
+            let position = snapshot
+                .source(&path)
+                .unwrap()
+                .position(span.start, Default::default());
+            let targets = list_lines(&snapshot, &lens.targets);
+            format!("{}: {} -> {targets}", position.line + 1, lens.title)
+        });
+    lenses.collect()
+}
+
+fn with_cursor(text: &str, at: &str) -> String {
+    assert!(text.contains(at), "{at}");
+    text.replacen(at, &format!("$0{at}"), 1)
+}
+
+/// Checks the lines that the first occurrence of each text leads to.
+#[track_caller]
+fn check_definitions(text: &str, expected: &[(&str, &str)]) {
+    let found = expected.iter().map(|(at, _)| {
+        let fixture = Fixture::new(&with_cursor(text, at));
+        let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+        let targets = definition(&snapshot, &path, offset).map(|it| it.targets);
+        (*at, list_lines(&snapshot, &targets.unwrap_or_default()))
+    });
+    let expected = expected
+        .iter()
+        .map(|(at, lines)| (*at, (*lines).to_owned()));
+    assert_eq!(Vec::from_iter(found), Vec::from_iter(expected));
+}
+
+#[test]
+fn a_call_has_the_readers_and_users_of_its_resources() {
+    let expected = [
+        "1: read by web -> web/main.tf:1",
+        "1: used by web -> web/main.tf:4",
+        "8: read by web -> web/main.tf:2",
+        "11: read by web -> web/main.tf:3",
+    ];
+    assert_eq!(lenses(CALLS, "net/main.tf"), expected);
+    let nested = [
+        "1: used by web -> web/main.tf:4",
+        "4: read by web -> web/main.tf:1",
+    ];
+    assert_eq!(lenses(CALLS, "modules/vpc/main.tf"), nested);
+    let hover = fixture::hover(&with_cursor(CALLS, "module \"vpc\"")).unwrap();
+    assert!(
+        hover.contains("Read by") && hover.contains("Used by"),
+        "{hover}"
+    );
+}
+
+#[test]
+fn a_call_without_a_state_has_the_users_of_its_names() {
+    let expected = ["1: used by b -> b/main.tf:1 b/main.tf:5"];
+    assert_eq!(lenses(WITHOUT_STATES, "a/main.tf"), expected);
+    let unread = WITHOUT_STATES.replace("../m", "acme/db-parameter-group/aws");
+    let expected = ["1: may be used by b -> b/main.tf:1 b/main.tf:5"];
+    assert_eq!(lenses(&unread, "a/main.tf"), expected);
+}
+
+#[test]
+fn a_call_is_its_own_declaration() {
+    let fixture = Fixture::new(CALLS);
+    let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
+    let found = list_lines(&snapshot, &references(&snapshot, &path, 0, true));
+    assert_eq!(found, "net/main.tf:1 web/main.tf:1 web/main.tf:4");
+}
+
+#[test]
+fn a_unit_has_the_units_that_depend_on_it() {
+    let readers = "app/terragrunt.hcl:4 queue/terragrunt.hcl:3";
+    let expected = [format!("4: read by 2 stacks -> {readers}")];
+    assert_eq!(lenses(UNITS, "net/terragrunt.hcl"), expected);
+    let by_include = ["2: read by app -> app/terragrunt.hcl:5"];
+    assert_eq!(lenses(UNITS, "queue/terragrunt.hcl"), by_include);
+    assert_eq!(
+        lenses(UNITS, "common.hcl"),
+        ["1: read by app -> app/terragrunt.hcl:5"]
+    );
+    assert_eq!(lenses(UNITS, "root.hcl"), [""; 0]);
+    assert_eq!(lenses(UNITS, "app/terragrunt.hcl"), [""; 0]);
+
+    let fixture = Fixture::new(&with_cursor(UNITS, "dependency \"vpc\""));
+    let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+    let found = references(&snapshot, &path, offset, false);
+    assert_eq!(list_lines(&snapshot, &found), readers);
+}
+
+#[test]
+fn the_paths_of_a_unit_lead_to_their_files() {
+    check_definitions(
+        UNITS,
+        &[
+            ("include \"root", "root.hcl:1"),
+            ("find_in_parent", "root.hcl:1"),
+            ("../common.hcl", "common.hcl:1"),
+            ("../modules//net", "modules/net/main.tf:1"),
+            ("../modules/queue", "modules/queue/queue.tf:1"),
+            ("../net\"", "net/terragrunt.hcl:5"),
+            ("git::", ""),
+            ("commands", ""),
+        ],
+    );
+}
+
+#[test]
+fn a_unit_of_a_stack_file_has_readers_and_a_source() {
+    let text = r#"
+#- live/terragrunt.stack.hcl
+unit "net" {
+  source = "../units/net"
+  path   = "net"
+}
+unit "app" {
+  source = "../units/app"
+  path   = "app"
+}
+#- units/net/terragrunt.hcl
+#- units/net/main.tf
+resource "aws_vpc" "main" {}
+#- units/app/terragrunt.hcl
+dependency "net" { config_path = "../net" }
+#- units/app/main.tf
+resource "aws_subnet" "main" {}
+"#;
+    let found = lenses(text, "live/terragrunt.stack.hcl");
+    assert!(
+        matches!(&found[..], [only] if only.starts_with("1: read by live/")),
+        "{found:?}"
+    );
+    check_definitions(text, &[("../units/app", "units/app/terragrunt.hcl:1")]);
+}
+
+#[test]
+fn a_linked_id_leads_to_its_owner() {
+    check_definitions(
+        CALLS,
+        &[
+            ("sg-0123456789abcdef0\"]", "modules/groups/main.tf:1"),
+            ("sg-0123456789abcdef0,", "modules/groups/main.tf:1"),
+            ("sg-0aaaa", ""),
+        ],
+    );
+}
+
+#[test]
+fn a_name_leads_to_its_owner_only_from_the_text_that_the_user_gets() {
+    check_definitions(
+        WITHOUT_STATES,
+        &[
+            ("tuned\" # direct", "m/main.tf:2"),
+            ("tuned\" # passed", "m/main.tf:2"),
+            ("tuned\" # text", ""),
+            ("tuned\" # unrelated", ""),
+            ("shop-other", ""),
+        ],
+    );
+}

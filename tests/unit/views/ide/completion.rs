@@ -1,0 +1,18 @@
+mod allow_comment;
+mod ignore_comment;
+mod tags;
+
+use gantrycd_fixture::Fixture;
+
+#[test]
+fn tags_are_completed_in_a_file_that_a_stack_links_to() {
+    let fixture = Fixture::new(
+        "#- a/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags = local.tags\n}\n\
+         #- shared/tags.tf\nlocals {\n  tags = { gan$0 }\n}\n",
+    );
+    let (shared, offset) = fixture.cursor();
+    let count = || gantrycd_views::ide::completion(&fixture.snapshot(), &shared, offset).len();
+    assert_eq!(count(), 0);
+    std::os::unix::fs::symlink(&shared, fixture.path("a/tags.tf")).unwrap();
+    assert_eq!(count(), 2);
+}

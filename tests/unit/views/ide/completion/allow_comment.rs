@@ -1,0 +1,31 @@
+use gantrycd_fixture::Fixture;
+
+/// The line after each completion.
+fn completed(line: &str) -> Vec<String> {
+    let fixture = Fixture::new(&format!("#- main.tf\n{line}\nlocals {{}}\n"));
+    let (path, offset) = fixture.cursor();
+    let items = gantrycd_views::ide::completion(&fixture.snapshot(), &path, offset).into_iter();
+    items
+        .map(|item| {
+            let mut line = line.replace("$0", "");
+            line.replace_range(item.span.range(), &item.new_text);
+            line
+        })
+        .collect()
+}
+
+#[test]
+fn the_keyword_is_completed_only_at_the_start_of_a_comment() {
+    assert_eq!(completed("# gan$0"), ["# gantrycd-ls: allow"]);
+    for line in ["# $0", "# see gan$0", "locals { a = \"# gan$0\" }"] {
+        assert!(completed(line).is_empty(), "{line}");
+    }
+}
+
+#[test]
+fn new_codes_are_completed_before_the_reason() {
+    let lines = completed("# gantrycd-ls: allow syntax, ba$0r -- why");
+    assert!(lines.contains(&"# gantrycd-ls: allow syntax, bare-null -- why".to_owned()));
+    assert_eq!(lines.len() + 1, completed("# gantrycd-ls: allow $0").len());
+    assert!(completed("# gantrycd-ls: allow syntax -- $0").is_empty());
+}

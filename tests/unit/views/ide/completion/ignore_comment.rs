@@ -1,0 +1,91 @@
+use gantrycd_fixture::completions;
+
+const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
+
+fn lines(text: &str) -> Vec<String> {
+    let offered = completions(&format!("#- a/main.tf\n{text}"));
+    offered
+        .into_iter()
+        .map(|(_, line)| line)
+        .filter(|line| !line.contains(gantrycd_inputs::config::ALLOW))
+        .collect()
+}
+
+#[test]
+fn above_a_block_and_directly_in_it() {
+    for text in [
+        "$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "g$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "locals {}\n\n$0\n# tfsec:ignore:x\ndata \"aws_vpc\" \"v\" {}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  gan$0\n  target = 1\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  g$0",
+    ] {
+        let lines = lines(text);
+        assert_eq!(lines.len(), 1, "{text}: {lines:?}");
+        assert_eq!(lines[0].trim(), COMMENT, "{text}");
+    }
+}
+
+#[test]
+fn in_a_comment_that_is_being_typed() {
+    let directive = &COMMENT[2..];
+    for length in 1..=directive.len() {
+        let typed = &directive[..length];
+        for (text, line) in [
+            (
+                format!("# {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                COMMENT.to_owned(),
+            ),
+            (
+                format!("#{typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                format!("#{directive}"),
+            ),
+            (
+                format!("// é {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                format!("// é {directive}"),
+            ),
+            (
+                format!("/* {typed}$0 */\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                format!("/* {directive} */"),
+            ),
+            (
+                format!("resource \"aws_kms_alias\" \"k\" {{ # {typed}$0\n}}\n"),
+                format!("resource \"aws_kms_alias\" \"k\" {{ {COMMENT}"),
+            ),
+            (
+                format!("resource \"aws_kms_alias\" \"k\" {{\n  # {typed}$0\n}}\n"),
+                format!("  {COMMENT}"),
+            ),
+        ] {
+            // `igno` behind a whole key is a near miss until it is written
+            assert_eq!(lines(&text), [line], "{text}");
+        }
+    }
+}
+
+#[test]
+fn no_comment_where_it_has_no_effect() {
+    for text in [
+        "# $0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "# x$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "# ngan$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "# gan$0\n\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "# gan$0\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+        "# gan$0\nresource \"oracle_storage_bucket\" \"k\" {}\n",
+        "# gan$0\nlocals {}\n",
+        "locals {\n  gan$0\n}\n",
+        "res$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    # gan$0\n  }\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    gan$0\n  }\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name = gan$0\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name$0\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name = \"# gan$0\"\n}\n",
+        "resource \"aws_kms_alias\" \"k\" {\n  name = <<E\n# gan$0\nE\n}\n",
+        "# gan$0\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {}\n",
+        "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
+        "gan$0 = 1\nresource \"aws_kms_alias\" \"k\" {}\n",
+    ] {
+        assert_eq!(lines(text), [""; 0], "{text}");
+    }
+}

@@ -1,0 +1,178 @@
+use std::time::UNIX_EPOCH;
+
+use gantrycd_analysis::Analyzer;
+use gantrycd_base::text::Source;
+use gantrycd_fixture::{Fixture, completions, describe_targets, hover};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_views::ide;
+
+const FILES: &str = r#"
+#- .github/settings.hcl
+environments = [
+  { name = "live", variables = [{ name = "REALM", value = "new" }] },
+  { name = "test é", variables = [{ name = "realm", value = "`" }, { name = "DEBUG", value = 1 }] },
+]
+variables = [{ name = "REGION", value = "eu" }]
+#- .github/workflows/deploy.yml
+jobs:
+  deploy:
+    environment: Live
+    if: vars.REGION != 'vars.REALM' # ${{ vars.REALM }}
+    steps:
+      - run: tofu -chdir=web apply
+        env: { TF_VAR_realm: "${{ vars.Realm }}" }
+  any:
+    environment: { name: "${{ inputs.vars.REALM }}" }
+    steps:
+      - run: |
+          echo é vars.REALM
+          echo ${{ vars['REALM'] }} ${{ vars.NEW }}
+#- web/main.tf
+variable "realm" {}
+resource "aws_vpc" "v" {}
+#- .gantrycd/github.json
+{"version": 1, "repository": "a/b", "scopes": [
+  {"environment": "live", "read_at": TIME, "variables": {"REALM": "old", "MANUAL": "1"}},
+  {"environment": "preview", "read_at": TIME, "variables": {}}]}
+"#;
+
+/// [`FILES`] with a cursor, which is given with the text around it.
+fn at(cursor: &str) -> String {
+    let time = UNIX_EPOCH.elapsed().unwrap().as_secs() - 3 * 3600;
+    FILES
+        .replacen(&cursor.replace("$0", ""), cursor, 1)
+        .replace("TIME", &time.to_string())
+}
+
+#[test]
+fn hover_shows_the_value_on_github_and_its_users() {
+    let expected = "Variable `REALM` of environment `live`  \nDeclared: `new`  \n\
+        On GitHub: `old`, read 3 hours ago\n\n\
+        Workflows: [deploy.yml:7](.github/workflows/deploy.yml:7), \
+        [deploy.yml:13](.github/workflows/deploy.yml:13)\n\nStacks: `web`";
+    for cursor in ["\"RE$0ALM", "n$0ew", "vars.Re$0alm"] {
+        assert_eq!(
+            hover(&at(cursor)).unwrap().to_lowercase(),
+            expected.to_lowercase()
+        );
+    }
+    for (cursor, part) in [
+        ("\"re$0alm", "Declared: `` ` ``  \nOn GitHub: unknown."),
+        ("Li$0ve", "Environment `Live`  \nOn GitHub: 2 variables"),
+        ("na$0me", "The name of the environment."),
+    ] {
+        assert!(hover(&at(cursor)).unwrap().contains(part), "{cursor}");
+    }
+    assert_eq!(hover(&at("vars.N$0EW")), None);
+}
+
+#[test]
+fn definitions_and_references_follow_the_environment_of_the_job() {
+    for (cursor, definitions, references) in [
+        ("vars.Re$0alm", "hcl:2 REALM", "yml:7 Realm,yml:13 REALM"),
+        (
+            "['RE$0ALM",
+            "hcl:2 REALM,hcl:3 realm",
+            "yml:7 Realm,yml:13 REALM",
+        ),
+        ("\"re$0alm", "hcl:3 realm", "yml:13 REALM"),
+        ("vars.RE$0GION", "hcl:5 REGION", "yml:4 REGION"),
+        ("Li$0ve", "hcl:2 live", "yml:3 Live"),
+        ("'vars.RE$0ALM", "", ""),
+    ] {
+        let fixture = Fixture::windows(&at(cursor));
+        let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+        let describe = |targets: Vec<_>| {
+            let lines = describe_targets(&snapshot, &targets);
+            Vec::from_iter(lines.iter().filter_map(|line| line.rsplit('.').next())).join(",")
+        };
+        let found = ide::definition(&snapshot, &path, offset).map(|it| it.targets);
+        assert_eq!(describe(found.unwrap_or_default()), definitions, "{cursor}");
+        assert_eq!(
+            describe(ide::references(&snapshot, &path, offset, false)),
+            references,
+            "{cursor}"
+        );
+    }
+}
+
+#[test]
+fn names_are_completed() {
+    for (cursor, expected) in [
+        ("vars.Re$0alm", "MANUAL,REALM,REGION"),
+        ("vars.$0NEW", "DEBUG,MANUAL,REALM,REGION"),
+        ("é vars.$0", ""),
+        ("inputs.vars.$0", ""),
+        ("Li$0ve", "live,test é,preview"),
+        ("\"DE$0BUG", "MANUAL,NEW,REALM,REGION"),
+        ("\"te$0st", "preview"),
+    ] {
+        let names = completions(&at(cursor)).into_iter().map(|(name, _)| name);
+        assert_eq!(Vec::from_iter(names).join(","), expected, "{cursor}");
+    }
+    assert_eq!(
+        completions(&at("Li$0ve"))[1].1,
+        "    environment: \"test é\""
+    );
+}
+
+#[test]
+fn keys_and_words_are_completed_in_half_typed_files() {
+    for (text, expected) in [
+        ("hcl\n$0", "environments,variables"),
+        ("hcl\nvariables {\n  $0", "prune,items"),
+        ("hcl\nvariables {\n  items = [{ na$0", "name,value"),
+        (
+            "hcl\nenvironments = [{ name = 1 }, { reviewers = [{ $0",
+            "user,team",
+        ),
+        (
+            "hcl\nenvironments = [{ deployment_branch_policy = $0",
+            "protected",
+        ),
+        ("hcl\nenvironments = [$0", ""),
+        ("yml\nvariables:\n  $0", "prune,items"),
+        ("yml\nvariables:\n  prune: $0", "true,false"),
+        (
+            "yml\nenvironments:\n- variables:\n  - name: A\n    va$0",
+            "value",
+        ),
+        (
+            "yml\nenvironments:\n  items:\n    - deployment_branch_policy: { $0",
+            "branches,tags",
+        ),
+        ("yml\nlabels:\n  - $0", ""),
+    ] {
+        let found = completions(&format!("#- .github/settings.{text}")).into_iter();
+        assert_eq!(
+            Vec::from_iter(found.map(|(name, _)| name)).join(","),
+            expected,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn no_half_typed_text_causes_a_panic() {
+    let yaml =
+        "variables: &é\n- {name: A, value: 'é'}\n- name: a\n  value: |\n    é\nenvironments: *é\n";
+    let fixture = Fixture::new(&format!(
+        "{FILES}#- a/.git/HEAD\n#- a/.github/settings.yml\n{yaml}"
+    ));
+    let (mut workspace, mut analyzer, editor) = (
+        fixture.workspace(),
+        Analyzer::default(),
+        Settings::default(),
+    );
+    for path in fixture.snapshot().github().paths() {
+        let text = std::fs::read_to_string(path).unwrap();
+        for (cursor, letter) in text.char_indices() {
+            for rest in ["", &text[cursor + letter.len_utf8()..]] {
+                workspace.open_document(path, Source::new(&[&text[..cursor], rest].concat()));
+                let (snapshot, _) = analyzer.update(&mut workspace);
+                ide::completion(&snapshot, path, cursor as u32);
+                ide::hover(&snapshot, &editor, path, cursor as u32, &|_| String::new());
+            }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+use std::path::Path;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_fixture::{Fixture, TWO_STACKS, describe_targets};
+use gantrycd_views::ide::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
+
+const WORKSPACE: &str = r#"
+#- account/terraform.tfstate
+aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
+#- account/main.tf
+resource "aws_iam_role" "r" {}
+resource "aws_iam_role" "s" {}
+#- network/only.tfstate
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+#- web/terraform.tfstate
+data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+data.aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
+data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+#- web/data.tf
+data "aws_iam_role" "s" {}
+data "aws_iam_role" "r" {}
+#- web/main.tf
+data "aws_vpc" "v" {}
+resource "aws_sqs_queue" "q" {}
+locals {}
+"#;
+
+/// `stack place: text of each span`.
+fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack]) -> Vec<String> {
+    let one = |related: &RelatedStack| {
+        let other = related;
+        let location = describe_targets(snapshot, std::slice::from_ref(&other.target)).remove(0);
+        let path = path.unwrap_or(&other.target.location.path);
+        let text = |span: &Span| {
+            let source = snapshot.source(path).unwrap();
+            source.slice(*span).to_owned()
+        };
+        let spans: Vec<_> = related.data_sources.iter().map(text).collect();
+        let stack = other.stack;
+        format!("{stack} {location}: {}", spans.join(", "))
+    };
+    readings.iter().map(one).collect()
+}
+
+#[test]
+fn a_block_is_part_of_stacks() {
+    let text = format!("{TWO_STACKS}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let fixture = Fixture::new(&text);
+    let (snapshot, path) = (fixture.snapshot(), fixture.path("m/main.tf"));
+    let (stacks, target) = stacks_at(&snapshot, &path, 3).unwrap();
+    let names = stacks.iter().map(|stack| stack.name());
+    assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
+    let header = "m/main.tf:1 resource \"aws_sqs_queue\" \"q\"";
+    assert_eq!(describe_targets(&snapshot, &[target]), [header]);
+    assert_eq!(snapshot.stack_id("b"), Some(stacks[1]));
+    assert_eq!(snapshot.stack_id("c"), None);
+    let behind = snapshot.source(&path).unwrap().text().find('{').unwrap();
+    assert_eq!(stacks_at(&snapshot, &path, behind as u32), None);
+}
+
+#[test]
+fn those_that_read_from_a_stack_file_by_file() {
+    let fixture = Fixture::new(WORKSPACE);
+    let snapshot = fixture.snapshot();
+    let readers = |name| {
+        let stack = snapshot.stack_id(name).unwrap();
+        describe(&snapshot, None, &reader_stacks(&snapshot, stack))
+    };
+    assert_eq!(
+        readers("account"),
+        [
+            "web web/data.tf:1 data \"aws_iam_role\" \"s\": data \"aws_iam_role\" \"s\", \
+          data \"aws_iam_role\" \"r\""
+        ]
+    );
+    assert_eq!(
+        readers("network/only"),
+        ["web web/main.tf:1 data \"aws_vpc\" \"v\": data \"aws_vpc\" \"v\""]
+    );
+    assert_eq!(readers("web"), [""; 0]);
+}
+
+#[test]
+fn those_that_a_stack_reads_from() {
+    let fixture = Fixture::new(WORKSPACE);
+    let snapshot = fixture.snapshot();
+    let web = snapshot.stack_id("web").unwrap();
+    let path = fixture.path("web/data.tf");
+    let owners = owner_stacks(&snapshot, web, &path, Span::new(0, 4));
+    assert_eq!(
+        describe(&snapshot, Some(&path), &owners),
+        [
+            "account account/main.tf:1 resource \"aws_iam_role\" \"r\": \
+             data \"aws_iam_role\" \"s\", data \"aws_iam_role\" \"r\"",
+            // read in another file of the stack
+            "network/only network/only.tfstate: data",
+        ]
+    );
+    let account = snapshot.stack_id("account").unwrap();
+    assert_eq!(
+        owner_stacks(&snapshot, account, &path, Span::empty_at(0)),
+        []
+    );
+}

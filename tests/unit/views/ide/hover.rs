@@ -1,0 +1,244 @@
+mod names;
+mod untaggable;
+
+use gantrycd_fixture::hover;
+
+const STATES: &str = r#"
+#- account/terraform.tfstate
+aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
+aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
+aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
+aws_kms_alias.k arn=arn:aws:kms:eu-west-1:111122223333:alias/k untaggable
+#- account/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity-realm" = "live" }
+  }
+}
+resource "aws_acm_certificate" "c" {}
+resource "aws_s3_bucket" "b" {
+  for_each = toset(["x", "y"])
+}
+resource "aws_kms_alias" "k" {}
+#- web/terraform.tfstate
+data.aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 realm=live
+data.aws_iam_role.nobodys arn=arn:aws:iam::111122223333:role/r
+aws_s3_bucket.b arn=arn:aws:s3:::x
+aws_iam_policy.p arn=arn:aws:iam::aws:policy/ReadOnlyAccess
+#- web/main.tf
+data "aws_acm_certificate" "c" {}
+data "aws_iam_role" "nobodys" {}
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity-realm" = null }
+}
+resource "aws_iam_policy" "p" {}
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "new" {}
+resource "aws_sqs_queue" "newer" {}
+resource "oracle_storage_bucket" "g" {}
+locals {}
+"#;
+
+/// The hover at the first occurrence of `at`.
+fn hover_at(at: &str) -> String {
+    let text = STATES.replacen(at, &format!("$0{at}"), 1);
+    assert_ne!(text, STATES, "{at} is not there");
+    hover(&text).unwrap_or_default()
+}
+
+#[test]
+fn what_a_resource_is_and_who_reads_it() {
+    assert_eq!(
+        hover_at("resource \"aws_acm"),
+        "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
+         discovered from its `arn`, realm `live` from [default_tags](account/main.tf:3)  \n\
+         Read by [`data.aws_acm_certificate.c` of `web`](web/main.tf:1)  \n\
+         Recorded in the state of stack `account`, serial 1"
+    );
+}
+
+#[test]
+fn why_a_realm_does_not_reach_it() {
+    assert_eq!(
+        hover_at("resource \"aws_kms_alias"),
+        "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
+         discovered from its `arn`, no realm  \n\
+         Without the [realm live of default_tags](account/main.tf:3)  \n\
+         Recorded in the state of stack `account`, serial 1"
+    );
+}
+
+#[test]
+fn who_owns_what_a_data_source_reads() {
+    assert_eq!(
+        hover_at("data \"aws_acm"),
+        "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
+         discovered from its `arn`, realm `live` from its own tags  \n\
+         Owned by [`aws_acm_certificate.c` of `account`](account/main.tf:6)  \n\
+         Recorded in the state of stack `web`, serial 1"
+    );
+    assert!(hover_at("data \"aws_iam_role").contains("No stack of this workspace owns it"));
+}
+
+#[test]
+fn a_list_for_many_instances() {
+    assert_eq!(
+        hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
+        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  \
+         after the next apply: `arn:aws:s3:::x` in realm `live`\n\
+         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  \
+         after the next apply: `arn:aws:s3:::y` in realm `live`\n\n\
+         Until the next apply: also managed by [`aws_s3_bucket.b` of `web`](web/main.tf:3)"
+    );
+}
+
+#[test]
+fn the_reason_for_no_identity() {
+    let published = hover_at("resource \"aws_iam_policy");
+    assert!(
+        published.starts_with("No identity: the arn "),
+        "{published}"
+    );
+    assert!(published.ends_with("  \nRecorded in the state of stack `web`, serial 1"));
+    assert_eq!(
+        hover_at("resource \"aws_sqs_queue\" \"new\""),
+        "No identity: an ignore comment opts this resource out."
+    );
+    assert_eq!(
+        hover_at("resource \"aws_sqs_queue\" \"newer\""),
+        "No identity yet: the state of stack `web` does not have it."
+    );
+}
+
+#[test]
+fn tags_comments_and_providers() {
+    assert!(
+        hover_at("\"gantrycd:resource-identity-realm\" = null")
+            .starts_with("Identity `arn:aws:s3:::x`")
+    );
+    assert_eq!(
+        hover_at("gantrycd:resource-identity: ignore=true"),
+        "gantrycd gives `aws_sqs_queue.new` no identity, for duplicates and for dependencies. \
+         No known state has an instance of it."
+    );
+    let realm = "Realm `live` of every resource of this provider that has tags  \n\
+                 Part of `account`";
+    assert_eq!(hover_at("provider \"aws\""), realm);
+    assert_eq!(hover_at("default_tags {"), realm);
+    assert_eq!(hover_at("live\" }\n  }"), realm);
+}
+
+#[test]
+fn no_hover_without_an_identity_rule() {
+    assert_eq!(hover_at("resource \"oracle"), "");
+    assert_eq!(hover_at("locals {}"), "");
+    assert_eq!(hover_at("toset"), "");
+}
+
+/// The hover in a workspace where `net` owns a load balancer and `web` may read it. `owner` can
+/// give it a realm. An empty text leaves out its file.
+fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
+    let arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
+    let file = |name: &str, text: &str| match text {
+        "" => String::new(),
+        text => format!("#- {name}\n{text}\n"),
+    };
+    let rows = format!("aws_lb.web arn=LB {owner}\naws_lb.other arn=LB-other");
+    let files = [
+        file("net/main.tf", net),
+        file("net/terraform.tfstate", &rows),
+        file("web/main.tf", web),
+        file("web/terraform.tfstate", row),
+        file("web/backend.tf", "terraform {\n  backend \"s3\" {}\n}"),
+    ];
+    let text = files.concat().replace("LB", arn);
+    hover(&text).unwrap_or_default().replace(arn, "LB")
+}
+
+const OWNERS: &str = "resource \"aws_lb\" \"web\" {}\nresource \"aws_lb\" \"other\" {}";
+
+#[test]
+fn what_a_data_source_will_read() {
+    let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
+    assert_eq!(
+        hover_of_reader("", [OWNERS, data, ""]),
+        "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
+         After the next apply: reads `LB`  \n\
+         After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
+    );
+    assert_eq!(
+        hover_of_reader("realm=live", ["", data, ""]),
+        "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
+         After the next apply: reads `LB`  \n\
+         No stack of this workspace owns it  \n\
+         Another realm: `aws_lb.web` of `net` manages it in realm live"
+    );
+    let edited = data.replace("LB", "LB-other");
+    assert_eq!(
+        hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
+        "Reads `LB`  \n\
+         discovered from its `arn`, no realm  \n\
+         After the next apply: reads `LB-other`  \n\
+         Until the next apply: owned by `aws_lb.web` of `net`  \n\
+         After the next apply: owned by `aws_lb.other` of `net`  \n\
+         Recorded in the state of stack `web`, serial 1"
+    );
+}
+
+#[test]
+fn an_owner_in_another_realm_is_named() {
+    let owner_lines = |owner: &str, row: &str| {
+        let data = "$0data \"aws_lb\" \"web\" {}";
+        let row = format!("data.aws_lb.web arn=LB {row}");
+        let found = hover_of_reader(owner, ["", data, &row]);
+        let lines: Vec<_> = found.split("  \n").skip(2).collect();
+        lines[..lines.len() - 1].join("; ")
+    };
+    assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` of `net`");
+    let in_other_realm = |realm: &str| {
+        format!(
+            "No stack of this workspace owns it; Another realm: `aws_lb.web` of `net` manages it \
+             {realm}"
+        )
+    };
+    assert_eq!(
+        owner_lines("realm=a", "realm=b"),
+        in_other_realm("in realm a")
+    );
+    assert_eq!(
+        owner_lines("", "realm=b"),
+        in_other_realm("without a realm")
+    );
+    assert_eq!(owner_lines("realm=a", ""), in_other_realm("in realm a"));
+    assert_eq!(
+        owner_lines("id=null", ""),
+        "No stack of this workspace owns it"
+    );
+}
+
+#[test]
+fn who_will_read_a_resource() {
+    let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
+    assert_eq!(
+        hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
+        "Identity `LB`  \ndiscovered from its `arn`, no realm  \n\
+         After the next apply: read by [`data.aws_lb.web` of `web`](web/main.tf:1)  \n\
+         Recorded in the state of stack `net`, serial 1"
+    );
+}
+
+#[test]
+fn the_list_has_the_next_apply_only_for_a_change_and_names_another_stack_once() {
+    let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
+    let block = "resource \"aws_s3_bucket\" $0\"b\" {\n  count = 1\n}";
+    let text = format!(
+        "#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}#- b/terraform.tfstate\n{state}"
+    );
+    assert_eq!(
+        gantrycd_fixture::hover(&text).unwrap(),
+        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`\n\
+         - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  \
+         after the next apply: not in the state\n\n\
+         Also managed by `aws_s3_bucket.b[0]`, `aws_s3_bucket.b[1]` of `b`"
+    );
+}

@@ -1,0 +1,105 @@
+//! The hover, the lenses, the references and the tree show the links of blocks without a state.
+
+use gantrycd_checks::Findings;
+use gantrycd_fixture as fixture;
+use gantrycd_fixture::Fixture;
+use gantrycd_views::ide::tree::{TreeNode, children};
+use gantrycd_views::report::RowRelation;
+
+const STACKS: &str = r#"
+#- a/main.tf
+terraform {
+  backend "s3" {}
+}
+provider "aws" {
+  allowed_account_ids = ["111122223333"]
+}
+resource "aws_db_parameter_group" "tuned" {
+  name = "shop-tuned"
+}
+#- b/main.tf
+terraform {
+  backend "s3" {}
+}
+provider "aws" {
+  allowed_account_ids = [ACCOUNT]
+}
+resource "aws_db_instance" "shop" {
+  parameter_group_name = "shop-tuned"
+}
+"#;
+
+const SAME: &str = "\"111122223333\"";
+
+fn with_cursor(account: &str, at: &str) -> String {
+    STACKS
+        .replace("ACCOUNT", account)
+        .replacen(at, &format!("$0{at}"), 1)
+}
+
+#[test]
+fn the_hover_shows_both_ends_with_the_grade() {
+    let markup = regex::Regex::new(r"[`\[]|\]\([^)]*\)").unwrap();
+    for (account, at, expected) in [
+        (
+            SAME,
+            "resource \"aws_db_p",
+            "Used by aws_db_instance.shop of b by name in parameter_group_name",
+        ),
+        (
+            SAME,
+            "resource \"aws_db_i",
+            "Uses aws_db_parameter_group.tuned of a by name in",
+        ),
+        (
+            "",
+            "resource \"aws_db_p",
+            "May be used by aws_db_instance.shop of b in",
+        ),
+    ] {
+        let hover = fixture::hover(&with_cursor(account, at)).unwrap();
+        let without_links = markup.replace_all(&hover, "");
+        assert!(without_links.contains(expected), "{hover}");
+    }
+}
+
+#[test]
+fn a_lens_and_the_references_lead_to_the_user() {
+    for (account, title) in [
+        (SAME, Some("used by b")),
+        ("", Some("may be used by b")),
+        ("\"444455556666\"", None),
+    ] {
+        let fixture = Fixture::new(&with_cursor(account, "resource \"aws_db_p"));
+        let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+        let lens = gantrycd_views::ide::lens(&snapshot, &path, offset, RowRelation::User);
+        assert_eq!(lens.as_ref().map(|it| &*it.title), title);
+        let targets = lens.map(|it| it.targets).unwrap_or_default();
+        assert_eq!(
+            targets,
+            gantrycd_views::ide::references(&snapshot, &path, offset, false)
+        );
+        assert!(
+            targets
+                .iter()
+                .all(|it| *it.location.path == fixture.path("b/main.tf"))
+        );
+    }
+}
+
+#[test]
+fn the_tree_lists_the_links_of_a_stack() {
+    let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME)).snapshot();
+    let findings = Findings::new(&snapshot, &Default::default());
+    let (mut node, mut lines) = (Some(TreeNode::Stack("a".into())), Vec::new());
+    while let Some(parent) = node {
+        let line = children(&snapshot, findings.by_file(), Some(&parent))
+            .pop()
+            .unwrap();
+        lines.push(format!("{}: {}", line.label, line.description));
+        node = line.node;
+    }
+    let link =
+        "aws_db_instance.shop: uses aws_db_parameter_group.tuned by name in parameter_group_name";
+    assert_eq!(lines, ["Used by: 1 stack", "b: 1 use", link]);
+}

@@ -1,0 +1,89 @@
+//! In a fixture, `«old»` is a name that gets the new one. `‹before→after›` is any other edit.
+
+mod modules;
+mod moves;
+mod other_users;
+mod stacks;
+
+use gantrycd_fixture::{Fixture, apply_edits};
+use gantrycd_views::ide::{Rename, rename};
+use gantrycd_views::ide::{RenameRefusal, prepare_rename};
+use regex::Regex;
+
+fn run(fixture: &Fixture, new: &str) -> Result<Option<Rename>, RenameRefusal> {
+    let (path, offset) = fixture.cursor();
+    rename(&fixture.snapshot(), &path, offset, new)
+}
+
+/// Starts the rename at each marked name, with both kinds of line endings.
+#[track_caller]
+fn check_to(new: &str, text: &str) {
+    let [name, edit] = ["«(.*?)»", "(?s)‹(.*?)→(.*?)›"].map(|it| Regex::new(it).unwrap());
+    let (before, after) = (edit.replace_all(text, "$1"), edit.replace_all(text, "$2"));
+    assert!(name.is_match(text));
+    for write in [Fixture::new, Fixture::windows] {
+        let expected = write(&name.replace_all(&after, new));
+        for start in name.find_iter(&before).map(|it| it.start()) {
+            let marked = format!("{}$0{}", &before[..start], &before[start..]);
+            let fixture = write(&name.replace_all(&marked, "$1"));
+            let Ok(Some(renamed)) = run(&fixture, new) else {
+                panic!("{:?} in {marked}", run(&fixture, new));
+            };
+            for file in text.lines().filter_map(|line| line.strip_prefix("#- ")) {
+                let (path, mut edits) = (fixture.path(file), renamed.edits.clone());
+                edits.retain(|edit| *edit.location.path == *path);
+                assert_eq!(
+                    apply_edits(&path, &edits),
+                    apply_edits(&expected.path(file), &[]),
+                    "{file} in {marked}"
+                );
+            }
+        }
+    }
+}
+
+#[track_caller]
+fn check(text: &str) {
+    check_to("new", text);
+}
+
+#[track_caller]
+fn check_refusal(reason: &str, text: &str) {
+    let refusal = run(&Fixture::new(text), "new").expect_err(text).to_string();
+    assert!(refusal.contains(reason), "{refusal}\n{text}");
+}
+
+#[test]
+fn the_new_name_must_be_valid() {
+    let fixture = Fixture::new("#- modules/m/main.tf\nvariable \"$0old\" {}\n");
+    for name in ["", "1a", "a b", "a.b", "a\"", "${a}", "count", "for"] {
+        assert!(run(&fixture, name).is_err(), "{name}");
+    }
+    assert_eq!(run(&fixture, "größe-2").unwrap().unwrap().edits.len(), 1);
+    assert!(run(&fixture, "old").unwrap().unwrap().edits.is_empty());
+}
+
+#[test]
+fn preparing_gives_the_name_or_the_refusal() {
+    let prepare = |code: &str| {
+        let fixture = Fixture::new(&format!(
+            "#- main.tf\nlocals {{\n  a = 1\n  b = {code}\n}}\n"
+        ));
+        let (path, offset) = fixture.cursor();
+        let span = prepare_rename(&fixture.snapshot(), &path, offset);
+        span.map(|it| it.map(|span| span.len()))
+            .map_err(|it| it.to_string())
+    };
+    assert_eq!(prepare("local.$0a"), Ok(Some(1)));
+    for code in [
+        "local.a.$0b",
+        "\"$0a\"",
+        "[for local in [] : local.$0a]",
+        "each.$0key",
+        "{ $0a = 1 }",
+    ] {
+        assert_eq!(prepare(code), Ok(None), "{code}");
+    }
+    let refusal = "Cannot rename local.c: no block of the module declares it.";
+    assert_eq!(prepare("local.$0c"), Err(refusal.to_owned()));
+}

@@ -1,0 +1,119 @@
+//! Uses through a linked directory, in workflows, and in the tests of a reader.
+
+use gantrycd_fixture::Fixture;
+
+use super::{check, check_refusal, run};
+
+const READER: &str = r#"
+#- a/main.tf
+terraform {
+  backend "local" {}
+}
+output "«old»" { value = 1 }
+#- b/main.tf
+terraform {
+  backend "local" {}
+}
+data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
+#- b/tests/main.tftest.hcl
+"#;
+
+#[test]
+fn an_overridden_state_gets_the_new_output() {
+    let test = r#"
+override_data {
+  target = data.terraform_remote_state.a
+  values = { outputs = { ‹old→new› = 2 } }
+}
+run "other" {
+  override_data {
+    target = data.terraform_remote_state.other
+    values = { outputs = { old = 2 } }
+  }
+}
+"#;
+    check(&[READER, test].concat());
+}
+
+#[test]
+fn a_computed_or_shared_mock_of_a_state_is_refused() {
+    let computed = r#"override_data {
+  target = data.terraform_remote_state.a
+  values = var.state
+}
+"#;
+    let shared = r#"mock_provider "terraform" {
+  mock_data "terraform_remote_state" { defaults = { outputs = { old = 2 } } }
+}
+"#;
+    for (reason, test) in [
+        ("are computed", computed),
+        ("it is unknown whether", shared),
+    ] {
+        check_refusal(reason, &(READER.replace("«old»", "$0old") + test));
+    }
+}
+
+#[test]
+fn the_lines_of_workflows_are_named() {
+    let text = r#"
+#- .git/HEAD
+#- main.tf
+terraform {
+  backend "local" {}
+}
+resource "aws_vpc" "main" {}
+output "vpc_id" { value = 1 }
+output "unused" { value = 1 }
+#- .github/workflows/deploy.yml
+jobs:
+  deploy:
+    steps:
+      - run: tofu apply -target=aws_vpc.main
+      - run: echo "$(tofu output -raw vpc_id)"
+"#;
+    let notes = |name: &str| {
+        let fixture = Fixture::new(&text.replace(&format!("\"{name}"), &format!("\"$0{name}")));
+        run(&fixture, "new").unwrap().unwrap().notes.concat()
+    };
+    assert!(notes("main").contains("Check .github/workflows/deploy.yml:4."));
+    assert!(notes("vpc_id").contains("Check .github/workflows/deploy.yml:5."));
+    assert!(!notes("unused").contains("workflow"));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_call_through_a_linked_directory_is_edited_and_a_unit_is_refused() {
+    let rename = |user: &str| {
+        let fixture = Fixture::new(&format!(
+            "#- modules/m/main.tf\nvariable \"$0old\" {{}}\n{user}"
+        ));
+        std::os::unix::fs::symlink("modules", fixture.path("linked")).unwrap();
+        run(&fixture, "new")
+    };
+    let call = r#"#- a/main.tf
+module "m" {
+  source = "../linked/m"
+  old    = 1
+}
+"#;
+    assert!(
+        rename(call).unwrap().unwrap().edits[0]
+            .location
+            .path
+            .ends_with("a/main.tf")
+    );
+    let unit = r#"#- a/terragrunt.hcl
+terraform { source = "../linked/m" }
+inputs = { old = 1 }
+"#;
+    assert!(
+        rename(unit)
+            .unwrap_err()
+            .to_string()
+            .contains("linked/m also uses")
+    );
+}

@@ -1,0 +1,392 @@
+//! The tree as it is drawn.
+
+use std::fmt::Write as _;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::FindingsByFile;
+use gantrycd_fixture::Fixture;
+use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
+
+const WORKSPACE: &str = r#"
+#- live/base/main.tf
+resource "aws_vpc" "main" {}
+resource "aws_s3_bucket" "logs" {
+  tags = { "gantrycd:resource-identity-realm" = "live" }
+}
+resource "aws_thing" "none" {}
+#- live/base/terraform.tfstate
+aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+aws_s3_bucket.logs arn=arn:aws:s3:::logs realm=live
+aws_thing.none
+#- live/shop/main.tf
+data "aws_vpc" "main" {}
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity-realm" = "live" }
+}
+#- live/shop/terraform.tfstate
+data.aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+aws_s3_bucket.b arn=arn:aws:s3:::logs realm=live
+#- live/new/main.tf
+resource "aws_s3_bucket" "n" {}
+"#;
+
+/// The tree below a node to a depth: kind, label and description of each line.
+fn drawn(snapshot: &Snapshot, node: Option<&TreeNode>, depth: usize) -> String {
+    let mut out = String::new();
+    draw(snapshot, node, depth, 0, &mut out);
+    out
+}
+
+fn draw(
+    snapshot: &Snapshot,
+    node: Option<&TreeNode>,
+    depth: usize,
+    indent: usize,
+    out: &mut String,
+) {
+    for item in children(snapshot, node) {
+        let TreeLine {
+            kind,
+            label,
+            description,
+            ..
+        } = &item;
+        writeln!(out, "{:indent$}{kind:?} {label}: {description}", "").unwrap();
+        if depth > 1 && item.node.is_some() {
+            draw(snapshot, item.node.as_ref(), depth - 1, indent + 2, out);
+        }
+    }
+}
+
+fn stack(name: &str) -> TreeNode {
+    TreeNode::Stack(name.to_owned())
+}
+
+#[test]
+fn duplicates_stand_above_the_stacks() {
+    let snapshot = Fixture::new(WORKSPACE).snapshot();
+    assert_eq!(
+        drawn(&snapshot, None, 3),
+        "\
+Gaps Compared: 3 of 5 resources
+  Gap At least 1 resource is not compared in 1 stack without a state (live/new): run `gantrycd-ls import-state`, check a plan with `--plan`, or name the account of each real deployment in gantrycd.hcl, as in `stack \"live/new\" { scopes = { aws = \"ID\" } }`: 
+  Gap 1 resource has no known id (aws_thing): 
+Duplicates Duplicates: 1
+  Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
+    DuplicateResource aws_s3_bucket.logs: live/base
+    DuplicateResource aws_s3_bucket.b: live/shop
+Stacks Stacks: 3
+  Stack base: 3 resources
+    Duplicates Duplicates: 1
+    Claims With identity: 2
+    Others Without identity: 1
+    ReadBy Read by: 1 stack
+  Stack new: no state
+  Stack shop: 2 resources
+    Duplicates Duplicates: 1
+    Claims With identity: 1
+    ReadsFrom Reads from: 1 stack
+"
+    );
+}
+
+#[test]
+fn a_stack_lists_its_claims_and_readers() {
+    let snapshot = Fixture::new(WORKSPACE).snapshot();
+    assert_eq!(
+        drawn(&snapshot, Some(&stack("live/base")), 3),
+        "\
+Duplicates Duplicates: 1
+  Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
+    DuplicateResource aws_s3_bucket.logs: live/base
+    DuplicateResource aws_s3_bucket.b: live/shop
+Claims With identity: 2
+  Resource aws_vpc.main: arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+  DuplicateResource aws_s3_bucket.logs: arn:aws:s3:::logs in realm live
+Others Without identity: 1
+  Resource aws_thing.none: no identity: the state records no arn
+ReadBy Read by: 1 stack
+  ReadBy live/shop: 1 data source
+    Resource aws_vpc.main: is read by data.aws_vpc.main
+"
+    );
+    assert_eq!(
+        drawn(
+            &snapshot,
+            Some(&TreeNode::ReadsFrom("live/shop".to_owned())),
+            2
+        ),
+        "\
+ReadsFrom live/base: 1 data source
+  DataSource data.aws_vpc.main: reads aws_vpc.main
+"
+    );
+}
+
+#[test]
+fn lines_have_the_location_of_their_blocks() {
+    let fixture = Fixture::new(WORKSPACE);
+    let snapshot = fixture.snapshot();
+    let below = children(&snapshot, Some(&TreeNode::Claims("live/base".to_owned())));
+    let location = below[1].location.as_ref().unwrap();
+    assert_eq!(*location.path, *fixture.path("live/base/main.tf"));
+    let text = snapshot.source(&location.path).unwrap().text();
+    assert_eq!(
+        &text[location.span.range()],
+        r#"resource "aws_s3_bucket" "logs""#
+    );
+    assert_eq!(
+        below[1].tooltip,
+        "aws_s3_bucket.logs of live/base\narn:aws:s3:::logs in realm live"
+    );
+}
+
+#[test]
+fn planned_changes_are_shown() {
+    let snapshot = Fixture::new(
+        r#"
+#- a/main.tf
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity" = "b" }
+}
+removed {
+  from = aws_s3_bucket.gone
+  lifecycle { destroy = false }
+}
+import {
+  to = aws_s3_bucket.come
+  id = "come"
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity" = "q" }
+}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+aws_s3_bucket.gone arn=arn:aws:s3:::b
+aws_sqs_queue.q
+"#,
+    )
+    .snapshot();
+    let below = children(&snapshot, Some(&TreeNode::Claims("a".to_owned())));
+    let shown: Vec<_> = below
+        .iter()
+        .map(|line| (&*line.label, &*line.description, &*line.tooltip))
+        .collect();
+    assert_eq!(
+        shown,
+        [
+            (
+                "aws_s3_bucket.b",
+                "arn:aws:s3:::b",
+                "aws_s3_bucket.b of a\narn:aws:s3:::b\nafter the next apply: b"
+            ),
+            (
+                "aws_s3_bucket.gone",
+                "arn:aws:s3:::b",
+                "aws_s3_bucket.gone of a\narn:aws:s3:::b\nafter the next apply: not in the state"
+            ),
+            (
+                "aws_sqs_queue.q",
+                "after the next apply: q",
+                "aws_sqs_queue.q of a\nafter the next apply: q"
+            ),
+            (
+                "aws_s3_bucket.come",
+                "after the next apply: arn:aws:s3:::come",
+                "aws_s3_bucket.come of a\nafter the next apply: arn:aws:s3:::come"
+            ),
+        ]
+    );
+    let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);
+    assert_eq!(
+        duplicates,
+        "EndingDuplicate aws_s3_bucket: b (until the next apply: arn:aws:s3:::b)\n"
+    );
+}
+
+#[test]
+fn a_duplicate_that_ends_by_destruction_is_not_marked() {
+    let fixture = Fixture::new(
+        r#"
+#- a/main.tf
+locals {}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#,
+    );
+    assert_eq!(
+        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
+        "Duplicate aws_s3_bucket: b (arn:aws:s3:::b)\n"
+    );
+}
+
+#[test]
+fn a_duplicate_that_ends_without_harm_is_marked() {
+    let fixture = Fixture::new(
+        r#"
+#- a/main.tf
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity-realm" = "test" }
+}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#,
+    );
+    assert_eq!(
+        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
+        "EndingDuplicate aws_s3_bucket: b (until the next apply: arn:aws:s3:::b)\n"
+    );
+}
+
+/// A state with `count` queues.
+fn queues(count: usize) -> String {
+    let row = |it| format!("aws_sqs_queue.q[{it}] arn=arn:aws:sqs:eu-west-1:111122223333:q{it}\n");
+    (0..count).map(row).collect()
+}
+
+#[test]
+fn a_long_list_comes_in_pages() {
+    let state = format!("#- a/terraform.tfstate\n{}", queues(2 * PAGE_SIZE + 1));
+    let snapshot = Fixture::new(&state).snapshot();
+    let claims = TreeNode::Claims("a".to_owned());
+    assert_eq!(
+        drawn(&snapshot, Some(&claims), 1),
+        "\
+Page 1 to 200: aws_sqs_queue.q[0] … aws_sqs_queue.q[199]
+Page 201 to 400: aws_sqs_queue.q[200] … aws_sqs_queue.q[399]
+Page 401 to 401: aws_sqs_queue.q[400] … aws_sqs_queue.q[400]
+"
+    );
+    let page = |from| {
+        children(
+            &snapshot,
+            Some(&TreeNode::Page(Box::new(claims.clone()), from)),
+        )
+    };
+    let labels = |items: Vec<TreeLine>| items.into_iter().map(|it| it.label).collect::<Vec<_>>();
+    let second = labels(page(PAGE_SIZE));
+    assert_eq!(second.len(), PAGE_SIZE);
+    assert_eq!(second[0], "aws_sqs_queue.q[200]");
+    assert_eq!(labels(page(2 * PAGE_SIZE)), ["aws_sqs_queue.q[400]"]);
+    assert_eq!(page(3 * PAGE_SIZE), []);
+
+    let state = format!("#- a/terraform.tfstate\n{}", queues(PAGE_SIZE));
+    let snapshot = Fixture::new(&state).snapshot();
+    assert_eq!(children(&snapshot, Some(&claims)).len(), PAGE_SIZE);
+}
+
+fn stacks(names: impl IntoIterator<Item = String>) -> Snapshot {
+    let state = |name| format!("#- {name}/terraform.tfstate\naws_thing.r\n");
+    let states: String = names.into_iter().map(state).collect();
+    Fixture::new(&states).snapshot()
+}
+
+#[test]
+fn many_stacks_stand_in_their_directories() {
+    let names = (0..30).flat_map(|number| {
+        [
+            format!("live/eu/s{number:02}"),
+            format!("test/us/s{number:02}"),
+        ]
+    });
+    let snapshot = stacks(names.chain(["test/lonely".to_owned(), "all".to_owned()]));
+    assert_eq!(
+        drawn(&snapshot, Some(&TreeNode::Stacks(String::new())), 1),
+        "\
+Stack all: 1 resource
+Stacks live: 30
+Stacks test: 31
+"
+    );
+    // shared directories are shown once
+    let live = drawn(&snapshot, Some(&TreeNode::Stacks("live/".to_owned())), 1);
+    assert_eq!(live.lines().count(), 30);
+    assert!(live.starts_with("Stack s00: 1 resource\n"), "{live}");
+    let test = drawn(&snapshot, Some(&TreeNode::Stacks("test/".to_owned())), 1);
+    assert_eq!(test.lines().next(), Some("Stack lonely: 1 resource"));
+    assert_eq!(test.lines().nth(1), Some("Stack us/s00: 1 resource"));
+}
+
+#[test]
+fn a_directory_of_one_stack_is_that_stack() {
+    let names = (0..60).map(|it| format!("stacks/s{it:02}/prod"));
+    let snapshot = stacks(names);
+    let all = drawn(&snapshot, Some(&TreeNode::Stacks(String::new())), 1);
+    assert_eq!(all.lines().count(), 60);
+    assert!(all.starts_with("Stack s00/prod: 1 resource\n"), "{all}");
+}
+
+#[test]
+fn a_node_that_is_gone_has_no_children() {
+    let snapshot = Fixture::new(WORKSPACE).snapshot();
+    let duplicate = |realm: Option<&str>| TreeNode::Duplicate {
+        id: "arn:aws:s3:::logs".to_owned(),
+        realm: realm.map(str::to_owned),
+        resource_type: "aws_s3_bucket".to_owned(),
+    };
+    assert_eq!(children(&snapshot, Some(&duplicate(Some("live")))).len(), 2);
+    for node in [
+        stack("live/gone"),
+        TreeNode::Stacks("gone/".to_owned()),
+        duplicate(None),
+        duplicate(Some("no realm")),
+        TreeNode::Reads {
+            reader: "live/shop".to_owned(),
+            owner: "live/gone".to_owned(),
+            from_reader: true,
+        },
+        TreeNode::Page(
+            Box::new(TreeNode::Page(Box::new(TreeNode::Duplicates), 0)),
+            0,
+        ),
+    ] {
+        assert_eq!(children(&snapshot, Some(&node)), [], "{node:?}");
+    }
+}
+
+#[test]
+fn a_workspace_without_duplicates() {
+    let snapshot = stacks(["a".to_owned()]);
+    assert_eq!(
+        drawn(&snapshot, None, 2),
+        "Gaps Compared: 0 of 1 resource\n  \
+         Gap 1 resource is in 1 stack without a configuration (a): \n\
+         Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
+    );
+    let nothing = Fixture::new("#- README.md\n").snapshot();
+    assert_eq!(
+        drawn(&nothing, None, 2),
+        "Duplicates Duplicates: 0\nStacks Stacks: 0\n"
+    );
+}
+
+#[test]
+fn the_list_of_stacks_plans_no_cached_stack() {
+    let stack = |name| format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n");
+    let fixture = Fixture::new(&["a", "b"].map(stack).concat());
+    let snapshot = fixture.cached_snapshot();
+    let planned = || {
+        snapshot
+            .stacks
+            .iter_lazy()
+            .filter_map(|it| it.if_planned())
+            .count()
+    };
+    assert_eq!(children(&snapshot, None).len(), 3);
+    assert_eq!(
+        children(&snapshot, Some(&TreeNode::Stacks(String::new()))).len(),
+        2
+    );
+    assert_eq!(planned(), 0);
+    children(&snapshot, Some(&TreeNode::Others("a".to_owned())));
+    assert_eq!(planned(), 1);
+}
+
+/// The children of a node, if the workspace has no findings.
+fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
+    gantrycd_views::ide::tree::children(snapshot, &FindingsByFile::default(), node)
+}

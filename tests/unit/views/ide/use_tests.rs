@@ -1,0 +1,115 @@
+//! Hover, lenses and references for objects that other stacks use.
+
+use std::time::{Duration, Instant};
+
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::text::Source;
+use gantrycd_checks as checks;
+use gantrycd_fixture::{Fixture, describe_targets, hover};
+use gantrycd_views::ide::{lens, lens_spans, references, victims_at};
+use gantrycd_views::report::RowRelation;
+
+const SUBNET: &str = "subnet-0123456789abcdef0";
+const OLD: &str = "resource \"aws_subnet\" \"old\" {}\n";
+const NEW: &str = "resource \"aws_subnet\" \"new\" {}\n";
+const USERS: [&str; 2] = [
+    "api/main.tf:1 resource \"aws_instance\" \"x\"",
+    "web/main.tf:1 resource \"aws_instance\" \"x\"",
+];
+
+fn workspace() -> String {
+    let user = |name| {
+        format!(
+            "#- {name}/main.tf\nresource \"aws_instance\" \"x\" {{\n  subnet_id = \"{SUBNET}\"\n}}\n\
+             #- {name}/terraform.tfstate\naws_instance.x .subnet_id={SUBNET}\n"
+        )
+    };
+    format!(
+        "#- net/main.tf\n{OLD}{NEW}#- net/terraform.tfstate\naws_subnet.old .id={SUBNET}\n\
+         aws_subnet.new .id=subnet-0fedcba9876543210\n{}{}",
+        user("api"),
+        user("web")
+    )
+}
+
+/// Waits until the states are old enough for the cache.
+fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
+    let deadline = Instant::now() + Duration::from_secs(300);
+    loop {
+        let snapshot = fixture.cached_snapshot();
+        if (snapshot.stacks.iter_lazy()).all(|stack| stack.if_planned().is_none()) {
+            return snapshot;
+        }
+        assert!(Instant::now() < deadline, "the stacks are never cached");
+        std::thread::sleep(Duration::from_millis(200));
+    }
+}
+
+#[test]
+fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
+    let text = hover(&workspace().replace(OLD, &format!("$0{OLD}"))).unwrap();
+    let line = text
+        .lines()
+        .find(|it| it.starts_with("Used by [`aws_instance.x` of `api`]"));
+    assert_eq!(
+        line.map(|it| it.matches(" in `subnet_id`").count()),
+        Some(2),
+        "{text}"
+    );
+
+    let user = "resource \"aws_instance\"";
+    let text = hover(&workspace().replacen(user, &format!("$0{user}"), 1)).unwrap();
+    assert!(text.contains("Uses [`aws_subnet.old` of `net`]"), "{text}");
+    assert!(!text.contains(SUBNET), "{text}");
+}
+
+#[test]
+fn lenses_references_and_hovers_plan_no_cached_user() {
+    let fixture = Fixture::new(&workspace());
+    let (snapshot, path) = (unplanned_snapshot(&fixture), fixture.path("net/main.tf"));
+    let [(span, RowRelation::User)] = lens_spans(&snapshot, &path)[..] else {
+        panic!("only the used subnet has a lens");
+    };
+    let lens = lens(&snapshot, &path, span.start, RowRelation::User).unwrap();
+    assert_eq!(lens.title, "used by 2 stacks");
+    assert_eq!(describe_targets(&snapshot, &lens.targets), USERS);
+    assert_eq!(references(&snapshot, &path, 0, false), lens.targets);
+    assert!(
+        gantrycd_views::ide::hover(&snapshot, &Default::default(), &path, 0, &|_| String::new())
+            .is_some()
+    );
+    let planned = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.if_planned().is_some());
+    assert_eq!(Vec::from_iter(planned.map(|it| it.id.name())), ["net"]);
+}
+
+#[test]
+fn a_moved_user_leads_to_its_new_block() {
+    let moved = "moved {\n  from = aws_instance.x\n  to = aws_instance.y\n}\n\
+                 resource \"aws_instance\" \"y\"";
+    let fixture = Fixture::new(&workspace().replacen("resource \"aws_instance\" \"x\"", moved, 1));
+    let snapshot = unplanned_snapshot(&fixture);
+    let found = references(&snapshot, &fixture.path("net/main.tf"), 0, false);
+    let moved = "api/main.tf:5 resource \"aws_instance\" \"y\"";
+    assert_eq!(describe_targets(&snapshot, &found), [moved, USERS[1]]);
+}
+
+#[test]
+fn the_line_of_a_deleted_block_leads_to_its_users() {
+    let fixture = Fixture::new(&workspace());
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let path = fixture.path("net/main.tf");
+    analyzer.update(&mut workspace);
+    workspace.open_document(&path, Source::new(&format!("{NEW}locals {{}}\n")));
+    let (snapshot, _) = analyzer.update(&mut workspace);
+    let findings = checks::run(&snapshot, &Default::default());
+    let victims = |offset: usize| {
+        let found = victims_at(&snapshot, findings.iter(), offset as u32);
+        describe_targets(&snapshot, &found)
+    };
+    assert_eq!(victims(0), USERS);
+    assert_eq!(victims(NEW.len() - 1), USERS);
+    assert_eq!(victims(NEW.len()), [""; 0]);
+}

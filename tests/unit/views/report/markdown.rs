@@ -1,0 +1,63 @@
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_views::report::markdown::{code, link, prose, prose_with_names};
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
+/// The visible text of one paragraph that has only text and code.
+#[track_caller]
+fn visible_text(markdown: &str) -> String {
+    let options = Options::all() - Options::ENABLE_SMART_PUNCTUATION;
+    let events = Parser::new_ext(markdown, options);
+    let texts = events.map(|event| match event {
+        Event::Text(text) | Event::Code(text) => text.into_string(),
+        Event::Start(Tag::Paragraph) | Event::End(TagEnd::Paragraph) => String::new(),
+        other => panic!("{other:?} in {markdown}"),
+    });
+    texts.collect()
+}
+
+#[test]
+fn no_combination_of_markup_has_an_effect() {
+    let parts = [
+        "`", "``", "a", "1.", " ", "_", "*", "-", "(", ")", "[a](b)", "<b>", "&lt;", "\\", "\n",
+        "#", "=", "$", ":",
+    ];
+    let pairs = parts.map(|a| parts.map(|b| [a, b].concat())).concat();
+    let triples = pairs.iter().flat_map(|a| parts.map(|b| [a, b].concat()));
+    for name in triples.filter(|name| !name.trim().is_empty()) {
+        let escaped = escape_control_characters(&name);
+        assert_eq!(visible_text(&code(&name)), escaped);
+        let letters = |text: &str| text.replace(['`', ' '], "");
+        assert_eq!(letters(&visible_text(&prose(&name))), letters(&escaped));
+    }
+}
+
+#[test]
+fn ordinary_prose_is_unchanged() {
+    let sentence = "Apply destroys aws_vpc.a of live/a (\"prod\"): set `a = 1`, or (`b`) é-2.";
+    assert_eq!(prose(sentence), sentence);
+}
+
+#[test]
+fn names_become_code_and_arrows_do_not() {
+    assert_eq!(
+        prose_with_names("aws_vpc.a reads it (live/a → live/b)."),
+        "`aws_vpc.a` reads it (`live/a` → `live/b`)."
+    );
+}
+
+#[test]
+fn addresses_and_brackets_in_prose_become_code() {
+    assert_eq!(
+        prose("see https://a.example, WWW.a.example, a@b.example and a[0]."),
+        "see `https://a.example`, `WWW.a.example`, `a@b.example` and `a[0]`."
+    );
+}
+
+#[test]
+fn a_name_with_backticks_is_no_label_of_a_link() {
+    assert_eq!(link(&code("a"), "file:///b(c)"), "[`a`](file:///b%28c%29)");
+    assert_eq!(
+        link(&code("`a`](b)"), "file:///c"),
+        "`` `a`](b) `` ([open](file:///c))"
+    );
+}

@@ -1,0 +1,82 @@
+use gantrycd_fixture::hover;
+
+#[test]
+fn the_hover_says_why_a_state_has_no_owner() {
+    let unset = "var.unset has no default, and no .tfvars file or gantrycd.hcl gives a value";
+    for (arguments, key, expected) in [
+        (
+            "",
+            "\"net-${var.unset}\"",
+            format!("the block has an unknown `key`: {unset}"),
+        ),
+        ("", "null", "the block lacks `key`".to_owned()),
+        (
+            "",
+            "\"other\"",
+            "no stack of this workspace has the state s3:b/other".to_owned(),
+        ),
+        (
+            "",
+            "var.secret",
+            "no stack of this workspace has the state at this sensitive address".to_owned(),
+        ),
+        (
+            "",
+            "\"app\"",
+            "the state s3:b/app belongs to this stack's own backend".to_owned(),
+        ),
+        (
+            "count = var.unset",
+            "\"net\"",
+            format!("the instances of the block are unknown: {unset}"),
+        ),
+        (
+            "count = 0",
+            "\"net\"",
+            "the block has no instance".to_owned(),
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=true",
+            "\"net\"",
+            "an ignore comment ends the dependency".to_owned(),
+        ),
+        (
+            "count = 2",
+            "[\"net\", \"x\"][count.index]",
+            "no stack of this workspace has the state s3:b/x".to_owned(),
+        ),
+    ] {
+        let backend = |key| {
+            format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}\n}}")
+        };
+        let text = format!(
+            r#"
+#- net/main.tf
+{}
+#- app/main.tf
+{}
+variable "unset" {{}}
+variable "secret" {{
+  default   = "hunter2"
+  sensitive = true
+}}
+data $0"terraform_remote_state" "net" {{
+  {arguments}
+  backend = "s3"
+  config  = {{ bucket = "b", key = {key} }}
+}}
+"#,
+            backend("net"),
+            backend("app")
+        );
+        let found = hover(&text).unwrap().replace('\\', "");
+        assert!(
+            found.ends_with(&format!("No owner in `app`: {expected}.")),
+            "{found}"
+        );
+        assert_eq!(
+            found.starts_with("Reads the state of"),
+            arguments == "count = 2"
+        );
+    }
+}

@@ -1,0 +1,24 @@
+use gantrycd_views::report::OutputSyntax::*;
+use gantrycd_views::report::escape_output;
+
+#[test]
+fn commands_are_escaped_in_the_syntax_of_the_output() {
+    let output = "::a::\n \u{a0}::b ##[c] ###vso[d]\u{9b}";
+    for (syntax, escapes) in [
+        (Text, [r"\u{3a}", r"\u{5b}", r"\u{9b}"]),
+        (Annotations, [":", r"\u{5b}", r"\u{9b}"]),
+        (Json, [r"\u003a", r"\u005b", r"\u009b"]),
+        (Xml, ["&#58;", "&#91;", "&#155;"]),
+    ] {
+        let [colon, bracket, control] = escapes;
+        let expected =
+            format!("{colon}:a::\n \u{a0}{colon}:b ##{bracket}c] ###vso{bracket}d]{control}");
+        assert_eq!(escape_output(output, syntax), expected);
+    }
+}
+
+#[test]
+fn similar_text_is_unchanged() {
+    let output = "arn:aws:s3:::a ::b\n: c #[d] ## e[0]\t\u{1b}[1m\n";
+    assert_eq!(escape_output(output, Text), output);
+}

@@ -1,0 +1,45 @@
+use gantrycd_identity::Address;
+use gantrycd_views::internals::{address_matches, parse_file_line};
+
+#[test]
+fn file_and_line_are_split_from_the_right() {
+    for (text, expected) in [
+        ("a/main.tf:3", Some(("a/main.tf", 3, None))),
+        ("a/main.tf:3:14", Some(("a/main.tf", 3, Some(14)))),
+        (r"C:\x.tf:3", Some((r"C:\x.tf", 3, None))),
+        (r"C:\x.tf:3:1", Some((r"C:\x.tf", 3, Some(1)))),
+        ("odd:name.tf:3", Some(("odd:name.tf", 3, None))),
+        (r"C:\x.tf", None),
+        ("main.tf:0", Some(("main.tf", 0, None))),
+        ("main.tf:", None),
+        ("main.tf:-3", None),
+        (":3", None),
+        ("aws_s3_bucket.b", None),
+        ("arn:aws:iam::111122223333:role/r", None),
+    ] {
+        assert_eq!(parse_file_line(text), expected, "{text}");
+    }
+}
+
+#[test]
+fn a_missing_key_stands_for_any_and_nothing_else_does() {
+    let parse = |text| Address::parse(text).unwrap();
+    for (wanted, address, expected) in [
+        ("a_b.c", "a_b.c", true),
+        ("a_b.c", "a_b.c[0]", true),
+        ("a_b.c[0]", "a_b.c[1]", false),
+        ("a_b.c[0]", r#"a_b.c["0"]"#, false),
+        ("a_b.c[0]", "a_b.c", false),
+        ("a_b.c", "data.a_b.c", false),
+        ("a_b.c", "module.m.a_b.c", false),
+        ("module.m.a_b.c", r#"module.m["k"].a_b.c[3]"#, true),
+        (r#"module.m["k"].a_b.c"#, r#"module.m["l"].a_b.c"#, false),
+        ("module.m.a_b.c", "module.m.module.n.a_b.c", false),
+    ] {
+        assert_eq!(
+            address_matches(&parse(wanted), &parse(address)),
+            expected,
+            "{wanted} {address}"
+        );
+    }
+}

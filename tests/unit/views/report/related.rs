@@ -1,0 +1,29 @@
+use gantrycd_claims::{RowRef, Timing};
+use gantrycd_fixture::Fixture;
+use gantrycd_views::report::related_rows;
+
+#[test]
+fn a_deleted_resource_and_its_import_are_related() {
+    let arn = "arn:aws:iam::111122223333:policy/p";
+    let snapshot = Fixture::new(&format!(
+        "#- a/main.tf\n#- a/terraform.tfstate\naws_iam_policy.p arn={arn}\n\
+         #- b/main.tf\nimport {{\n  to = aws_iam_policy.p\n  id = {arn:?}\n}}\n"
+    ))
+    .snapshot();
+    let related = |stack| {
+        let rows = related_rows(
+            &snapshot,
+            &[RowRef {
+                stack,
+                row: 0.into(),
+            }],
+        );
+        Vec::from_iter(
+            rows.iter()
+                .map(|related| (related.end.stack(), related.timing)),
+        )
+    };
+    let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);
+    assert_eq!(related(a), [(b, Timing::AfterApply)]);
+    assert_eq!(related(b), [(a, Timing::UntilApply)]);
+}

@@ -1,0 +1,490 @@
+mod backend_config;
+
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_views::setup::Proposal;
+
+/// Expands the short forms of a workspace: a line `PATH: A B=x` is a file with these arguments, and
+/// `DIRECTORY/ A var.B` is a root module with an `s3` backend and variables.
+fn workspace(files: &str) -> String {
+    let (short, literal) = files.split_at(files.find("#- ").unwrap_or(files.len()));
+    let mut text = String::new();
+    for line in short.lines().map(str::trim).filter(|it| !it.is_empty()) {
+        let (path, names) = line.split_once(' ').unwrap_or((line, ""));
+        let (variables, names): (Vec<_>, Vec<_>) = names
+            .split_whitespace()
+            .partition(|it| it.starts_with("var."));
+        let value = path.replace(['/', '.', ':', '_'], "-");
+        let arguments: String = names
+            .iter()
+            .map(|it| format!("{it} = \"x{value}x\"\n"))
+            .collect();
+        text += &match path.strip_suffix(':') {
+            Some(file) => format!("#- {file}\n{arguments}"),
+            None => {
+                format!("#- {path}main.tf\nterraform {{\nbackend \"s3\" {{\n{arguments}}}\n}}\n")
+            }
+        };
+        text.extend(
+            variables
+                .iter()
+                .map(|it| format!("variable \"{}\" {{}}\n", &it[4..])),
+        );
+    }
+    text + literal
+}
+
+/// Compares the blocks, each on one line and without quotes, and the starts of the questions. A second
+/// run must add nothing, and the settings must have no mistake. Returns their text.
+#[track_caller]
+pub(super) fn check(files: &str, expected: &[&str]) -> String {
+    let fixture = Fixture::new(&workspace(files));
+    let snapshot = fixture.snapshot();
+    let proposal = Proposal::new(&snapshot);
+    let edit = proposal.edit(&snapshot);
+    let blocks = edit.blocks.iter().map(|block| {
+        let words = block
+            .lines()
+            .skip(1)
+            .flat_map(str::split_whitespace)
+            .skip(1);
+        Vec::from_iter(words).join(" ").replace('"', "")
+    });
+    let questions = proposal.questions.iter().map(|(question, subjects)| {
+        let start = question.split(". ").next().unwrap();
+        format!(
+            "{}? {start}",
+            Vec::from_iter(subjects.iter().cloned()).join(" ")
+        )
+    });
+    assert_eq!(Vec::from_iter(blocks.chain(questions)), expected);
+
+    std::fs::write(fixture.path("gantrycd.hcl"), &edit.text).unwrap();
+    let snapshot = fixture.snapshot();
+    assert_eq!(Proposal::new(&snapshot).edit(&snapshot).blocks, [""; 0]);
+    let findings = gantrycd_checks::run(&snapshot, &Settings::default());
+    assert_eq!(
+        Vec::from_iter(findings.iter().map(|it| it.message())),
+        [""; 0]
+    );
+    edit.text
+}
+
+const NO_FILE: &str = "The backend lacks `bucket` and `key`, and no backend file fits";
+
+#[test]
+fn backend_files_are_recognised_by_their_content() {
+    check(
+        "net/ var.size
+         net/env/dev/x.ini: bucket key region
+         net/env/dev/values.tfvars: size
+         net/env/prod/x.ini: bucket key
+         net/env/prod/values.tfvars: size
+         net/env/unused/values.tfvars: size",
+        &["net { backend_files = [env/*/x.ini] var_files = [env/*/values.tfvars] }"],
+    );
+    check(
+        "net/
+         net/prod.json.example: bucket key
+         net/prod.tfvars: bucket key size
+         net/azure.hcl: storage_account_name container_name key
+         net/region.hcl: region
+         #- net/broken.hcl\nbucket = \"b\"\nkey = \"\n#- net/computed.hcl\nbucket = var.b\nkey = \"k\"\n",
+        &[&format!("net? {NO_FILE}")],
+    );
+    check(
+        "net/\n#- net/state.json\n{\"bucket\": \"b\", \"key\": \"k\"}\n",
+        &["net { backend_files = [state.json] }"],
+    );
+}
+
+#[test]
+fn a_variable_file_with_the_names_of_a_backend_needs_a_hint_in_its_path() {
+    let lacks = "net? The backend lacks `bucket`, and no backend file fits";
+    check("net/ key var.bucket\nnet/prod.tfvars: bucket", &[lacks]);
+    check(
+        "net/ key var.bucket\nnet/backend.tfvars: bucket",
+        &["net { backend_files = [backend.tfvars] var_files = [backend.tfvars] }"],
+    );
+    check("net/ bucket key\nnet/other.hcl: bucket key", &[]);
+    check(
+        "net/ bucket key\nnet/backend-a.hcl: key\nnet/backend-b.hcl: key",
+        &["net { backend_files = [backend-*.hcl] }"],
+    );
+}
+
+#[test]
+fn shared_files_above_the_stack_count() {
+    check(
+        "a/eu/net/ key var.bucket var.team var.project
+         a/us/net/ key var.bucket var.team var.project
+         b/eu/net/ key var.bucket var.team var.project
+         c/eu/net/ key
+         a/config/backend.tfvars: bucket
+         a/config/account.tfvars: team
+         b/config/backend.tfvars: bucket
+         b/config/account.tfvars: team
+         config/common.tfvars: project",
+        &[
+            "a/*/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
+            "b/eu/net { backend_files = [../../config/backend.tfvars] var_files = [../../../config/common.tfvars, ../../config/account.tfvars, ../../config/backend.tfvars] }",
+            "c/eu/net? The backend lacks `bucket`, and no backend file fits",
+        ],
+    );
+    check(
+        "live/net/\nlive/web/\nlive/state.hcl: bucket
+         live/net/dev.conf: key\nlive/net/prod.conf: key\nlive/web/prod.conf: key",
+        &["live/* { backend_files = [../state.hcl, *.conf] }"],
+    );
+}
+
+#[test]
+fn a_shared_file_with_a_key_belongs_to_one_directory() {
+    check(
+        "net/\nweb/\nconfig/prod.hcl: bucket key",
+        &[&format!("net web? {NO_FILE}")],
+    );
+    check(
+        "src/\nconfig/dev.hcl: bucket key\nconfig/prod.hcl: bucket key",
+        &["src { backend_files = [../config/*.hcl] }"],
+    );
+    check(
+        "net/\nweb/\nconfig/dev/net.hcl: bucket key\nconfig/prod/net.hcl: bucket key",
+        &[
+            "net { backend_files = [../config/*/net.hcl] }",
+            &format!("web? {NO_FILE}"),
+        ],
+    );
+}
+
+#[test]
+fn the_path_of_a_stack_can_name_its_environment() {
+    check(
+        "dev/net/ key var.size\nprod/net/ key var.size\ntest/net/ key
+         config/dev.hcl: bucket\nconfig/prod.hcl: bucket
+         values/dev.tfvars: size\nvalues/prod.tfvars: size",
+        &[
+            "dev/net { backend_files = [../../config/dev.hcl] var_files = [../../values/dev.tfvars] }",
+            "prod/net { backend_files = [../../config/prod.hcl] var_files = [../../values/prod.tfvars] }",
+            "test/net? It is not clear which of these backend files belong together: ../../config/dev.hcl, ../../config/prod.hcl",
+        ],
+    );
+}
+
+#[test]
+fn shared_files_of_other_stacks_stay_apart() {
+    check(
+        "net/ key var.size\nweb/ key var.size\nconfig/dev.hcl: bucket\nconfig/prod.hcl: bucket
+         values/prod/net.tfvars: size\nvalues/prod/web.tfvars: size",
+        &[
+            "net { backend_files = [../config/*.hcl] var_files = [../values/*/net.tfvars] }",
+            "web { backend_files = [../config/*.hcl] var_files = [../values/*/web.tfvars] }",
+        ],
+    );
+    check(
+        "eu/net/\neu/one.hcl: bucket\neu/net/dev.conf: key\neu/net/prod.conf: key
+         us/net/\nus/two.hcl: bucket\nus/net/dev.conf: key\nus/net/prod.conf: key",
+        &[
+            "eu/net { backend_files = [../one.hcl, *.conf] }",
+            "us/net { backend_files = [../two.hcl, *.conf] }",
+        ],
+    );
+}
+
+#[test]
+fn a_neighbour_shares_its_environments_but_not_its_only_file() {
+    let stacks = "account/ key\nweb/ key\naccount/backends/dev.hcl: bucket\n";
+    check(
+        &format!("{stacks}account/backends/prod.hcl: bucket"),
+        &[
+            "web { backend_files = [../account/backends/*.hcl] }",
+            "account { backend_files = [backends/*.hcl] }",
+            "web? No file shows which of the shared backend files account/backends/*.hcl each \
+             directory uses, so it gets a stack for each",
+        ],
+    );
+    check(
+        stacks,
+        &[
+            "account { backend_files = [backends/dev.hcl] }",
+            "web? The backend lacks `bucket`, and no backend file fits",
+        ],
+    );
+}
+
+#[test]
+fn unclear_files_become_questions() {
+    check(
+        "net/\nnet/a/eu/b.hcl: bucket key\nnet/b/us/b.hcl: bucket key",
+        &[
+            "net? It is not clear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl",
+        ],
+    );
+    let net = "net/ var.size\nnet/prod.tfbackend: bucket key\nnet/pre-prod.tfbackend: bucket key
+               net/prod.tfvars: size\nnet/pre-prod.tfvars: size\nnet/terraform.tfvars: size\n";
+    check(
+        &format!("{net}net/common.tfvars: size"),
+        &["net { var_files = [common.tfvars, *.tfvars] }"],
+    );
+    check(
+        &format!("{net}net/sizes/large.tfvars: size"),
+        &["net? It is not clear which stacks get these variable files: sizes/large.tfvars"],
+    );
+}
+
+#[test]
+fn few_labels_select_the_right_directories() {
+    let with_files = |names: &[&str]| {
+        String::from_iter(
+            names
+                .iter()
+                .map(|it| format!("{it}/\n{it}/a.conf: bucket key\n{it}/b.conf: bucket key\n")),
+        )
+    };
+    let files = with_files(&["live/a", "live/b", "live/c"]);
+    let unused = "#- live/old/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
+    check(
+        &format!("{files}{unused}"),
+        &["live/* { backend_files = [*.conf] }"],
+    );
+    check(
+        &format!("{files}live/new/"),
+        &[
+            "live/* { backend_files = [*.conf] }",
+            &format!("live/new? {NO_FILE}"),
+        ],
+    );
+    check(
+        &format!("{files}live/complete/ bucket key"),
+        &["live/{a,b,c} { backend_files = [*.conf] }"],
+    );
+    check(
+        &format!("{files}live/other/\nlive/other/x.hcl: bucket key"),
+        &[
+            "live/* { backend_files = [*.conf] }",
+            "live/other { backend_files = [x.hcl] }",
+        ],
+    );
+    check(
+        &with_files(&["live/a", "live/eu/b"]),
+        &["live/** { backend_files = [*.conf] }"],
+    );
+}
+
+#[test]
+fn settings_and_comments_stay() {
+    let files = "live/a/\nlive/a/x.hcl: bucket key\nlive/b/ bucket key\n#- gantrycd.hcl\n";
+    let key = "  backend_files = [\"x.hcl\"]\n";
+    let text = check(
+        &format!("{files}# first\nstack \"live/a\" {{ tool = \"tofu\" }} # last\n"),
+        &["live/a { tool = tofu backend_files = [x.hcl] }"],
+    );
+    assert_eq!(
+        text,
+        format!("# first\nstack \"live/a\" {{\n  tool = \"tofu\"\n{key}}} # last\n")
+    );
+
+    let (old, body) = ("stack \"live/*\" {", "\n  # why\n  variables = { a = 1 }\n");
+    let text = check(
+        &format!("{files}{old}{body}}}\n"),
+        &["live/a { # why variables = { a = 1 } backend_files = [x.hcl] }"],
+    );
+    assert_eq!(
+        text,
+        format!("{old}{body}}}\n\nstack \"live/a\" {{{body}{key}}}\n")
+    );
+
+    check(
+        &format!("{files}stack \"live/a\" {{ backend_files = [] }}\n"),
+        &[&format!("live/a? {NO_FILE}")],
+    );
+    check(
+        &format!("{files}stack \"live/*@prod\" {{ tool = \"tofu\" }}\n"),
+        &["live/a? A new block would hide one whose label is a glob with `@`"],
+    );
+}
+
+#[test]
+fn atlantis_names_files_workspaces_and_the_tool() {
+    check(
+        "net/ var.size\nweb/ bucket key var.size\napi/ bucket key var.size
+         states/one.hcl: bucket key\nstates/two.hcl: bucket key
+         values/one.txt: size\nvalues/two.txt: size
+         web/env/blue.tfvars: size\nweb/env/green.tfvars: size\napi/large.tfvars: size
+#- atlantis.yaml
+version: 3
+projects:
+- { dir: net, name: one, workflow: named }
+- { dir: net, name: two, workflow: named }
+- { dir: web, workspace: blue }
+- { dir: web, workspace: green }
+- { dir: api, workflow: large, terraform_distribution: opentofu }
+workflows:
+  named:
+    plan:
+      steps:
+      - run: terraform init -backend-config ../states/${PROJECT_NAME}.hcl -backend-config=a=b
+      - plan:
+          extra_args: [-var-file, ../values/$PROJECT_NAME.txt]
+  large:
+    plan:
+      steps: [init, { plan: { extra_args: [--var-file=large.tfvars] } }]
+",
+        &[
+            "net { backend_files = [../states/*.hcl] var_files = [../values/*.txt] }",
+            "api { tool = tofu var_files = [large.tfvars] }",
+            "web@* { var_files = [env/*.tfvars] }",
+        ],
+    );
+    check(
+        "api/ bucket key var.size\napi/large.tfvars: size
+#- atlantis.yaml
+defaults: &defaults { dir: other, workflow: large, terraform_distribution: opentofu }
+projects:
+- { dir: api, <<: *defaults }
+workflows:
+  base: &base { plan: { steps: [{ plan: { extra_args: [--var-file=large.tfvars] } }] } }
+  large: { <<: [*base] }
+",
+        &["api { tool = tofu var_files = [large.tfvars] }"],
+    );
+    check(
+        "net/ bucket key\n#- atlantis.yaml\nprojects: [\n",
+        &["atlantis.yaml? The projects of Atlantis were not read: this is not valid YAML"],
+    );
+}
+
+#[test]
+fn a_workflow_pairs_files_with_other_names() {
+    check(
+        "net/ var.size\nweb/ bucket key
+         states/dev.hcl: bucket key\nstates/prod.hcl: bucket key
+         net/small.tfvars: size\nnet/large.tfvars: size
+#- .github/workflows/apply.yml
+on: push
+jobs:
+  apply:
+    strategy:
+      matrix:
+        include: [{ env: dev, size: small }, { env: prod, size: large }]
+    defaults: { run: { working-directory: net } }
+    steps:
+    - run: terraform init -backend-config=../states/${{ matrix.env }}.hcl
+    - run: terraform apply -var-file=${{ matrix.size }}.tfvars
+",
+        &[
+            "net { backend_files = [../states/*.hcl] }",
+            "net@dev { var_files = [small.tfvars] }",
+            "net@prod { var_files = [large.tfvars] }",
+        ],
+    );
+}
+
+#[test]
+fn a_complete_backend_gets_variable_files_too() {
+    check(
+        "live/account/ key\nlive/review/ bucket key var.bucket\nlive/tfvars/backends/live.tfvars: bucket",
+        &[
+            "live/review { var_files = [../tfvars/backends/live.tfvars] }",
+            "live/account { backend_files = [../tfvars/backends/live.tfvars] }",
+        ],
+    );
+    check(
+        "prod/net/ bucket key var.size\nvalues/prod.tfvars: size\nvalues/dev.tfvars: size",
+        &["prod/net { var_files = [../../values/prod.tfvars] }"],
+    );
+    let values = "values/dev/common.tfvars: size\nvalues/prod/common.tfvars: size";
+    check(
+        &format!("prod/net/ bucket key var.size\n{values}"),
+        &["prod/net { var_files = [../../values/prod/common.tfvars] }"],
+    );
+    let unclear = "net? It is not clear which stacks get these variable files:";
+    check(
+        &format!("net/ bucket key var.size\n{values}"),
+        &[&format!(
+            "{unclear} ../values/dev/common.tfvars, ../values/prod/common.tfvars"
+        )],
+    );
+    check(
+        "net/ bucket key workspace_key_prefix var.size\nnet/common.tfvars: size",
+        &[&format!("{unclear} common.tfvars")],
+    );
+    check(
+        "net/ bucket key var.size\nnet/small.tfvars: size\nnet/large.tfvars: size",
+        &["net? It is not clear which stacks get these variable files: large.tfvars, small.tfvars"],
+    );
+    check(
+        "net/ bucket key var.size\nnet/terraform.tfvars: size\nother.tfvars: name",
+        &[],
+    );
+}
+
+#[test]
+fn new_keys_join_a_block_that_has_only_scopes() {
+    let settings = "#- gantrycd.hcl\nstack \"net\" { scopes = { aws = \"x\" } }\n";
+    let text = check(
+        &format!("net/\nnet/state.conf: bucket key\n{settings}"),
+        &["net { backend_files = [state.conf] }"],
+    );
+    assert!(
+        text.ends_with("]\n\n  scopes = { aws = \"x\" }\n}\n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn an_unrelated_file_does_not_stop_a_clear_guess() {
+    check(
+        "net/\nnet/dev.hcl: bucket key\nnet/prod.hcl: bucket key\n#- net/.terraform.lock.hcl\n#- net/.tflint.hcl\n",
+        &["net { backend_files = [*.hcl] }"],
+    );
+    let files = "live/net/ var.size
+         live/net/env/dev/backend.tfvars: bucket key
+         live/net/env/dev/terraform.tfvars: size
+         live/net/env/prod/backend.tfvars: bucket key
+         live/net/env/prod/terraform.tfvars: size";
+    check(
+        &format!("{files}\nlive/sql/DEV-shop/terraform.tfvars: size"),
+        &[
+            "live/net { backend_files = [env/*/backend.tfvars] var_files = [env/*/terraform.tfvars] }",
+        ],
+    );
+    // No file beside the backend files has this name, so the stacks may get it too.
+    check(
+        &format!("{files}\nlive/sql/DEV-shop/large.tfvars: size"),
+        &[
+            "live/net { backend_files = [env/*/backend.tfvars] }",
+            "live/net? It is not clear which stacks get these variable files: ../sql/DEV-shop/large.tfvars",
+        ],
+    );
+}
+
+#[test]
+fn variable_files_show_the_environments_of_an_incomplete_backend() {
+    let asked = "The backend lacks `key`, and no backend file fits";
+    check(
+        "a/ bucket var.v
+         a/config/dev.tfvars: v
+         a/config/prod.tfvars: v
+         a/config/blue.tfvars: v",
+        &[
+            "a { backend_environments = [blue, dev, prod] var_files = [config/*.tfvars] }",
+            "a? Only variable files show the environments",
+            &format!("a? {asked}"),
+        ],
+    );
+    // These files may be passed together.
+    check(
+        "a/ bucket var.v
+         a/config/dns.tfvars: v
+         a/config/prod.tfvars: v",
+        &[&format!("a? {asked}")],
+    );
+    // The path has chosen an environment.
+    check(
+        "prod/a/ bucket var.v
+         config/dev.tfvars: v
+         config/prod.tfvars: v",
+        &[&format!("prod/a? {asked}")],
+    );
+}

@@ -1,0 +1,179 @@
+use super::check;
+
+/// A workflow with one job. `job` has further keys, each on a line.
+fn workflow(job: &str, script: &str) -> String {
+    let (job, script) = (
+        job.replace('\n', "\n    "),
+        script.replace('\n', "\n        "),
+    );
+    format!(
+        "\n#- .github/workflows/apply.yml\njobs:\n  apply:\n    {job}\n    steps:\n    \
+         - run: |\n        {script}\n"
+    )
+}
+
+const IN_APP: &str = "defaults: { run: { working-directory: app } }";
+
+#[test]
+fn literal_arguments_are_written_without_the_login() {
+    let script = "terraform init -backend-config=bucket=st -backend-config 'key=app/dev' \\\n  \
+                  -backend-config=region=eu-west-1 -backend-config=secret_key=hunter2 \\\n  \
+                  -backend-config=profile=ci\nterraform apply";
+    let text = check(
+        &format!("app/{}", workflow(IN_APP, script)),
+        &["app { backend_config = { bucket = st key = app/dev region = eu-west-1 } }"],
+    );
+    let expected = "stack \"app\" {\n  backend_config = {\n    bucket = \"st\"\n    \
+                    key    = \"app/dev\"\n    region = \"eu-west-1\"\n  }\n}\n";
+    assert!(text.ends_with(expected), "{text}");
+}
+
+#[test]
+fn a_matrix_gives_one_block_with_placeholders() {
+    let job = "strategy: { matrix: { dir: [app, net], env: [dev, prod] } }\n\
+               env: { BUCKET: 'st-${{ matrix.env }}' }\n\
+               defaults: { run: { working-directory: 'live/${{ matrix.dir }}' } }";
+    let script = "terraform init -backend-config=\"bucket=${BUCKET}\" \
+                  -backend-config=key=${{ matrix.dir }}/${{ matrix.env }}.tfstate\n\
+                  terraform apply -var-file=../${{ matrix.env }}.tfvars";
+    let files =
+        "live/app/ var.size\nlive/net/ var.size\nlive/dev.tfvars: size\nlive/prod.tfvars: size";
+    check(
+        &format!("{files}{}", workflow(job, script)),
+        &[
+            "live/* { backend_environments = [dev, prod] var_files = [../*.tfvars] backend_config = \
+           { bucket = st-{environment} key = {directory:-1}/{environment}.tfstate } }",
+        ],
+    );
+}
+
+#[test]
+fn a_value_without_a_pattern_goes_into_the_block_of_its_environment() {
+    let job = format!(
+        "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n{IN_APP}"
+    );
+    let script = "tofu init -backend-config=bucket=st-${{ matrix.id }}-${{ matrix.env }} \
+                  -backend-config=key=${{ matrix.env }}\ntofu apply -var-file=${{ matrix.env }}.tfvars";
+    check(
+        &format!(
+            "app/ var.size\napp/dev.tfvars: size\napp/prod.tfvars: size{}",
+            workflow(&job, script)
+        ),
+        &[
+            "app { backend_environments = [dev, prod] var_files = [*.tfvars] backend_config = { key = {environment} } }",
+            "app@dev { var_files = [*.tfvars] backend_config = { bucket = st-a1-dev } }",
+            "app@prod { var_files = [*.tfvars] backend_config = { bucket = st-b2-prod } }",
+        ],
+    );
+}
+
+#[test]
+fn a_computed_directory_counts_if_the_key_has_it_too() {
+    let stacks = "live/app/\nlive/eu/net/\nlive/own/ bucket key\nother/ bucket";
+    let other = "other? The backend lacks `key`, and no backend file fits";
+    let init = "terraform init -backend-config=bucket=st -backend-config=key";
+    let job = "defaults: { run: { working-directory: 'live/${{ inputs.stack }}' } }";
+    let in_job = workflow(
+        job,
+        &format!("{init}=${{{{ inputs.stack }}}}/x\nterraform apply"),
+    );
+    let in_script = workflow(
+        "",
+        &format!("cd \"live/$DIR\"\n{init}=$DIR/x\nterraform apply"),
+    );
+    for pipeline in [in_job, in_script] {
+        let blocks = ["app", "eu/net"].map(|name| {
+            format!(
+                "live/{name} {{ backend_config = {{ bucket = st key = {{directory:2..}}/x }} }}"
+            )
+        });
+        check(
+            &format!("{stacks}{pipeline}"),
+            &[&blocks[0], &blocks[1], other],
+        );
+    }
+    let unrelated = workflow(job, &format!("{init}=x\nterraform apply"));
+    check(
+        &format!("live/app/{unrelated}"),
+        &["live/app? The backend lacks `bucket` and `key`, and no backend file fits"],
+    );
+}
+
+#[test]
+fn after_cd_only_the_new_directory_gets_the_arguments() {
+    let job = "env: { TF_CLI_ARGS_init: -backend-config=bucket=st }";
+    let script = "cd app\nterraform init -backend-config=key=x\nterraform apply";
+    check(
+        &format!("./ bucket key\napp/{}", workflow(job, script)),
+        &["app { backend_config = { bucket = st key = x } }"],
+    );
+}
+
+#[test]
+fn a_secret_or_computed_value_is_a_question() {
+    let question = |name| format!("app? A pipeline passes a secret or computed value for `{name}`");
+    let script = |options: &str| format!("terraform init {options}\nterraform apply");
+    let options = "-backend-config=bucket=${{ secrets.BUCKET }} -backend-config=key=x";
+    let pipeline = workflow(IN_APP, &script(options));
+    check(
+        &format!("app/{pipeline}"),
+        &["app { backend_config = { key = x } }", &question("bucket")],
+    );
+    // The bucket of the block would give a wrong address.
+    check(&format!("app/ bucket{pipeline}"), &[&question("bucket")]);
+    let pipeline = workflow(
+        IN_APP,
+        &script("-backend-config=address=https://me:hunter2@a.example"),
+    );
+    let module = "#- app/main.tf\nterraform {\n  backend \"http\" {}\n}";
+    let text = check(&format!("{module}{pipeline}"), &[&question("address")]);
+    assert!(!text.contains("hunter2"), "{text}");
+}
+
+#[test]
+fn arguments_and_backend_files_complete_each_other() {
+    let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
+    let files = "app/\napp/dev.hcl: bucket\napp/prod.hcl: bucket";
+    let script = "terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env }}.hcl \
+                  -backend-config=key=app-${{ matrix.env }}\nterraform apply";
+    check(
+        &format!("{files}{}", workflow(&job, script)),
+        &["app { backend_files = [*.hcl] backend_config = { key = app-{environment} } }"],
+    );
+}
+
+#[test]
+fn a_complete_block_that_is_also_applied_as_written_is_a_question() {
+    let pipeline = workflow(
+        IN_APP,
+        "terraform init -backend-config=key=preview\nterraform apply",
+    );
+    let plain = "  live:\n    steps: [{ run: terraform -chdir=app apply }]\n";
+    check(
+        &format!("app/ bucket key{pipeline}{plain}"),
+        &[
+            "app? Pipelines pass different backend arguments, and no word in them names the environments",
+        ],
+    );
+}
+
+#[test]
+fn atlantis_passes_the_directory() {
+    check(
+        "live/app/\nlive/net/
+#- atlantis.yaml
+projects: [
+  { dir: live/app }, { dir: 'live/net' }
+]
+workflows:
+  default:
+    plan:
+      steps:
+      - init:
+          extra_args: [
+            '-backend-config=bucket=st', '-backend-config=key=$REPO_REL_DIR/x'
+          ]
+",
+        &["live/* { backend_config = { bucket = st key = {directory}/x } }"],
+    );
+}
