@@ -4,13 +4,14 @@
 //! or the stand-in for a label. No text has two of these forms.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
+use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
 use super::endpoint::{host, public_address};
 use super::naming::{hash_name, id_prefixes};
 use super::stand_in::{has_stand_in, stand_in};
-use super::tables::TABLES;
 use super::template::{KeySource, KeyValues, ValueTemplate, normalize};
 use super::{ProviderBehavior, ProviderRules, normalize_azure_id};
 
@@ -111,9 +112,19 @@ impl EndpointSource {
 #[derive(Clone, Copy)]
 pub struct EndpointObject(pub(super) &'static [&'static str]);
 
+/// By their type.
+pub(super) static ENDPOINT_OBJECTS: LazyLock<FxHashMap<&str, EndpointObject>> =
+    LazyLock::new(|| {
+        let sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
+        let objects = sources.flat_map(|source| &source.objects);
+        objects
+            .map(|(name, attributes)| (*name, EndpointObject(attributes)))
+            .collect()
+    });
+
 impl EndpointObject {
     pub fn find(resource_type: &str) -> Option<Self> {
-        TABLES.endpoint_objects.get(resource_type).copied()
+        ENDPOINT_OBJECTS.get(resource_type).copied()
     }
 
     /// The paths of the attributes with its address.

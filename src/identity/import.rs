@@ -14,7 +14,6 @@ use smallvec::SmallVec;
 use super::id_form::IdForm;
 use super::overlap::{OverlapType, RuleEvidence, is_hashed, is_value, split_elements};
 use super::stand_in::has_stand_in;
-use super::tables::TABLES;
 use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
 use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
@@ -146,12 +145,6 @@ impl StateRow {
 }
 
 impl ImportRule {
-    /// The attributes that the state reader must look at, for any type.
-    pub fn all_attributes() -> impl Iterator<Item = &'static str> {
-        let rules = TABLES.rows().filter_map(|(_, row)| row.import.as_deref());
-        rules.flat_map(Self::attributes)
-    }
-
     pub(super) fn attributes(&self) -> impl Iterator<Item = &'static str> {
         self.id_attributes().map(|(name, _)| name)
     }

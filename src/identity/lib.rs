@@ -76,7 +76,7 @@ pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, Stat
 pub(crate) use rule::IdentityRule;
 pub use rule::{ConsultedSection, IdentityResult, RuleInput, SectionValue, Trace};
 pub use sensitive_attributes::SensitiveAttributes;
-pub use tables::preload_tables;
+pub use tables::TableSummary;
 pub use tag_scheme::{DefaultTagsSyntax, TagScheme};
 
 /// Identifies a cloud object. Two managed rows are the same object if id, realm and resource type

@@ -200,8 +200,6 @@ impl<'a> NormalId<'a> {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct IdSuffix {
-    #[serde(skip)]
-    pub provider: &'static str,
     #[serde(default)]
     service: &'static str,
     /// The text before the name of the object, in the normal form.
@@ -231,14 +229,16 @@ pub fn find_ids(text: &str, found: &mut impl FnMut(IdHash, MentionKind)) {
 
 /// The ids that a text stands for as a whole: that of an object, and perhaps that of its part.
 fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
-    let mut forms = CLOUDS
+    let mut forms = TABLES[..CLOUDS.len()]
         .iter()
-        .filter_map(|provider| Some((provider.name, (provider.ids.as_ref()?.normalize)(text)?)));
-    let Some((provider, id)) = forms.next() else {
+        .filter_map(|table| Some((table, (table.provider.ids.as_ref()?.normalize)(text)?)));
+    let Some((table, id)) = forms.next() else {
         return [None; 2];
     };
-    let mut suffixes = (TABLES.id_suffixes.iter())
-        .filter(|suffix| suffix.service == id.service && suffix.provider == provider);
+    let mut suffixes = table
+        .id_suffixes()
+        .iter()
+        .filter(|suffix| suffix.service == id.service);
     match suffixes.find_map(|suffix| Some((suffix, suffix.find_start(&id.text)?))) {
         Some((suffix, start)) if suffix.is_object => [id.hash_until(start), id.hash()],
         Some((_, start)) => [id.hash_until(start), None],

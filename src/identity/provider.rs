@@ -6,7 +6,7 @@ use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
 use super::{
-    EndpointSource, IdentityRule, Mode, ProviderBehavior, TagScheme, UserFile, aws, azurerm, google,
+    EndpointSource, IdentityRule, ProviderBehavior, TagScheme, UserFile, aws, azurerm, google,
 };
 
 /// The providers with identity rules. Each other provider is a [file](super::provider_file).
@@ -113,7 +113,7 @@ impl ProviderRules {
 
     /// The providers that ship with the program.
     pub fn built_in() -> impl Iterator<Item = &'static Self> {
-        CLOUDS.iter().chain(&TABLES.file_providers)
+        TABLES.iter().map(|table| table.provider)
     }
 
     fn find(is_wanted: impl Fn(&Self) -> bool) -> Option<&'static Self> {
@@ -177,46 +177,6 @@ impl ProviderRules {
     /// The provider that a resource type is named after, or else one that knows nothing.
     pub fn for_type(resource_type: &str) -> &'static Self {
         Self::find(|it| it.has_type(resource_type)).unwrap_or(&UNKNOWN)
-    }
-
-    /// The attributes in which any type has a further id, or its data source the ARN.
-    pub fn further_id_attributes() -> impl Iterator<Item = &'static str> {
-        TABLES
-            .rows()
-            .flat_map(|(_, row)| row.further_ids.keys().copied().chain(row.data_arn))
-    }
-
-    /// The paths at which any type has a unique name, or the address of an endpoint.
-    pub fn name_paths() -> impl Iterator<Item = &'static str> {
-        let objects = TABLES.endpoint_objects.values();
-        let names = TABLES.rows().flat_map(|(_, row)| &row.names).copied();
-        let parts = TABLES
-            .rows()
-            .flat_map(|(_, row)| &row.parts)
-            .map(|part| part.attribute());
-        names
-            .chain(parts)
-            .chain(objects.flat_map(|object| object.addresses()))
-    }
-
-    /// The attributes in the id of any type. A state can name the type of a resource after its
-    /// attributes, so the reader collects these first.
-    pub fn id_attributes() -> impl Iterator<Item = &'static str> {
-        let rows = TABLES.rows();
-        rows.flat_map(|(_, row)| row.id_source(Mode::Managed).attributes())
-            .copied()
-    }
-
-    /// The tag schemes of all types. Nearly all types share that of their provider.
-    pub fn tag_schemes() -> Vec<&'static TagScheme> {
-        let mut schemes: Vec<&TagScheme> = Vec::new();
-        for (_, row) in TABLES.rows() {
-            let scheme = row.tag_scheme();
-            if !schemes.iter().any(|known| std::ptr::eq(*known, scheme)) {
-                schemes.push(scheme);
-            }
-        }
-        schemes
     }
 }
 

@@ -7,13 +7,14 @@ mod tests;
 mod user_files;
 
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::sync::Arc;
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::overlap::{OverlapRule, Scopes};
-use super::tables::TypesFile;
+use super::tables::{RowSource, TypesFile};
 use super::template::ValueTemplate;
 use super::{EndpointSource, ImportRule, ProviderRules, ResourceType};
 
@@ -54,16 +55,39 @@ struct TypeFacts {
 }
 
 impl ProviderFile {
-    pub(super) fn built_in() -> impl Iterator<Item = Self> {
-        let texts = BUILT_IN.iter();
-        texts.map(|text| serde_json::from_str(text).expect("the file ships with the build"))
+    /// The provider and the text of each built-in file. This parses no rules.
+    pub(super) fn built_in_providers()
+    -> impl Iterator<Item = (&'static ProviderRules, &'static str)> {
+        BUILT_IN.iter().map(|&text| {
+            let head = text
+                .split_once(
+                    "
+\"rules\":",
+                )
+                .map(|(head, _)| head);
+            let head = format!("{}\"rules\": []}}", head.expect("`rules` starts a line"));
+            (Self::parse_built_in(head.leak()).take_provider(), text)
+        })
     }
 
-    /// The provider, and its rows in the form that the clouds have.
-    pub(super) fn into_parts(self) -> (ProviderRules, TypesFile) {
-        let mut types: BTreeMap<Box<str>, Box<ResourceType>> = BTreeMap::new();
+    pub(super) fn parse_built_in(text: &'static str) -> Self {
+        serde_json::from_str(text).expect("the file ships with the build")
+    }
+
+    fn take_provider(&mut self) -> &'static ProviderRules {
+        let mut provider =
+            ProviderRules::with_only_keys(self.provider, take(&mut self.sources).leak());
+        if let Some(endpoint) = self.endpoint.take() {
+            provider.behavior = Box::leak(Box::new(endpoint));
+        }
+        Box::leak(Box::new(provider))
+    }
+
+    /// Its rows, in the form that the clouds have.
+    pub(super) fn into_types(self) -> TypesFile {
+        let mut types: BTreeMap<&str, Box<ResourceType>> = BTreeMap::new();
         for (name, facts) in self.types {
-            let row = types.entry(name.into()).or_default();
+            let row = types.entry(name).or_default();
             (row.noun, row.adopts_with, row.references) =
                 (facts.noun, facts.adopts_with, facts.references);
             row.derived = facts.derived;
@@ -73,7 +97,7 @@ impl ProviderFile {
         }
         for rule in self.rules {
             for &name in rule.types.names() {
-                let row = types.entry(name.into()).or_default();
+                let row = types.entry(name).or_default();
                 // Other blocks refer to the object through its nested blocks, as in `metadata[0].name`.
                 for (keyword, _) in rule.naming_attributes().filter_map(|it| it.split_once('.')) {
                     row.references.insert(keyword, Some(keyword));
@@ -81,10 +105,9 @@ impl ProviderFile {
                 row.overlaps.push(rule.for_file());
             }
         }
-        let mut provider = ProviderRules::with_only_keys(self.provider, self.sources.leak());
-        if let Some(endpoint) = self.endpoint {
-            provider.behavior = Box::leak(Box::new(endpoint));
-        }
-        (provider, TypesFile::new(self.scopes, types))
+        let sources = types
+            .into_iter()
+            .map(|(name, row)| (name, Box::new(|| row) as RowSource));
+        TypesFile::new(self.scopes, sources.collect())
     }
 }

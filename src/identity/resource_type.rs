@@ -17,7 +17,7 @@ use super::naming::is_name_argument;
 use super::overlap::{OverlapRule, OverlapType};
 use super::replacement::{ArgumentList, StableResults};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
-use super::tables::TypeTables;
+use super::tables::find_row;
 use super::template::{
     KeyInput, KeySource, KeyValues, ValueTemplate, as_flag, at_path, known, normalize, split_path,
 };
@@ -179,7 +179,7 @@ pub fn object_noun(resource_type: &str) -> &str {
 impl ResourceType {
     /// An unknown type has an empty row.
     pub fn find(resource_type: &str) -> &'static Self {
-        TypeTables::find(resource_type)
+        find_row(resource_type)
     }
 
     /// Takes the form from its line in `ids.json`, unless the row has its own.
@@ -560,7 +560,7 @@ fn read_input<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tables::TABLES;
+    use crate::tables::{load_all_rows, load_all_rules};
 
     #[test]
     fn each_type_has_a_singular_noun() {
@@ -576,7 +576,7 @@ mod tests {
         ] {
             assert_eq!(object_noun(resource_type), noun);
         }
-        for (name, row) in TABLES.rows() {
+        for (name, row) in load_all_rows() {
             let noun = row.noun.unwrap_or_default();
             let is_singular = ["address", "analysis", "bus"]
                 .iter()
@@ -587,10 +587,8 @@ mod tests {
 
     #[test]
     fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
-        let rules = TABLES
-            .rules
-            .iter()
-            .filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
+        let rules =
+            load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
         let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
         nouns.sort_unstable();
         nouns.dedup();

@@ -8,7 +8,6 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::ResourceType;
-use super::tables::TABLES;
 
 /// The start of the name of a filter that asks for a tag.
 pub const TAG_FILTER: &str = "tag:";
@@ -49,10 +48,6 @@ pub struct SearchType {
 impl SearchType {
     pub fn find(resource_type: &str) -> Option<&'static Self> {
         ResourceType::find(resource_type).search.as_deref()
-    }
-
-    pub fn all() -> impl Iterator<Item = &'static Self> {
-        TABLES.rows().filter_map(|(_, row)| row.search.as_deref())
     }
 
     fn filters(&self) -> &BTreeMap<&'static str, &'static str> {
@@ -200,6 +195,7 @@ pub fn to_attribute_form(value: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tables::load_all_rows;
 
     #[test]
     fn the_stored_form_is_stable() {
@@ -211,7 +207,7 @@ mod tests {
 
     #[test]
     fn each_search_finds_a_type_that_has_its_filters() {
-        for (name, row) in TABLES.rows() {
+        for (name, row) in load_all_rows() {
             if let Some(search) = &row.search {
                 assert_eq!(SearchType::find(search.finds).unwrap().finds, search.finds);
                 assert!(name == search.finds || search.filters.is_empty(), "{name}");

@@ -6,7 +6,7 @@ use rustc_hash::FxHashSet;
 
 use super::Arn;
 use crate::mention::{IdRules, NormalId};
-use crate::tables::TABLES;
+use crate::tables::TableSummary;
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| normalize_arn(text).or_else(|| normalize_short_id(text)),
@@ -17,8 +17,13 @@ pub(super) const ID_RULES: IdRules = IdRules {
 const REGIONAL_DIGITS: usize = 8;
 const GLOBAL_DIGITS: usize = 17;
 
-static SHORT_ID_PREFIXES: LazyLock<FxHashSet<&str>> =
-    LazyLock::new(|| TABLES.rows().filter_map(|(_, row)| row.short_id).collect());
+static SHORT_ID_PREFIXES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
+    TableSummary::built_in()
+        .short_id_prefixes
+        .iter()
+        .copied()
+        .collect()
+});
 
 fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
     let mut arn = Arn::split(text)?;

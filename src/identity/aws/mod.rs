@@ -3,7 +3,7 @@
 mod arn;
 mod behavior;
 mod ids;
-mod parents;
+pub(crate) mod parents;
 mod placement;
 mod terraform_identity;
 

@@ -3,13 +3,11 @@
 //! This only groups findings. It never takes part in an identity.
 
 use std::borrow::Cow;
-use std::sync::LazyLock;
 
 use percent_encoding::percent_decode_str;
-use rustc_hash::FxHashMap;
 
 use crate::overlap::OverlapRole;
-use crate::tables::TABLES;
+use crate::tables::TableSummary;
 use crate::{Arn, IdSource, Mode, PlacementPart, ResourceType};
 
 use super::parse_queue_url;
@@ -17,18 +15,17 @@ use super::parse_queue_url;
 /// The type of a parent, and the key by which the id of a setting names it.
 type ParentReference = (&'static str, &'static str);
 
-/// By the type of a setting. Each parent refers to itself, without a key.
-static PARENTS: LazyLock<FxHashMap<&str, ParentReference>> = LazyLock::new(|| {
-    let settings = TABLES
-        .rows()
-        .filter_map(|(name, row)| Some((name, find_parent(row)?)));
-    let with_parents =
-        settings.flat_map(|(name, (parent, key))| [(name, (parent, key)), (parent, (parent, ""))]);
-    with_parents.collect()
-});
+/// The parent of a setting. Each parent refers to itself, without a key.
+fn find_reference(resource_type: &str) -> Option<ParentReference> {
+    let parents = &TableSummary::built_in().parent_types;
+    match parents.binary_search(&resource_type) {
+        Ok(position) => Some((parents[position], "")),
+        Err(_) => find_parent(ResourceType::find(resource_type)),
+    }
+}
 
 /// A setting is a content whose id names its parent.
-fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
+pub(crate) fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
     let rules = row.keys.rules.iter().map(|id| id.rule());
     let mut references = rules
         .filter(|rule| rule.role == OverlapRole::Content)
@@ -58,7 +55,7 @@ pub struct ParentObject {
 impl ParentObject {
     /// The parent of a claimed setting, or the claimed object itself if it is a parent.
     pub fn for_claim(resource_type: &str, id: &str) -> Option<Self> {
-        let &(parent, key) = PARENTS.get(resource_type)?;
+        let (parent, key) = find_reference(resource_type)?;
         let from_arn = |arn: Arn| Self::new(parent, arn.account, arn.region, object_name(&arn));
         let Some((account, region, name)) = find_key(id, key) else {
             return Arn::parse(id)
@@ -123,11 +120,15 @@ mod tests {
 
     #[test]
     fn each_setting_has_the_key_of_its_parent() {
-        for (setting, (parent, key)) in PARENTS.iter() {
-            assert!(
-                setting == parent || has_key(ResourceType::find(setting), key),
-                "{setting}"
-            );
+        for (setting, row) in crate::tables::load_all_rows() {
+            if let Some((parent, key)) = find_parent(row) {
+                assert!(has_key(row, key), "{setting}");
+                assert_eq!(
+                    find_reference(setting),
+                    Some((parent, key)),
+                    "{setting} is a parent too"
+                );
+            }
         }
     }
 

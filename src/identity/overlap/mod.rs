@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-use super::tables::TypeTables;
+use super::tables::{TABLES, TypeTable, user_tables};
 use super::template::{NormalForm, ValueTemplate, split_path};
 
 pub use super::template::{KeyInput, KeySource, KeyValues};
@@ -307,11 +307,12 @@ impl OverlapRule {
 
     /// The rules for the same service that have this relation and group.
     fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
-        let rules = TypeTables::all().flat_map(|tables| &tables.rules).copied();
-        rules.filter(move |other| {
-            other.group_key == self.group_key
-                && (other.service == self.service || self.is_for_host())
-        })
+        let tables = TABLES.iter().chain(user_tables());
+        tables
+            .filter(|table| table.provider.scope_name() == self.service || self.is_for_host())
+            .flat_map(TypeTable::load_rules)
+            .map(RuleId::rule)
+            .filter(|other| other.group_key == self.group_key)
     }
 
     /// Fills in the fields that follow from the row and the file of the rule.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::text::split_at_byte;
 
-use crate::tables::TypeTables;
+use crate::tables::{TypeTable, user_tables};
 use crate::template::{NormalForm, split_path, unknown};
 use crate::{Mode, ResourceType, RowAttributes, SENSITIVE};
 
@@ -38,9 +38,9 @@ impl OverlapType {
             .then_some(known)
     }
 
-    /// The attributes that the state reader may keep for any type.
-    pub fn all_stored_attributes() -> impl Iterator<Item = &'static str> {
-        let rows = TypeTables::all().flat_map(TypeTables::rows);
+    /// The attributes that the state reader may keep for any type of a user's file.
+    pub fn stored_attributes_of_user_files() -> impl Iterator<Item = &'static str> {
+        let rows = user_tables().flat_map(TypeTable::load_rows);
         rows.flat_map(|(_, row)| {
             [Mode::Managed, Mode::Data].map(|mode| row.keys.stored_attributes(mode))
         })

@@ -5,9 +5,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
+use crate::endpoint_source::ENDPOINT_OBJECTS;
 use crate::provider::is_type_without_objects;
 use crate::resource_type::SecondResource;
-use crate::tables::{TABLES, types_with_generated_form};
+use crate::tables::{load_all_rows, load_all_rules, types_with_generated_form};
 use crate::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 
 use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
@@ -47,7 +48,7 @@ fn the_page_of_types_is_up_to_date() {
         if !general.keys.rules.is_empty() || general.import.is_some() {
             page += &describe_type("*", general);
         }
-        let mut rows = Vec::from_iter(TABLES.rows());
+        let mut rows = Vec::from_iter(load_all_rows());
         rows.extend(types_with_generated_form().map(|name| (name, ResourceType::find(name))));
         rows.retain(|(name, row)| {
             ProviderRules::for_type(name).name == provider.name
@@ -62,9 +63,7 @@ fn the_page_of_types_is_up_to_date() {
         page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
     }
     page += "\n## Types without a cloud object\n\n| type | import id |\n|---|---|\n";
-    let rows = TABLES
-        .rows()
-        .filter(|(name, _)| is_type_without_objects(name));
+    let rows = load_all_rows().filter(|(name, _)| is_type_without_objects(name));
     for (name, row) in BTreeMap::from_iter(rows) {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
@@ -83,11 +82,7 @@ fn the_page_of_types_is_up_to_date() {
 
 #[test]
 fn each_list_and_parent_has_a_counterpart() {
-    for rule in TABLES
-        .rules
-        .iter()
-        .filter(|rule| rule.role != OverlapRole::Slot)
-    {
+    for rule in load_all_rules().filter(|rule| rule.role != OverlapRole::Slot) {
         // Two lists that clear their entries harm each other.
         assert!(
             counterparts(rule).next().is_some() || rule.clears,
@@ -108,7 +103,7 @@ fn each_list_and_parent_has_a_counterpart() {
 
 #[test]
 fn each_type_that_can_be_an_endpoint_is_a_parent() {
-    for name in TABLES.endpoint_objects.keys() {
+    for name in ENDPOINT_OBJECTS.keys() {
         let mut rules = own_rules(name, ResourceType::find(name));
         assert!(rules.any(OverlapRule::is_for_host), "{name}");
     }
@@ -197,7 +192,7 @@ comes from the sources and the offline plans of the providers.
 ";
 
 fn describe_import_effects() -> String {
-    let written = TABLES.rows().map(|(name, _)| name);
+    let written = load_all_rows().map(|(name, _)| name);
     let mut table = IMPORT_EFFECTS.to_owned();
     for name in BTreeSet::from_iter(ImportEffects::generated_types().chain(written)) {
         let effects = ImportEffects::find(name);

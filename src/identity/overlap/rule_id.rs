@@ -6,43 +6,40 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::ResourceType;
-use crate::tables::{TABLES, TypeTables};
+use crate::tables::{TABLES, TypeTable, user_tables};
 
 use super::key::stable_hash;
 use super::{OverlapRole, OverlapRule};
 
 static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> = LazyLock::new(|| {
-    RuleId::all(&TABLES)
+    TABLES
+        .iter()
+        .flat_map(TypeTable::load_rules)
         .map(|id| (id.stable_id(), id))
         .collect()
 });
 
 /// The position of a rule in the tables, which a release can change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct RuleId(pub(crate) u16);
+pub struct RuleId {
+    pub(crate) table: u16,
+    pub(crate) row: u16,
+    pub(crate) rule: u16,
+}
 
 impl RuleId {
-    fn all(tables: &TypeTables) -> impl Iterator<Item = Self> {
-        (tables.first_rule..)
-            .take(tables.rules.len())
-            .map(|it| Self(it as u16))
-    }
-
     #[inline]
     pub fn rule(self) -> &'static OverlapRule {
-        self.find_in(&TABLES)
-            .unwrap_or_else(|| self.find_in_user_files())
-    }
-
-    fn find_in(self, tables: &TypeTables) -> Option<&'static OverlapRule> {
-        let position = usize::from(self.0).checked_sub(tables.first_rule)?;
-        tables.rules.get(position).copied()
+        let built_in = TABLES.get(usize::from(self.table));
+        built_in
+            .unwrap_or_else(|| self.find_user_table())
+            .rule(self)
     }
 
     #[cold]
-    fn find_in_user_files(self) -> &'static OverlapRule {
-        let rule = TypeTables::all().find_map(|tables| self.find_in(tables));
-        rule.expect("the process keeps each version of a file")
+    fn find_user_table(self) -> &'static TypeTable {
+        let table = user_tables().find(|table| table.number == self.table);
+        table.expect("the process keeps each version of a file")
     }
 
     /// For a list: the types that manage one of its children.
@@ -75,7 +72,7 @@ impl RuleId {
 
     /// `None` for a rule of another release.
     pub fn from_stable_id(id: u32) -> Option<Self> {
-        let mut of_users = TypeTables::all().skip(1).flat_map(Self::all);
+        let mut of_users = user_tables().flat_map(TypeTable::load_rules);
         BY_STABLE_ID
             .get(&id)
             .copied()
@@ -101,7 +98,7 @@ mod tests {
 
     #[test]
     fn each_id_leads_to_a_rule_of_the_same_type_and_role() {
-        for id in RuleId::all(&TABLES) {
+        for id in TABLES.iter().flat_map(TypeTable::load_rules) {
             let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
             let found = found.unwrap().rule();
             assert_eq!(

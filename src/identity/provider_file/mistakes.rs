@@ -6,7 +6,7 @@ use gantrycd_base::text::{Span, capitalize};
 
 use crate::overlap::{MAX_ENTRY_PARTS, OverlapEffect, OverlapRole, OverlapRule};
 use crate::provider::is_type_without_objects;
-use crate::tables::TABLES;
+use crate::tables::load_all_rules;
 use crate::template::{KeyInput, NormalForm, ValueTemplate};
 use crate::{PlacementPart, ProviderRules};
 
@@ -304,7 +304,7 @@ impl ProviderFile {
         for rule in &self.rules {
             let (at, group) = (self.anchor(rule), rule.group_in_file());
             require(
-                TABLES.rules.iter().all(|it| *it.group != *group),
+                load_all_rules().all(|it| *it.group != *group),
                 at,
                 &format!("The group `{group}` is built in"),
             )?;

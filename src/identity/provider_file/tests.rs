@@ -20,7 +20,16 @@ fn mistake(texts: &[&str]) -> Option<String> {
 
 #[test]
 fn the_built_in_files_have_no_mistake() {
-    let mistakes = ProviderFile::built_in().filter_map(|file| file.check().err());
+    let mistakes = ProviderFile::built_in_providers().filter_map(|(provider, text)| {
+        let file = ProviderFile::parse_built_in(text);
+        let has_endpoint = provider.endpoint().is_some();
+        assert_eq!(
+            has_endpoint,
+            file.endpoint.is_some(),
+            "`endpoint` must precede `rules`"
+        );
+        file.check().err()
+    });
     assert_eq!(Vec::from_iter(mistakes), []);
 }
 

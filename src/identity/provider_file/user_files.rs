@@ -13,7 +13,7 @@ use serde::Deserialize as _;
 
 use crate::ProviderRules;
 use crate::overlap::stable_hash;
-use crate::tables::{TABLES, TypeTables};
+use crate::tables::{TABLES, TypeTable};
 use crate::template::ValueTemplate;
 
 use super::{FileMistake, ProviderFile};
@@ -30,7 +30,7 @@ static COUNT: AtomicUsize = AtomicUsize::new(0);
 pub struct UserFile {
     /// A hash of its JSON, whichever way that is formatted.
     pub(crate) digest: u64,
-    pub(crate) tables: TypeTables,
+    pub(crate) table: TypeTable,
 }
 
 impl UserFile {
@@ -49,16 +49,15 @@ impl UserFile {
             .collect()
     }
 
-    /// `None` if the process has no numbers left for the rules. The provider then has no rules.
-    fn add(file: ProviderFile, digest: u64) -> Option<&'static Self> {
+    /// `None` if the process has no number left for its table. The provider then has no rules.
+    fn add(mut file: ProviderFile, digest: u64) -> Option<&'static Self> {
         let mut files = FILES.write();
         let added = match files.iter().position(|it| it.digest == digest) {
             Some(position) => files.remove(position),
             None => {
-                let counts = files.iter().map(|it| it.tables.rules.len());
-                let tables =
-                    TypeTables::for_user_file(file, TABLES.rules.len() + counts.sum::<usize>())?;
-                Box::leak(Box::new(Self { digest, tables }))
+                let number = u16::try_from(TABLES.len() + files.len()).ok()?;
+                let table = TypeTable::new(number, file.take_provider(), || file.into_types());
+                Box::leak(Box::new(Self { digest, table }))
             }
         };
         files.push(added);
@@ -67,7 +66,7 @@ impl UserFile {
     }
 
     pub(crate) fn provider(&self) -> &ProviderRules {
-        &self.tables.file_providers[0]
+        self.table.provider
     }
 
     pub(crate) fn find(is_wanted: impl Fn(&ProviderRules) -> bool) -> Option<&'static Self> {
@@ -94,10 +93,7 @@ impl UserFile {
     /// A digest of all loaded files and of the ids of their rules.
     pub fn digest_all() -> Digest {
         Digest::new(Vec::from_iter(
-            FILES
-                .read()
-                .iter()
-                .map(|it| (it.digest, it.tables.first_rule)),
+            FILES.read().iter().map(|it| (it.digest, it.table.number)),
         ))
     }
 }

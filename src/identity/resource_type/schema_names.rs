@@ -3,7 +3,7 @@
 use crate::EndpointObject;
 use crate::naming::is_name_argument;
 use crate::overlap::{OverlapRole, RuleId};
-use crate::tables::TABLES;
+use crate::tables::load_all_rows;
 use crate::template::ValueTemplate;
 
 use super::{ProviderRules, ResourceType};
@@ -12,7 +12,7 @@ use super::{ProviderRules, ResourceType};
 /// is `TYPE` or `data.TYPE`, and can occur twice. `a.b` is an attribute of a nested block or object.
 pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
     let mut blocks = Vec::new();
-    for (name, row) in TABLES.rows() {
+    for (name, row) in load_all_rows() {
         if ProviderRules::for_type(name).name != provider {
             continue;
         }

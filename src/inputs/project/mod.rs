@@ -14,7 +14,7 @@ use std::sync::Arc;
 use gantrycd_base::cache::Cache;
 use gantrycd_base::files::{Overlay, file_name, is_companion, is_encrypted};
 use gantrycd_base::text::Source;
-use gantrycd_identity::{IdentityRegistry, preload_tables};
+use gantrycd_identity::IdentityRegistry;
 use gantrycd_language::eval::ValueEntry;
 
 use crate::config::ConfigFile;
@@ -203,7 +203,6 @@ impl Workspace {
 
     /// Only lists the files. [`Self::read_configuration_for`] must follow.
     pub fn list(root: &Path, registry: Arc<IdentityRegistry>, progress: Arc<Progress>) -> Self {
-        preload_tables();
         let mut workspace = Self {
             root: normalize(root).into(),
             registry,

@@ -3,11 +3,11 @@
 use std::cell::Cell;
 
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
+use gantrycd_identity::search::FILTER_BLOCK;
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{CLOUDS, ImportRule, ProviderRules, UserFile};
+use gantrycd_identity::{CLOUDS, TableSummary, UserFile};
 use parking_lot::Mutex;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 #[derive(Clone, Copy)]
 pub(super) enum NameKind {
@@ -82,25 +82,24 @@ impl KnownNames {
     }
 }
 
-/// The attributes of keys, imports and unique names, each once. They can be in nested blocks.
+/// The attributes of keys, imports and unique names. They can be in nested blocks.
 fn list_paths() -> Vec<&'static str> {
-    let mut seen = FxHashSet::default();
-    OverlapType::all_stored_attributes()
-        .chain(ImportRule::all_attributes())
-        .chain(ProviderRules::name_paths())
-        .filter(|path| seen.insert(*path))
-        .collect()
+    let mut paths = TableSummary::built_in().paths.clone();
+    paths.extend(OverlapType::stored_attributes_of_user_files());
+    paths
 }
 
 fn list_kinds(paths: &[&'static str]) -> FxHashMap<&'static str, NameKind> {
+    let summary = TableSummary::built_in();
     let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
-    names.extend(ProviderRules::id_attributes().map(|name| (name, NameKind::Text)));
-    for scheme in ProviderRules::tag_schemes() {
-        let maps = scheme.all.into_iter().chain([scheme.own]);
-        names.extend(maps.map(|name| (name, NameKind::TagMap)));
-        names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
+    for (list, kind) in [
+        (&summary.id_attributes, NameKind::Text),
+        (&summary.further_id_attributes, NameKind::Text),
+        (&summary.tag_maps, NameKind::TagMap),
+        (&summary.tag_keys, NameKind::TagKey),
+    ] {
+        names.extend(list.iter().map(|&name| (name, kind)));
     }
-    names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
     let keeping = CLOUDS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
     for &path in paths {
@@ -109,11 +108,8 @@ fn list_kinds(paths: &[&'static str]) -> FxHashMap<&'static str, NameKind> {
             names.entry(name).or_insert(NameKind::Key);
         }
     }
-    for search in SearchType::all() {
-        names.extend(search.tags_argument.map(|name| (name, NameKind::TagMap)));
-        for name in search.attributes() {
-            names.entry(name).or_insert(NameKind::Key);
-        }
+    for &name in &summary.search_attributes {
+        names.entry(name).or_insert(NameKind::Key);
     }
     names.insert(FILTER_BLOCK, NameKind::Filters);
     names

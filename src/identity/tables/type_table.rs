@@ -1,0 +1,174 @@
+//! The rows of one provider.
+
+use std::mem::take;
+use std::sync::LazyLock;
+
+use rustc_hash::FxHashMap;
+
+use crate::line_table::CloudTables;
+use crate::mention::IdSuffix;
+use crate::overlap::{OverlapRule, PROVIDER_ATTRIBUTE, RuleId, Scopes};
+use crate::{EndpointObject, Mode, ProviderRules, ResourceType};
+
+use super::{EMPTY_ROW, TypesFile};
+
+/// The generated id forms. For a type that `types.json` lacks, its line is the whole row.
+pub(super) static ID_FORMS: CloudTables<Box<ResourceType>> =
+    CloudTables::new(|cloud| (cloud.id_forms)());
+
+type Lazy<T> = LazyLock<T, Box<dyn FnOnce() -> T + Send>>;
+
+pub(crate) struct TypeTable {
+    /// The first part of the id of its rules.
+    pub number: u16,
+    pub provider: &'static ProviderRules,
+    content: Lazy<Content>,
+}
+
+#[derive(Default)]
+struct Content {
+    /// In the order of their names.
+    rows: Vec<(&'static str, Lazy<Row>)>,
+    positions: FxHashMap<&'static str, usize>,
+    /// Of several endings that fit, the last counts.
+    endings: Vec<(&'static str, &'static ResourceType)>,
+    id_suffixes: Vec<IdSuffix>,
+}
+
+struct Row {
+    facts: &'static ResourceType,
+    /// Without the rules that it inherits from an ending.
+    rules: &'static [OverlapRule],
+}
+
+impl TypeTable {
+    pub(crate) fn new(
+        number: u16,
+        provider: &'static ProviderRules,
+        read: impl FnOnce() -> TypesFile + Send + 'static,
+    ) -> Self {
+        Self {
+            number,
+            provider,
+            content: Lazy::new(Box::new(move || Content::new(number, provider, read()))),
+        }
+    }
+
+    /// The row of one of the provider's types.
+    pub(super) fn find(&self, resource_type: &str) -> &'static ResourceType {
+        let content = &*self.content;
+        if let Some(&position) = content.positions.get(resource_type) {
+            return content.rows[position].1.facts;
+        }
+        let generated = ID_FORMS.for_type(resource_type).and_then(|table| {
+            table.find_with(resource_type, |row| {
+                row.has_generated_form = true;
+                row.complete(self.provider, content.find_ending(resource_type));
+            })
+        });
+        match generated {
+            Some(row) => row,
+            None => content.find_ending(resource_type),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn rule(&self, id: RuleId) -> &'static OverlapRule {
+        &self.content.rows[usize::from(id.row)].1.rules[usize::from(id.rule)]
+    }
+
+    pub(crate) fn id_suffixes(&self) -> &[IdSuffix] {
+        &self.content.id_suffixes
+    }
+
+    /// All written rows, each with its type or ending. A type that only `ids.json` has is left out.
+    pub(crate) fn load_rows(&self) -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
+        let rows = self.content.rows.iter();
+        rows.map(|(name, row)| (name.trim_start_matches('*'), row.facts))
+    }
+
+    pub(crate) fn load_rules(&self) -> impl Iterator<Item = RuleId> {
+        let table = self.number;
+        (0..)
+            .zip(&self.content.rows)
+            .flat_map(move |(row, (_, loaded))| {
+                (0..loaded.rules.len() as u16).map(move |rule| RuleId { table, row, rule })
+            })
+    }
+}
+
+impl Content {
+    fn new(table: u16, provider: &'static ProviderRules, file: TypesFile) -> Self {
+        let scopes = &*Box::leak(Box::new(file.scopes));
+        let mut content = Self {
+            id_suffixes: file.id_suffixes,
+            ..Self::default()
+        };
+        // `*` sorts before each type, so the rows to inherit from come first.
+        for (row, (name, source)) in (0..).zip(file.types) {
+            let context = RowContext {
+                name,
+                table,
+                row,
+                provider,
+                scopes,
+                general: content.find_ending(name),
+            };
+            let lazy: Lazy<Row> = Lazy::new(Box::new(move || context.complete(source())));
+            match name.strip_prefix('*') {
+                Some(ending) => content.endings.push((ending, lazy.facts)),
+                None => _ = content.positions.insert(name, row.into()),
+            }
+            content.rows.push((name, lazy));
+        }
+        content
+    }
+
+    fn find_ending(&self, resource_type: &str) -> &'static ResourceType {
+        let mut endings = self.endings.iter();
+        let found = endings.rfind(|(ending, _)| resource_type.ends_with(ending));
+        found.map_or(&EMPTY_ROW, |(_, row)| row)
+    }
+}
+
+/// The facts that a written row gets from its table.
+struct RowContext {
+    name: &'static str,
+    table: u16,
+    row: u16,
+    provider: &'static ProviderRules,
+    scopes: &'static Scopes,
+    /// The row of its ending.
+    general: &'static ResourceType,
+}
+
+impl RowContext {
+    fn complete(self, mut facts: Box<ResourceType>) -> Row {
+        let Self {
+            name, table, row, ..
+        } = self;
+        if let Some(line) = ID_FORMS.for_type(name).and_then(|it| it.parse(name)) {
+            facts.add_generated_form(*line);
+        }
+        facts.complete(self.provider, self.general);
+        let mut rules = take(&mut facts.overlaps);
+        rules.extend(Vec::from_iter(
+            rules.iter().filter_map(OverlapRule::for_larger_ranges),
+        ));
+        for rule in &mut rules {
+            rule.complete(self.provider.scope_name(), name, self.scopes);
+        }
+        let rules = &*rules.leak();
+        for (rule, written) in (0..).zip(rules) {
+            facts.keys.add_rule(RuleId { table, row, rule }, written);
+        }
+        if self.provider.endpoint().is_some() {
+            facts.keys.keep(Mode::Managed, PROVIDER_ATTRIBUTE, &[]);
+        }
+        if let Some(id) = EndpointObject::find(name).and_then(EndpointObject::data_id) {
+            facts.keys.keep(Mode::Data, id, &[]);
+        }
+        let facts = Box::leak(facts);
+        Row { facts, rules }
+    }
+}
