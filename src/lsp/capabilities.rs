@@ -26,7 +26,7 @@ pub(super) struct ClientCapabilities {
     pub(super) watches_files: bool,
     /// The client answers `workspace/configuration`.
     pub(super) provides_settings: bool,
-    /// The client requests diagnostics, and requests them again if the server asks for it.
+    /// The client only requests diagnostics, and requests them again if the server asks for it.
     pub(super) pull_diagnostics: bool,
     pub(super) definition_links: bool,
     pub(super) refreshes_lenses: bool,
@@ -47,6 +47,7 @@ impl ClientCapabilities {
     pub(super) fn new(capabilities: &lsp::ClientCapabilities) -> Self {
         let capabilities = serde_json::to_value(capabilities).unwrap_or_default();
         let has = |path: &str| capabilities.pointer(path) == Some(&Value::Bool(true));
+        let declares = |path: &str| capabilities.pointer(path).is_some();
         let lists = |path: &str, item: Value| {
             let items = capabilities.pointer(path).and_then(Value::as_array);
             items.is_some_and(|items| items.contains(&item))
@@ -57,6 +58,16 @@ impl ClientCapabilities {
         } else {
             Encoding::Utf16
         };
+        // An edit causes findings later and in other files. Neovim 0.12 would not pull those,
+        // and VS Code would poll for them. A client that got both would show each one twice.
+        let pull_diagnostics = !declares("/textDocument/publishDiagnostics")
+            && declares("/textDocument/diagnostic")
+            && has("/workspace/diagnostics/refreshSupport");
+        let diagnostics = if pull_diagnostics {
+            "/textDocument/diagnostic"
+        } else {
+            "/textDocument/publishDiagnostics"
+        };
         Self {
             encoding,
             document_changes: has("/workspace/workspaceEdit/documentChanges"),
@@ -64,10 +75,10 @@ impl ClientCapabilities {
                 "/workspace/workspaceEdit/resourceOperations",
                 "create".into(),
             ),
-            related_information: has("/textDocument/publishDiagnostics/relatedInformation"),
-            code_descriptions: has("/textDocument/publishDiagnostics/codeDescriptionSupport"),
+            related_information: has(&format!("{diagnostics}/relatedInformation")),
+            code_descriptions: has(&format!("{diagnostics}/codeDescriptionSupport")),
             unnecessary_tag: lists(
-                "/textDocument/publishDiagnostics/tagSupport/valueSet",
+                &format!("{diagnostics}/tagSupport/valueSet"),
                 json!(lsp::DiagnosticTag::UNNECESSARY),
             ),
             snippets: has("/textDocument/completion/completionItem/snippetSupport"),
@@ -81,9 +92,7 @@ impl ClientCapabilities {
                 ),
             watches_files: has("/workspace/didChangeWatchedFiles/dynamicRegistration"),
             provides_settings: has("/workspace/configuration"),
-            // without refreshes, the client would miss findings that an edit causes in other files
-            pull_diagnostics: capabilities.pointer("/textDocument/diagnostic").is_some()
-                && has("/workspace/diagnostics/refreshSupport"),
+            pull_diagnostics,
             definition_links: has("/textDocument/definition/linkSupport"),
             refreshes_lenses: has("/workspace/codeLens/refreshSupport"),
             refreshes_hints: has("/workspace/inlayHint/refreshSupport"),

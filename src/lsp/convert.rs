@@ -35,14 +35,15 @@ pub(super) fn location(
     })
 }
 
-/// A finding as a diagnostic. `None` if its file is not configuration.
+/// A finding as a diagnostic. In a state or an unreadable file, it is at the start.
 pub(super) fn diagnostic(
     session: &Session,
     snapshot: &Snapshot,
     finding: &Finding,
-) -> Option<lsp::Diagnostic> {
+) -> lsp::Diagnostic {
     let capabilities = session.capabilities();
-    let source = snapshot.source(&finding.location.path)?;
+    let source = snapshot.source(&finding.location.path);
+    let range = source.map(|source| range(source, finding.location.span, capabilities.encoding));
     let related = finding.related.iter().filter_map(|related| {
         Some(lsp::DiagnosticRelatedInformation {
             location: location(session, snapshot, &related.location)?,
@@ -57,8 +58,8 @@ pub(super) fn diagnostic(
     let lines = finding
         .editor_lines()
         .map(|line| escape_control_characters(&snapshot.stacks.hide_sensitive_ids(line)));
-    Some(lsp::Diagnostic {
-        range: range(source, finding.location.span, capabilities.encoding),
+    lsp::Diagnostic {
+        range: range.unwrap_or_default(),
         severity: Some(match finding.severity_in_editor() {
             Severity::Error => lsp::DiagnosticSeverity::ERROR,
             Severity::Warning => lsp::DiagnosticSeverity::WARNING,
@@ -74,7 +75,7 @@ pub(super) fn diagnostic(
         data: finding
             .headline()
             .map(|headline| serde_json::json!({ "headline": headline })),
-    })
+    }
 }
 
 fn markdown(value: String) -> lsp::MarkupContent {

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use gantrycd_inputs::project::normalize;
@@ -17,6 +18,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 use tower_lsp::ls_types::{self as lsp, MessageType};
 
+use super::notice::show_notice;
 use super::session::Session;
 use super::view::AnalysisView;
 
@@ -67,6 +69,8 @@ pub(super) struct FileEventDebouncer {
     wake: Notify,
     /// How many events of the client the session has.
     delivered_count: watch::Sender<u64>,
+    /// Whether the system has refused to watch a directory.
+    misses_events: AtomicBool,
 }
 
 #[derive(Default)]
@@ -83,6 +87,13 @@ impl FileEventDebouncer {
         pending.changes.merge(changes);
         drop(pending);
         self.wake.notify_one();
+    }
+
+    /// Compares all files with the disk, if some directories have no watcher.
+    pub(super) fn catch_up(&self) {
+        if self.misses_events.load(Ordering::SeqCst) {
+            self.add_client_event(FileChanges::All);
+        }
     }
 
     fn add_watcher_event(&self, changes: FileChanges) {
@@ -156,7 +167,6 @@ pub(super) struct DirectoryWatcher {
     /// Watched directories that were moved or removed. The system stops watching them, even if
     /// another directory gets the same name.
     removed: Arc<Mutex<BTreeSet<PathBuf>>>,
-    is_failure_logged: bool,
 }
 
 impl DirectoryWatcher {
@@ -169,7 +179,6 @@ impl DirectoryWatcher {
             read: BTreeSet::new(),
             watched: BTreeSet::new(),
             removed: Arc::default(),
-            is_failure_logged: false,
         }
     }
 
@@ -210,7 +219,10 @@ impl DirectoryWatcher {
             directories.retain(|path| !path.ancestors().any(|above| self.folders.contains(above)));
         }
         if self.watcher.is_none() && !directories.is_empty() {
-            self.watcher = self.create_watcher();
+            match self.create_watcher() {
+                Ok(watcher) => self.watcher = Some(watcher),
+                Err(error) => self.report_failure(&error),
+            }
         }
         let Some(watcher) = &mut self.watcher else {
             return;
@@ -240,17 +252,22 @@ impl DirectoryWatcher {
             self.session
                 .add_file_changes(FileChanges::from_paths(unread));
         }
-        if let Some(error) = failure
-            && !std::mem::replace(&mut self.is_failure_logged, true)
-        {
-            let message = format!(
-                "Some directories cannot be watched, so changes in them appear late: {error}"
-            );
-            self.session.log_to_client(MessageType::WARNING, message);
+        if let Some(error) = failure {
+            self.report_failure(&error);
         }
     }
 
-    fn create_watcher(&self) -> Option<RecommendedWatcher> {
+    /// Shows only the first failure, because a limit of the system refuses each further directory too.
+    fn report_failure(&self, error: &notify::Error) {
+        let events = &self.session.file_events;
+        if events.misses_events.swap(true, Ordering::SeqCst) {
+            return;
+        }
+        let (client, message) = (self.session.client.clone(), describe_failure(error));
+        tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
+    }
+
+    fn create_watcher(&self) -> notify::Result<RecommendedWatcher> {
         let (session, removed) = (self.session.clone(), self.removed.clone());
         let on_event = move |event: notify::Result<notify::Event>| {
             let changes = changes_from_event(event);
@@ -262,7 +279,27 @@ impl DirectoryWatcher {
                 session.file_events.add_watcher_event(changes);
             }
         };
-        notify::recommended_watcher(on_event).ok()
+        notify::recommended_watcher(on_event)
+    }
+}
+
+fn describe_failure(error: &notify::Error) -> String {
+    /// "Too many open files", which Linux also answers if the user has too many watchers.
+    const EMFILE: i32 = 24;
+    let problem = "gantrycd-ls cannot watch all files, so it sees a new state or branch only when \
+                   you save a file";
+    let limit = match &error.kind {
+        notify::ErrorKind::MaxFilesWatch => Some("max_user_watches"),
+        notify::ErrorKind::Io(cause) if cause.raw_os_error() == Some(EMFILE) => {
+            Some("max_user_instances")
+        }
+        _ => None,
+    };
+    match limit.filter(|_| cfg!(target_os = "linux")) {
+        Some(limit) => {
+            format!("{problem}. Raise `fs.inotify.{limit}` with sysctl, and restart the server.")
+        }
+        None => format!("{problem}: {error}"),
     }
 }
 

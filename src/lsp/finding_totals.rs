@@ -1,6 +1,6 @@
 //! Sums up the findings of all workspaces. After a key press, only the changed files are read again.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -16,8 +16,6 @@ pub(super) struct FindingTotals {
     /// The sum of `by_file`.
     pub(super) counts: FindingCounts,
     by_file: HashMap<Arc<Path>, FindingCounts>,
-    /// The messages for files that editors do not show, such as states.
-    unshown: HashMap<Arc<Path>, Vec<String>>,
     /// The harm that each file causes, with its title. Few files cause any.
     harms: HashMap<Arc<Path>, Vec<(Harm, String)>>,
     /// Whether the last update changed `harms`.
@@ -50,27 +48,17 @@ impl FindingTotals {
         }
     }
 
-    /// The findings that the client gets in its log. Unread files are left out, because the warnings
-    /// of the workspace name them.
-    pub(super) fn unshown_messages(&self) -> BTreeSet<String> {
-        self.unshown.values().flatten().cloned().collect()
-    }
-
     pub(super) fn harm_summary(&self) -> Option<String> {
         summarise_harms(self.harms.values().flatten().map(|(harm, _)| *harm))
     }
 
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
-        let (mut new, mut messages) = (FindingCounts::default(), Vec::new());
+        let mut new = FindingCounts::default();
         for workspace in &view.workspaces {
             let findings = workspace.shown_findings(path);
-            if workspace.snapshot.source(path).is_some() {
-                for severity in findings.map(|it| it.severity_in_editor()) {
-                    new.errors += usize::from(severity == Severity::Error);
-                    new.warnings += usize::from(severity == Severity::Warning);
-                }
-            } else if !workspace.snapshot.unread_paths.contains_key(path) {
-                messages.extend(findings.map(|it| it.message()));
+            for severity in findings.map(|it| it.severity_in_editor()) {
+                new.errors += usize::from(severity == Severity::Error);
+                new.warnings += usize::from(severity == Severity::Warning);
             }
         }
         let workspaces = view.workspaces.iter();
@@ -83,10 +71,5 @@ impl FindingTotals {
         let old = self.by_file.insert(path.clone(), new).unwrap_or_default();
         self.counts.errors = self.counts.errors + new.errors - old.errors;
         self.counts.warnings = self.counts.warnings + new.warnings - old.warnings;
-        if messages.is_empty() {
-            self.unshown.remove(path);
-        } else {
-            self.unshown.insert(path.clone(), messages);
-        }
     }
 }

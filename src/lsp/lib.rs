@@ -210,6 +210,7 @@ impl LanguageServer for LspHandler {
     async fn did_save(&self, params: lsp::DidSaveTextDocumentParams) {
         let uri = &params.text_document.uri;
         self.session.add_client_file_changes([uri].into_iter());
+        self.session.file_events.catch_up();
         if let Some(path) = uri::path_of(uri) {
             self.session.fetch_after_save(&path);
             unsaved_edits::note_save(&self.session, &path);

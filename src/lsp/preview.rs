@@ -42,6 +42,6 @@ pub(super) async fn diagnostics(
     let task = tokio::task::spawn_blocking(|| POOL.as_ref()?.install(check));
     let (snapshot, findings) = task.await.ok()??;
     let findings = join_findings(&snapshot, &findings);
-    let diagnostics = findings.filter_map(|it| convert::diagnostic(session, &snapshot, &it));
+    let diagnostics = findings.map(|it| convert::diagnostic(session, &snapshot, &it));
     Some(diagnostics.collect())
 }

@@ -27,7 +27,6 @@ pub(super) struct Publisher {
     lens_refresh: RefreshRequest,
     hint_refresh: RefreshRequest,
     totals: FindingTotals,
-    logged_findings: BTreeSet<String>,
     logged_warnings: BTreeSet<String>,
     status: StatusReporter,
 }
@@ -50,7 +49,6 @@ impl Publisher {
             lens_refresh: RefreshRequest::new::<CodeLensRefresh>(&session.client),
             hint_refresh: RefreshRequest::new::<InlayHintRefreshRequest>(&session.client),
             totals: FindingTotals::default(),
-            logged_findings: BTreeSet::new(),
             logged_warnings: BTreeSet::new(),
             status: StatusReporter::default(),
         }
@@ -89,11 +87,6 @@ impl Publisher {
             self.hint_refresh.send();
         }
         self.totals.update(result);
-        log_new(
-            session,
-            &mut self.logged_findings,
-            self.totals.unshown_messages(),
-        );
         if let Some(warnings) = &result.warnings {
             log_new(session, &mut self.logged_warnings, warnings.clone());
         }

@@ -25,7 +25,6 @@ use super::editor_settings::ReceivedSettings;
 use super::file_watcher::{FileChanges, FileEventDebouncer};
 use super::loading::LoadingStatus;
 use super::organization_index::IndexChannel;
-use super::pull_diagnostics::PulledDocuments;
 use super::state_fetch::StateFetcher;
 use super::unsaved_edits::UnsavedEdits;
 use super::uri::{path_of, uri_of};
@@ -53,7 +52,6 @@ pub(super) struct Session {
     pub(super) loading: LoadingStatus,
     pub(super) state_fetcher: StateFetcher,
     pub(super) index: IndexChannel,
-    pub(super) pulled_documents: PulledDocuments,
     pub(super) unsaved_edits: UnsavedEdits,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
@@ -104,7 +102,6 @@ impl Session {
             loading: LoadingStatus::default(),
             state_fetcher: StateFetcher::default(),
             index: IndexChannel::default(),
-            pulled_documents: PulledDocuments::default(),
             unsaved_edits: UnsavedEdits::default(),
             log_lines,
             is_started: AtomicBool::new(false),

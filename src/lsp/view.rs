@@ -79,9 +79,8 @@ impl AnalysisView {
         for workspace in &self.workspaces {
             let start = diagnostics.len();
             let findings = workspace.shown_findings(path);
-            diagnostics.extend(
-                findings.filter_map(|it| convert::diagnostic(session, &workspace.snapshot, &it)),
-            );
+            diagnostics
+                .extend(findings.map(|it| convert::diagnostic(session, &workspace.snapshot, &it)));
             if let Some((shown, saved)) = outdated.as_ref().zip(workspace.snapshot.source(path)) {
                 move_ranges(session, &mut diagnostics[start..], [saved, shown]);
             }

@@ -4,6 +4,7 @@
 
 #![cfg(unix)]
 
+mod applied;
 mod emacs;
 mod github_workspace;
 mod graph_page;

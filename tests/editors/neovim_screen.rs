@@ -2,16 +2,16 @@
 
 use std::path::Path;
 
-use crate::editors::neovim::neovim;
+use crate::editors::neovim::neovims;
 use crate::editors::{path_with_server, with_reader_and_user};
 use crate::support::{example::Example, terminal::Terminal, tools};
 
 #[test]
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
-    if tools::can_test("the screen of Neovim", &["tmux"])
-        && let Some(neovim) = neovim()
-    {
-        check_harm_on_screen(&neovim);
+    if tools::can_test("the screen of Neovim", &["tmux"]) {
+        for neovim in neovims() {
+            check_harm_on_screen(&neovim);
+        }
     }
 }
 

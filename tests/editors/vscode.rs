@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::editors::applied::with_applied_stacks;
 use crate::editors::with_stack_to_split;
 use crate::support::client::PATIENCE;
 use crate::support::example::Example;
@@ -267,8 +268,11 @@ fn github_settings_and_workflows_have_all_features() {
 }
 
 #[test]
-fn a_backend_file_is_checked_on_disk_and_while_typing() {
-    run_suite("backend", &Example::with_backend_file(), "");
+fn a_backend_file_and_applied_stacks_are_checked_while_typing() {
+    match editor().and_then(|_| with_applied_stacks(Example::with_backend_file())) {
+        Some(workspace) => run_suite("backendAndApplied", &workspace, ""),
+        None => run_suite("backend", &Example::with_backend_file(), ""),
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 mod arn_forms;
-mod cloud;
+pub(crate) mod cloud;
 mod edits;
 mod fixes;
 mod guide;

@@ -501,7 +501,7 @@ fn capabilities(options: EditorOptions) -> Value {
         },
     });
     if options.requests_diagnostics {
-        capabilities["textDocument"]["diagnostic"] = json!({});
+        capabilities["textDocument"] = json!({ "diagnostic": { "relatedInformation": true } });
         capabilities["workspace"]["diagnostics"] = json!({ "refreshSupport": true });
     }
     capabilities

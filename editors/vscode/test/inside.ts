@@ -4,6 +4,7 @@ import * as vscode from 'vscode';
 
 import { accidents } from './suite/accidents';
 import { across } from './suite/across';
+import { applied } from './suite/applied';
 import { backend } from './suite/backend';
 import { beside } from './suite/beside';
 import { elsewhere } from './suite/elsewhere';
@@ -25,6 +26,7 @@ const SUITES: Record<string, Test[]> = {
   accidentsWithIndex: [...accidents, ...moves, ...elsewhere],
   across: [...across, ...names],
   backend,
+  backendAndApplied: [...backend, ...applied],
   beside,
   github,
   session,

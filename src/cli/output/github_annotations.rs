@@ -20,8 +20,13 @@ pub(super) fn render(checked: &CheckReport) -> String {
         .problems
         .iter()
         .filter(|it| it.shown.cause_id().is_none());
-    let others = without_cause.flat_map(|problem| problem.findings().skip(1));
-    for finding in first.chain(others) {
+    let others = Vec::from_iter(without_cause.flat_map(|problem| {
+        problem
+            .findings()
+            .flat_map(|it| it.at_calls(checked.snapshot))
+            .skip(1)
+    }));
+    for finding in first.chain(&others) {
         let command = match finding.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",

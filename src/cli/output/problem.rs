@@ -46,6 +46,10 @@ impl<'a> Problem<'a> {
             snapshot,
             findings.filter(|it| it.cause_id() == main.cause_id()),
         );
+        let told = told.or_else(|| {
+            main.is_shown_at_calls()
+                .then(|| main.at_calls(snapshot).swap_remove(0))
+        });
         Self {
             shown: told.map_or(Cow::Borrowed(main), Cow::Owned),
             parts,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
-use gantrycd_checks::{Finding, Severity};
+use gantrycd_checks::{Finding, Severity, locate_claim};
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
@@ -223,7 +223,7 @@ fn problem_locations<'a>(
                 .any(|it| snapshot.has_other_names(&it.path))
     });
     for row in duplicate.iter().flat_map(|it| &it.claimants().rows) {
-        if let Some(location) = snapshot.target_location(*row) {
+        if let Some(location) = locate_claim(snapshot, *row) {
             locations
                 .entry(location)
                 .or_default()

@@ -14,13 +14,23 @@ impl Finding {
     /// Whether a comment hides the finding.
     pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
         if let Some(original) = &self.original {
-            return original.is_allowed(snapshot);
+            return original.is_allowed(snapshot)
+                || self.is_copy_at_call()
+                    && !self.is_loss_of_shared_object()
+                    && (self.is_allowed_at(snapshot, &self.location)
+                        || self.is_ignored_at_call(snapshot));
         }
         // An allowed duplicate is still reported if an apply destroys or renames its object.
         if self.is_loss_of_shared_object() {
             return false;
         }
-        self.is_allowed_at(snapshot, &self.location)
+        // A comment at a call speaks only for that caller.
+        let mut calls = self.call_sites.iter().map(|site| &site.location);
+        let is_at_call = calls.clone().any(|call| *call == self.location);
+        if self.is_shown_at_calls() && calls.all(|call| self.is_allowed_at(snapshot, call)) {
+            return true;
+        }
+        !is_at_call && self.is_allowed_at(snapshot, &self.location)
             || self.is_allowed_at_cause(|site| self.is_allowed_at(snapshot, site))
             || self.is_ignored_at_call(snapshot)
             || self.victim_locations().is_some_and(|mut victims| {
@@ -38,6 +48,7 @@ impl Finding {
     pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
         self.is_relocated()
             || !self.cause_sites.is_empty()
+            || !self.call_sites.is_empty()
             || self.victim_locations().is_some()
             || self.ignorable_conflict().is_some()
     }

@@ -8,6 +8,7 @@
 //!                           └─► reports: chosen ──┘
 //! ```
 
+mod calls;
 mod chosen;
 mod effects;
 mod impact;
@@ -15,6 +16,8 @@ mod joined;
 mod sites;
 mod story;
 
+pub use calls::locate_claim;
+pub(super) use calls::{CallSite, find_unread_call};
 pub(super) use chosen::Cause;
 pub use chosen::{choose_causes, tell_at_cause};
 pub(super) use impact::Impact;

@@ -15,6 +15,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::published::IndexRow;
 use gantrycd_language::eval::Location;
 
+use super::causes::find_unread_call;
 use super::finding::Audience;
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
@@ -42,6 +43,7 @@ impl Finding {
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict)
             .with_changing_parties(snapshot, conflict)
+            .with_call_sites(snapshot, conflict)
     }
 
     /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
@@ -185,6 +187,13 @@ impl Finding {
     /// With a real plan, the same finding is at that header.
     pub fn stable_location(&self, snapshot: &Snapshot) -> Location {
         let row = self.parties.first().and_then(|party| party.row());
+        // Stored fingerprints have the state for a duplicate in a module that is not downloaded.
+        if let Some(row) = row.filter(|_| self.object().is_some())
+            && find_unread_call(snapshot, row).as_ref() == Some(&self.location)
+            && let Some(state) = snapshot.target_location(row)
+        {
+            return state;
+        }
         let row = row.filter(|row| {
             snapshot.replacing_argument_location(*row).as_ref() == Some(&self.location)
         });

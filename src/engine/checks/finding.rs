@@ -14,7 +14,7 @@ use gantrycd_language::eval::Location;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::causes::{Cause, CauseSite, ChangingParty, Impact};
+use super::causes::{CallSite, Cause, CauseSite, ChangingParty, Impact};
 use super::{Check, Fix};
 
 /// How serious a finding is.
@@ -92,10 +92,12 @@ pub struct Finding {
     pub is_story: bool,
     /// The texts outside of its block that may cause the harm.
     pub(super) cause_sites: Vec<CauseSite>,
+    /// The calls that lead to its parties, if no change causes it.
+    pub(super) call_sites: Vec<CallSite>,
     /// The edit that a report blames. See [`choose_causes`](super::choose_causes).
     #[serde(skip)]
     pub(super) cause: Option<Box<Cause>>,
-    /// For a copy at a cause site: the finding at the resource.
+    /// For a copy at a cause site or a call: the finding at the resource.
     #[serde(skip)]
     pub(super) original: Option<Arc<Finding>>,
 }
@@ -224,6 +226,7 @@ impl Check {
             impact: None,
             is_story: false,
             cause_sites: Vec::new(),
+            call_sites: Vec::new(),
             cause: None,
             original: None,
         }
@@ -293,6 +296,9 @@ impl Finding {
         finding
             .cause_sites
             .retain_mut(|site| move_location(site.location_mut()).is_some());
+        finding
+            .call_sites
+            .retain_mut(|site| move_location(&mut site.location).is_some());
         if let Some(original) = &mut finding.original {
             *original = Arc::new(original.moved(path, change)?);
         }
@@ -344,7 +350,7 @@ impl Finding {
     /// The severity in an editor.
     pub fn severity_in_editor(&self) -> Severity {
         // Without the history, an edit of the module cannot be ruled out. So a hint stays there.
-        if self.is_caused_elsewhere() {
+        if self.is_caused_elsewhere() || self.is_shown_at_calls() {
             return Severity::Hint;
         }
         match Check::by_code(self.code) {

@@ -28,7 +28,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub use causes::{
-    OutputBlockKey, choose_causes, group_by_key, join_findings, joined_harms, tell_at_cause,
+    OutputBlockKey, choose_causes, group_by_key, join_findings, joined_harms, locate_claim,
+    tell_at_cause,
 };
 pub use conflict::published_age;
 pub(crate) use finding::RelatedLocation;

@@ -44,6 +44,15 @@ pub fn actions<'a>(
         .filter(|finding| touches(finding.location.span) || named.contains(&finding.location.span));
     let mut lister = FixLister::new(snapshot);
     for finding in touching {
+        if finding.is_copy_at_call() {
+            let mut fixes = lister.fixes(finding);
+            // A local module takes the ignore comment only at its resource.
+            if finding.is_declared_at_original() {
+                fixes.extend(lister.fixes(finding.original()));
+            }
+            fixes.into_iter().for_each(|fix| offer(fix, Some(finding)));
+            continue;
+        }
         for fix in lister.fixes(finding.original()) {
             // At a call, a fix for the block would silently change the module of other stacks.
             let edits_file = fix.edits.iter().any(|edit| *edit.location.path == *path);
@@ -54,8 +63,10 @@ pub fn actions<'a>(
     }
     if let Some(file) = snapshot.file(path) {
         for block in file.blocks() {
-            let is_hidden =
-                |it: &&Finding| block.span.contains(it.location.span) && it.outlasts_opt_out();
+            let is_hidden = |it: &&Finding| {
+                block.span.contains(it.location.span)
+                    && (it.outlasts_opt_out() || it.has_correct_caller(snapshot))
+            };
             if block.resource().is_none() || !touches(block.header) || in_file.iter().any(is_hidden)
             {
                 continue;

@@ -23,6 +23,12 @@ editor.run(function()
   local text = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
   assert(text:find(table.concat(removed, '\n'), 1, true), text)
 
+  -- the edit of the README
+  editor.open('live/web/security.tf')
+  editor.type('3G$i of the shop<Esc>')
+  local replaces = 'WARN The next apply destroys a security group that live/orders uses'
+  editor.becomes(consequences, { replaces }, 'the new description')
+
   editor.open('live/web/data.tf')
   editor.type('Goresource "aws_sns_topic" "new" {<CR>name = "shop-alerts"<CR>}<Esc>')
   editor.becomes(consequences, { 'ERROR The next apply takes over this topic from live/legacy' }, 'the new resource')

@@ -101,6 +101,19 @@ function M.action_titles(client)
   return vim.tbl_map(function(it) return it.title end, actions or {})
 end
 
+--- The code lenses of the buffer, from top to bottom.
+---@return lsp.CodeLens[]
+function M.lenses()
+  if vim.fn.has('nvim-0.12') == 0 then
+    return vim.lsp.codelens.get(0)
+  end
+  -- Neovim resolves a lens when it draws its line.
+  vim.cmd.redraw()
+  local lenses = vim.tbl_map(function(it) return it.lens end, vim.lsp.codelens.get({ bufnr = 0 }))
+  table.sort(lenses, function(a, b) return a.range.start.line < b.range.start.line end)
+  return lenses
+end
+
 --- Types keys, such as `i`, `text` or `<Esc>`.
 function M.type(keys)
   vim.api.nvim_feedkeys(vim.keycode(keys), 'tx', false)
@@ -124,8 +137,13 @@ end
 
 --- Runs a scenario and quits Neovim, with exit code 0 if it succeeds.
 function M.run(scenario)
+  local deprecated = {}
+  vim.deprecate = function(name) deprecated[name] = debug.traceback() end
   dofile(vim.env.GANTRYCD_CONFIGURATION)
-  local ok, why = xpcall(scenario, debug.traceback)
+  local ok, why = xpcall(function()
+    scenario()
+    M.equal(deprecated, {}, 'the calls of deprecated functions')
+  end, debug.traceback)
   -- the test checks that these processes end with Neovim
   for _, process in ipairs(M.processes()) do
     io.stdout:write(('left %d\n'):format(process))

@@ -18,10 +18,10 @@ local function list_locations(request)
 end
 
 local function lenses()
-  vim.lsp.codelens.refresh({ bufnr = 0 })
+  vim.cmd.doautocmd('InsertLeave')
   local titles = vim.tbl_map(function(it)
     return ('%d %s'):format(it.range.start.line, it.command and it.command.title or 'unresolved')
-  end, vim.lsp.codelens.get(0))
+  end, editor.lenses())
   table.sort(titles)
   return titles
 end

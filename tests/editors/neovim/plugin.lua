@@ -10,7 +10,7 @@ local here = editor.here
 local function lenses()
   return vim.tbl_map(function(it)
     return it.command and it.command.title or 'unresolved'
-  end, vim.lsp.codelens.get(0))
+  end, editor.lenses())
 end
 
 --- Collects all notifications from now on.
@@ -84,7 +84,10 @@ editor.run(function()
 
   -- the graph opens in the browser
   local opened = ''
-  vim.ui.open = function(uri) opened = uri end
+  vim.ui.open = function(uri)
+    opened = uri
+    return vim.system({ 'true' })
+  end
   vim.cmd.GantrycdGraph()
   editor.becomes(function() return vim.endswith(opened, '.html') end, true, 'whether the graph opens')
 
@@ -122,6 +125,8 @@ editor.run(function()
   local health = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
   editor.equal(health:find('gantrycd%-ls %d+%.%d+%.%d+: /') ~= nil, true, health)
   editor.equal(health:find('ERROR', 1, true), nil, health)
+  vim.cmd.GantrycdLog()
+  editor.equal(vim.fn.expand('%:t'), 'lsp.log', 'the log')
   -- the help has these tags
   for _, name in ipairs({ 'gantrycd', ':GantrycdRefresh', ':GantrycdIgnoreAll', 'gantrycd-status' }) do
     vim.cmd.help(name)

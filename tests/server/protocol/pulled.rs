@@ -8,10 +8,10 @@ use super::{CODE, TEXT, modern_capabilities, workspace_with_finding};
 use crate::support::client::{Client, uri};
 use crate::support::example::Example;
 
-/// A client that requests diagnostics, and does so again when the server asks.
+/// A client that only requests diagnostics, and does so again when the server asks.
 fn pulling_capabilities() -> Value {
     let mut capabilities = modern_capabilities();
-    capabilities["textDocument"]["diagnostic"] = json!({ "relatedDocumentSupport": false });
+    capabilities["textDocument"] = json!({ "diagnostic": {} });
     capabilities["workspace"]["diagnostics"] = json!({ "refreshSupport": true });
     capabilities
 }
@@ -106,21 +106,28 @@ fn the_workspace_report_has_all_files_and_deleted_ones() {
 }
 
 #[test]
-fn the_workspace_report_clears_a_closed_document_whose_id_the_client_forgot() {
-    let example = Example::empty();
-    let mut client = Client::start(example.root(), pulling_capabilities());
-    client.open_with("a.tf", TEXT);
-    let report = document_report(&mut client, &example, "a.tf", &Value::Null);
-    assert_eq!(report["items"][0]["code"], CODE);
-    client.close("a.tf");
-    let first = workspace_report(&mut client, &[]);
-    assert_eq!(format_items(&first), ["a.tf: "]);
-    for expected in ["a.tf: ", "a.tf: unchanged"] {
-        assert_eq!(
-            format_items(&workspace_report(&mut client, &result_ids(&first))),
-            [expected]
-        );
-    }
+fn a_client_that_accepts_both_gets_pushed_diagnostics_and_its_answers() {
+    let example = workspace_with_finding("main.tf");
+    let mut capabilities = pulling_capabilities();
+    capabilities["textDocument"]["publishDiagnostics"] = json!({});
+    let mut client = Client::spawn(example.root());
+    // With this offer, an editor would show each diagnostic twice.
+    assert_eq!(
+        client.initialize(capabilities).get("diagnosticProvider"),
+        None
+    );
+    client.notify("initialized", json!({}));
+    let pushed = json!(client.receive_diagnostics("main.tf").diagnostics);
+    assert_eq!(pushed[0]["code"], CODE);
+    let report = document_report(&mut client, &example, "main.tf", &Value::Null);
+    assert_eq!(report["items"], pushed);
+    assert_eq!(workspace_report(&mut client, &[])[0]["items"], pushed);
+
+    let respelled = uri(example.root()) + "/%6Dain.tf";
+    let previous = json!({ "uri": respelled, "value": report["resultId"] });
+    let again = workspace_report(&mut client, &[previous]);
+    assert_eq!(format_items(&again), ["%6Dain.tf: unchanged"]);
+    client.finish();
 }
 
 #[test]

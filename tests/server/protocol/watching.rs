@@ -2,12 +2,14 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use serde_json::json;
 
 use super::{DIAGNOSTIC, TEXT, modern_capabilities, watching_capabilities, workspace_with_finding};
-use crate::support::client::{Client, server, uri};
+use crate::support::client::{Client, PATIENCE, server, uri};
 use crate::support::example::Example;
+use crate::support::tools;
 
 /// A text that the server cannot read.
 const UTF_16: &[u8] = b"\xff\xfea\0";
@@ -53,9 +55,46 @@ fn the_client_watches_files_and_directories() {
     client.finish();
 }
 
-/// The finding for such a file would need a readable text.
 #[test]
-fn an_unreadable_file_is_logged_once() {
+fn without_a_watcher_one_message_names_the_limit_and_a_save_reads_all_files() {
+    if !tools::can_test("a refused file watcher", &["strace"]) {
+        return;
+    }
+    for (fault, limit) in [
+        (
+            "inject=inotify_init1:error=EMFILE",
+            "fs.inotify.max_user_instances",
+        ),
+        (
+            "inject=inotify_add_watch:error=ENOSPC",
+            "fs.inotify.max_user_watches",
+        ),
+    ] {
+        let example = workspace_with_finding("main.tf");
+        let mut command = Command::new("strace");
+        command.args(["-f", "-o", "/dev/null", "-e", fault]);
+        command.arg(server().get_program());
+        command.env("GANTRYCD_LS_NO_CACHE", "1").envs(PATIENCE);
+        let mut client = Client::run(&mut command, example.root());
+        client.initialize(modern_capabilities());
+        client.notify("initialized", json!({}));
+        let message = client.receive_warning();
+        assert!(message.contains(limit), "{message}");
+        client.receive_diagnostics("main.tf");
+
+        example.write("new/main.tf", TEXT);
+        let saved = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
+        client.notify("textDocument/didSave", saved);
+        assert_eq!(
+            client.receive_diagnostics("new/main.tf").to_string(),
+            DIAGNOSTIC
+        );
+        client.finish();
+    }
+}
+
+#[test]
+fn an_unreadable_file_has_a_diagnostic_and_is_logged_once() {
     for client_watches in EITHER {
         let example = workspace_with_finding("main.tf");
         example.write("other.tf", UTF_16);
@@ -73,6 +112,10 @@ fn an_unreadable_file_is_logged_once() {
             client.receive_log_message(),
             other.replace("other", "third")
         );
+        for file in ["other.tf", "third.tf"] {
+            let found = client.receive_diagnostics(file).diagnostics;
+            assert_eq!(found[0]["code"], "unreadable-file");
+        }
         client.finish();
     }
 }

@@ -50,7 +50,7 @@ impl<'a> Case<'a> {
 }
 
 /// Each gap as `REASON STACK` or `REASON`, with the causes of all gaps for that reason.
-fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
+pub(super) fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
     let coverage = count_coverage(snapshot, &Default::default(), SystemTime::now());
     let mut gaps = Vec::new();
     for gap in &coverage.gaps {

@@ -1,6 +1,7 @@
 //! Tests that concern several checks.
 
 mod allow_comments;
+mod call_sites;
 mod cause_sites;
 mod fixes;
 mod half_typed;

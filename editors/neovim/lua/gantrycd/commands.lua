@@ -111,7 +111,7 @@ function M.restart()
   local clients = vim.lsp.get_clients({ name = server.NAME })
   local buffers = {}
   for _, client in ipairs(clients) do
-    vim.list_extend(buffers, vim.lsp.get_buffers_by_client_id(client.id))
+    vim.list_extend(buffers, vim.tbl_keys(client.attached_buffers))
     server.call(client, 'stop')
   end
   local function have_stopped() return #vim.lsp.get_clients({ name = server.NAME }) == 0 end
@@ -147,7 +147,7 @@ function M.create()
     desc = 'Rename the name at the cursor in all stacks, with a moved block',
   })
   command('GantrycdRestart', M.restart, { desc = 'Restart the server' })
-  command('GantrycdLog', function() vim.cmd.tabedit(vim.lsp.get_log_path()) end, {
+  command('GantrycdLog', function() vim.cmd.tabedit(require('vim.lsp.log').get_filename()) end, {
     desc = 'Open the log of language servers',
   })
 end

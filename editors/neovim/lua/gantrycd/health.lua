@@ -43,7 +43,7 @@ local function check_clients()
     health.info('The server is not running. It starts when you open a .tf or .tofu file.')
   end
   for _, client in ipairs(clients) do
-    local buffers = #vim.lsp.get_buffers_by_client_id(client.id)
+    local buffers = vim.tbl_count(client.attached_buffers)
     local root = client.config.root_dir or 'no root'
     health.ok(('The server runs for %s, with %d open buffers'):format(root, buffers))
   end

@@ -86,6 +86,11 @@ local function show_lenses(client, buffer)
   if not client.server_capabilities.codeLensProvider or M.option('code_lens') == false then
     return
   end
+  -- Neovim 0.12 follows the edits by itself.
+  if vim.lsp.codelens.enable then
+    vim.lsp.codelens.enable(true, { bufnr = buffer })
+    return
+  end
   local function refresh() vim.lsp.codelens.refresh({ bufnr = buffer }) end
   vim.api.nvim_create_autocmd({ 'BufEnter', 'InsertLeave', 'TextChanged' }, {
     group = vim.api.nvim_create_augroup('gantrycd.lenses.' .. buffer, {}),
@@ -95,9 +100,25 @@ local function show_lenses(client, buffer)
   refresh()
 end
 
+--- Neovim 0.12.2 takes the expired timer of an edit for a pending request, and so never reloads the lenses of
+--- an edited buffer. Turning them off and on would need no private field, but the text would jump.
+---@return nil
+local function forget_expired_timers()
+  for _, provider in pairs(vim.tbl_get(vim.lsp, '_capability', 'all', 'codelens', 'active') or {}) do
+    if provider.timer and provider.timer:is_closing() then
+      provider.timer = nil
+    end
+  end
+end
+
 --- Requests the lenses of all buffers again, for example after the server has fetched states.
 ---@param context { client_id: integer }
-local function reload_lenses(_, _, context)
+local function reload_lenses(err, result, context)
+  local built_in = vim.lsp.handlers['workspace/codeLens/refresh']
+  if built_in then
+    forget_expired_timers()
+    return built_in(err, result, context)
+  end
   local client = vim.lsp.get_client_by_id(context.client_id)
   for buffer in pairs(client and client.attached_buffers or {}) do
     -- `vim.lsp.codelens.refresh` does nothing while an older request is open
@@ -151,7 +172,7 @@ function M.config()
     settings = { gantrycd = M.option('settings') or vim.empty_dict() },
     capabilities = capabilities,
     handlers = {
-      ['workspace/codeLens/refresh'] = vim.lsp.handlers['workspace/codeLens/refresh'] or reload_lenses,
+      ['workspace/codeLens/refresh'] = reload_lenses,
       ['gantrycd/saveFiles'] = save_files,
       ['gantrycd/status'] = function(_, status)
         M.status = status

@@ -120,6 +120,11 @@ impl Finding {
                 changing.title = changing.party.row().and_then(&title);
             }
         }
+        for site in &mut self.call_sites {
+            if Some(site.row) != self.parties[0].row() {
+                site.title = title(site.row);
+            }
+        }
         self
     }
 
@@ -227,9 +232,9 @@ impl Finding {
             .filter(|site| site.location != self.location)
     }
 
-    /// One copy for each cause site. A file that shows the finding anyway needs no hint.
+    /// One copy for each call and each cause site. A file that shows the finding anyway needs no hint.
     pub(crate) fn relocate(&self) -> Vec<Self> {
-        let mut copies = Vec::new();
+        let mut copies = self.copies_at_calls();
         for site in self.distant_sites() {
             let mut shown = self
                 .cause_sites
@@ -256,6 +261,7 @@ impl Finding {
             impact: site.impact.clone(),
             changing_parties: Vec::new(),
             cause_sites: Vec::new(),
+            call_sites: Vec::new(),
             original: Some(Arc::new(self.clone())),
             ..self.clone()
         };
@@ -310,7 +316,7 @@ impl Finding {
     }
 
     pub(super) fn is_at_cause_site(&self) -> bool {
-        self.is_relocated()
+        self.is_relocated() && !self.is_copy_at_call()
             || self
                 .cause_sites
                 .iter()

@@ -31,12 +31,44 @@ pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
 }
 
 impl Finding {
+    /// Whether it is a duplicate whose block also serves a caller without any. An edit of the block
+    /// would end the comparison for that caller too.
+    pub fn has_correct_caller(&self, snapshot: &Snapshot) -> bool {
+        let Some(block) = self
+            .object()
+            .and_then(|_| snapshot.block_at(&self.location))
+        else {
+            return false;
+        };
+        let are_correct = |rows: &[RowRef]| {
+            !rows.is_empty() && !rows.iter().any(|row| is_duplicate(snapshot, *row))
+        };
+        let is_call = calls_download(snapshot, &block);
+        snapshot.stacks_of(&block.file).into_iter().any(|stack| {
+            if is_call {
+                return are_correct(&Vec::from_iter(rows_of_call(snapshot, &block, |id| {
+                    *id == stack
+                })));
+            }
+            let rows =
+                Vec::from_iter(snapshot.rows_in_stacks(&block.file, block.id(), |id| id == stack));
+            let call = |row: &RowRef| snapshot.row(*row).resource_id;
+            rows.chunk_by(|a, b| call(a) == call(b)).any(are_correct)
+        })
+    }
+
     /// Whether its harm stays after an opt-out, although the rows of its block do not show that: a move,
     /// or a search of another stack.
     pub fn outlasts_opt_out(&self) -> bool {
         let conflict = self.conflict.as_ref();
         conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
     }
+}
+
+fn is_duplicate(snapshot: &Snapshot, row: RowRef) -> bool {
+    snapshot
+        .claim_indexes()
+        .any(|claims| claims.duplicates_of_row(row).next().is_some())
 }
 
 fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {

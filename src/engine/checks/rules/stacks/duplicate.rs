@@ -16,7 +16,7 @@ use crate::fixes::keep_fix::keep_fix;
 use crate::fixes::restore_fix::restore_fix;
 use crate::ignored_calls::is_downloaded;
 use crate::rules::tags::declaration_does_not_reach::find_unreached_tag;
-use crate::{Check, Finding, Fix, RelatedLocation, limit_related};
+use crate::{Check, Finding, Fix, RelatedLocation, limit_related, locate_claim};
 
 use super::harm_wording::describe_change;
 use wording::{DuplicateWording, EmulatorAdvice, NamedRows, find_owners};
@@ -37,7 +37,7 @@ pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<
 
 /// Reports one finding at every block of the group. The other blocks are its related locations.
 ///
-/// A row without a block is shown at its state file, but only has a finding there if no row of the
+/// A row without a block is shown at its call or state, but only has a finding there if no row of the
 /// group has a block. If the group has rows of other repositories, the texts name only these.
 pub(crate) fn findings(
     snapshot: &Snapshot,
@@ -195,6 +195,9 @@ pub(crate) fn fixes(
 ) -> Vec<Fix> {
     let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
+        if finding.has_correct_caller(snapshot) {
+            return Vec::new();
+        }
         return usual();
     };
     let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
@@ -208,7 +211,7 @@ pub(crate) fn fixes(
     fixes
 }
 
-/// A claim and where to show it: at its block, otherwise at its state file.
+/// A claim and where to show it: at its block, otherwise at its call or its state file.
 struct Claim {
     row: RowRef,
     location: Option<Location>,
@@ -230,7 +233,7 @@ impl Claim {
             row,
             harm,
             has_block: block.is_some(),
-            location: block.or_else(|| snapshot.state_location(row)),
+            location: block.or_else(|| locate_claim(snapshot, row)),
         }
     }
 

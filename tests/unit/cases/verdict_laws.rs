@@ -1,0 +1,123 @@
+//! Each case file has one verdict, wherever its states come from and wherever it is shown.
+
+use std::time::Duration;
+use std::{fs, thread};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_checks::{Check, Finding, FindingCache, Findings, join_findings};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_network::fetch::import_state;
+
+use super::case_files::{list_gaps, list_workspaces};
+
+/// Whether the editor shows a finding or a copy of it, alone or in the story of its line.
+fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool {
+    let check = Check::by_code(finding.code).unwrap();
+    let severity = finding.severity.min(check.severity_in_editor());
+    let all = findings.by_file().files().flat_map(|(_, list)| list);
+    all.filter(|it| it.original() == finding).any(|copy| {
+        let path = &copy.location.path;
+        let Some(source) = snapshot.source(path) else {
+            return false;
+        };
+        let line = |finding: &Finding| source.line_start(finding.location.span.start);
+        join_findings(snapshot, findings.by_file().with_relocated(path)).any(|shown| {
+            // The reads of one output are joined at the first.
+            let is_joined = shown.code == copy.code
+                && shown.related.iter().any(|it| it.location == copy.location);
+            (line(&shown) == line(copy) || is_joined) && shown.severity_in_editor() >= severity
+        })
+    })
+}
+
+#[test]
+fn the_editor_shows_each_finding_of_check_in_a_source_file() {
+    let (mut count, mut missing) = (0, Vec::new());
+    for (name, fixture) in list_workspaces() {
+        let snapshot = fixture.snapshot();
+        let in_editor = Findings::new(&snapshot, &Settings::default());
+        for finding in Findings::for_command(&snapshot, None).into_vec() {
+            // A stack without code and an unreadable file have no text to underline.
+            let mut stacks = finding.responsible_stacks();
+            let has_text = snapshot.source(&finding.location.path).is_some()
+                || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
+            count += usize::from(has_text);
+            if has_text && !is_shown(&snapshot, &in_editor, &finding) {
+                missing.push(format!("{name}: {}", finding.message()));
+            }
+        }
+    }
+    assert!(
+        count > 100 && missing.is_empty(),
+        "of {count}: {missing:#?}"
+    );
+}
+
+/// The findings with their copies, and the gaps.
+fn describe_verdict(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Vec<String> {
+    let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
+    for (path, findings) in Findings::for_command(snapshot, cache).by_file().files() {
+        let file = snapshot
+            .source(path)
+            .map_or("a state".into(), |_| snapshot.relative(path));
+        lines.extend(findings.iter().map(|finding| {
+            let (start, severity) = (finding.location.span.start, finding.severity.as_str());
+            format!("{file}@{start} {severity} {}", finding.title)
+        }));
+    }
+    lines.sort();
+    lines
+}
+
+/// Replaces the state files of stacks with code by stored copies. Returns their number.
+fn store_states(snapshot: &Snapshot) -> usize {
+    let mut stored = Vec::new();
+    for stack in snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.module().is_some())
+    {
+        let path = stack.local_state().map(|state| &*state.path);
+        if let Some(path) = path.filter(|path| path.ends_with("terraform.tfstate")) {
+            let result = import_state(snapshot, &[stack.id.name().into()], Some(path), true);
+            assert!(result.is_ok(), "{} is not stored", stack.id);
+            stored.push(path);
+        }
+    }
+    // Two stacks can share a file.
+    stored.sort();
+    stored.dedup();
+    for path in &stored {
+        fs::remove_file(path).unwrap();
+    }
+    stored.len()
+}
+
+#[test]
+fn local_stored_and_cached_states_give_one_verdict() {
+    let workspaces = Vec::from_iter(list_workspaces());
+    // The cache takes no file that is younger than two seconds.
+    thread::sleep(Duration::from_secs(3));
+    let (mut count, mut differences) = (0, Vec::new());
+    for (name, fixture) in workspaces {
+        let snapshot = fixture.snapshot();
+        let (local, cached) = (
+            describe_verdict(&snapshot, None),
+            fixture.run_twice(|snapshot, cache| {
+                let keys = FindingCache::new(cache, snapshot, &Settings::default());
+                describe_verdict(snapshot, keys.as_ref())
+            }),
+        );
+        count += store_states(&snapshot);
+        let stored = describe_verdict(&fixture.snapshot(), None);
+        for (kind, verdict) in [("cached", cached), ("stored", stored)] {
+            if verdict != local {
+                differences.push(format!("{name}: local {local:?}, {kind} {verdict:?}"));
+            }
+        }
+    }
+    assert!(
+        count > 100 && differences.is_empty(),
+        "of {count}: {differences:#?}"
+    );
+}

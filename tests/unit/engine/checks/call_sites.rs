@@ -1,0 +1,110 @@
+//! An applied duplicate in a module is an error at each call.
+
+use gantrycd_checks::{Findings, Severity, join_findings};
+use gantrycd_fixture::Fixture;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_views::ide;
+
+const MODULES: &str = r#"
+#- m/main.tf
+variable "name" {}
+resource "aws_sns_topic" "t" {
+  name = var.name
+}
+#- outer/main.tf
+variable "name" {}
+module "inner" {
+  source = "../m"
+  name   = var.name
+}
+"#;
+
+const LOCAL: &str = "../m";
+const REMOTE: &str = "acme/topic/aws";
+const BOTH: [&str; 2] = [
+    "a/main.tf: b also manages this topic",
+    "b/main.tf: a also manages this topic",
+];
+
+fn caller(stack: &str, source: &str, name: &str) -> String {
+    format!(
+        r#"#- {stack}/main.tf
+module "m" {{
+  source = "{source}"
+  name   = "{name}"
+}}
+#- {stack}/terraform.tfstate
+module.m.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{name} .name={name}
+"#
+    )
+}
+
+fn two_callers(source: &str) -> String {
+    caller("a", source, "news") + &caller("b", source, "news")
+}
+
+/// The errors of an editor and the actions at all its findings, each as `FILE: TITLE`.
+fn show(stacks: &str) -> (Vec<String>, Vec<String>) {
+    let fixture = Fixture::new(&format!("{MODULES}{stacks}"));
+    let snapshot = fixture.snapshot();
+    let findings = Findings::new(&snapshot, &Settings::default());
+    let (mut errors, mut titles) = (Vec::new(), Vec::new());
+    for (path, _) in findings.by_file().files() {
+        let (file, all) = (snapshot.relative(path), || {
+            findings.by_file().with_relocated(path)
+        });
+        for finding in join_findings(&snapshot, all()) {
+            if finding.severity_in_editor() == Severity::Error {
+                errors.push(format!("{file}: {}", finding.title));
+            }
+            let actions = ide::actions(&snapshot, all(), path, finding.location.span, &[]);
+            titles.extend(
+                actions
+                    .iter()
+                    .map(|action| format!("{file}: {}", action.fix.title)),
+            );
+        }
+    }
+    (errors, titles)
+}
+
+#[test]
+fn each_call_names_the_other_stack() {
+    for stacks in [
+        two_callers(LOCAL),
+        two_callers(REMOTE),
+        two_callers("../outer").replace("module.m.", "module.m.module.inner."),
+        caller("a", REMOTE, "news") + &caller("b", LOCAL, "news"),
+    ] {
+        assert_eq!(show(&(stacks + &caller("c", LOCAL, "sport"))).0, BOTH);
+    }
+}
+
+#[test]
+fn no_action_opts_out_a_correct_caller() {
+    let (_, actions) = show(&two_callers(LOCAL));
+    let ignore = "b/main.tf: Ignore aws_sns_topic.t in gantrycd in all 2 stacks that use it";
+    assert!(actions.iter().any(|title| title == ignore), "{actions:#?}");
+
+    let (_, actions) = show(&(two_callers(LOCAL) + &caller("c", LOCAL, "sport")));
+    assert!(actions.is_empty(), "{actions:#?}");
+}
+
+#[test]
+fn each_call_of_a_remote_module_has_its_own_fix() {
+    let expected = ["a", "b"].map(|stack| {
+        format!("{stack}/main.tf: Ignore the duplicates of all resources in module.m")
+    });
+    assert_eq!(show(&two_callers(REMOTE)).1, expected);
+}
+
+#[test]
+fn a_comment_allows_only_its_own_call() {
+    let allowed = "# gantrycd-ls: allow duplicate-identity\nmodule ";
+    for source in [LOCAL, REMOTE] {
+        for count in [1, 2] {
+            let stacks = two_callers(source).replacen("module ", allowed, count);
+            assert_eq!(show(&stacks).0, BOTH[count..]);
+        }
+    }
+}
