@@ -95,7 +95,7 @@ fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate,
 
 /// The checks also use an ignored row if the next apply removes its object. gantrycd does not.
 fn is_ignored(snapshot: &Snapshot, row: RowRef) -> bool {
-    snapshot.row(row).extras.ignored_removal.is_some()
+    snapshot.row(row).extras.is_ignored_removal
 }
 
 /// The recorded dependencies on objects, and the configured ones on states.

@@ -262,6 +262,15 @@ impl ResourceType {
         self.terraform_identity.is_none() && self.id.iter().any(IdForm::is_predictable)
     }
 
+    pub fn has_id_form(&self) -> bool {
+        !self.id.is_empty()
+    }
+
+    /// Whether several of its objects can have one id.
+    pub fn has_foreign_id(&self) -> bool {
+        self.foreign_id.is_some()
+    }
+
     pub(super) fn has_form_of(&'static self, id: &str) -> bool {
         self.id.iter().any(|form| form.split(id).is_some())
     }

@@ -85,7 +85,11 @@ async function explainNode(parts: Parts, { item }: Node): Promise<void> {
 async function ignoreUnreached(): Promise<void> {
   const document = vscode.window.activeTextEditor?.document;
   const diagnostics = document === undefined ? [] : vscode.languages.getDiagnostics(document.uri);
-  const unreached = diagnostics.find(it => codeOf(it) === 'declaration-does-not-reach');
+  const unreached = diagnostics.find(
+    it =>
+      codeOf(it) === 'declaration-does-not-reach' ||
+      (it.source === 'gantrycd' && it.message.includes('does not reach')),
+  );
   if (document === undefined || unreached === undefined) {
     void vscode.window.showInformationMessage('gantrycd: default_tags reach every resource in this file.');
     return;

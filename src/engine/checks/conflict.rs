@@ -56,7 +56,9 @@ impl Finding {
         let victims = victims.filter(|victim| is_at_cause || victim.party == self.parties[0]);
         let limits = victims.clone().map(|victim| match victim.doubt {
             None => Severity::Error,
-            Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_)) => Severity::Warning,
+            Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_) | HarmDoubt::Ignored) => {
+                Severity::Warning
+            }
             Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)) => Severity::Information,
         });
         let limit = limits.max().unwrap_or(Severity::Error);
@@ -80,7 +82,7 @@ impl Finding {
             } else {
                 &mut caveats
             };
-            notes.extend(describe_doubt(victim, cause));
+            notes.extend(describe_doubt(snapshot, victim, cause));
         }
         self.with_caveats(caveats.into_iter().take(MAX_NOTES))
             .with_notes_for(Audience::Messages, needless.into_iter().take(MAX_NOTES))
@@ -298,6 +300,23 @@ fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<S
     is_ignored.then(|| "an ignore comment does not hide the removal of an object".to_owned())
 }
 
+fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<String> {
+    let row = victim.party.row()?;
+    let block = snapshot
+        .row(row)
+        .resource_id
+        .map(|id| snapshot.stack(row).resource(id).base());
+    // The inventory of a stack without configuration only records that there is a comment.
+    let place = match block.and_then(|block| block.ignore_comments().next()) {
+        Some(comment) => format!("at {}", snapshot.describe_line(&comment)),
+        None => format!("in {}", row.stack),
+    };
+    Some(format!(
+        "the ignore comment {place} does not protect {} from this apply",
+        snapshot.address(row)
+    ))
+}
+
 /// The time since a stack of another repository was published.
 pub fn published_age(row: &IndexRow) -> Duration {
     let age = SystemTime::now().duration_since(row.stack.published_at);
@@ -305,7 +324,7 @@ pub fn published_age(row: &IndexRow) -> Duration {
 }
 
 /// The reason why a victim may suffer no harm, and the step that decides it.
-fn describe_doubt(victim: &Victim, cause: StackId) -> Option<String> {
+fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<String> {
     let stack = victim.party.stack;
     let (note, remedy) = match victim.doubt.as_ref()? {
         HarmDoubt::Use(doubt) => (
@@ -316,6 +335,7 @@ fn describe_doubt(victim: &Victim, cause: StackId) -> Option<String> {
             format!("{cause} may create an object with the same name: {doubt}"),
             doubt.remedy(cause),
         ),
+        HarmDoubt::Ignored => (describe_ignored_victim(snapshot, victim)?, None),
         HarmDoubt::EmptyState => (
             format!("the state of {stack} is empty, so this matters only if it is applied again"),
             None,

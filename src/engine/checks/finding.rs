@@ -128,6 +128,8 @@ pub(super) enum FixData {
     WithoutFix,
     /// The realm reaches its resource through a reference.
     PassedRealm,
+    /// The duplicate exists because a realm or an opt-out does not reach its type.
+    UnreachedTag,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]

@@ -14,6 +14,7 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Finding;
+use super::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
 use super::stack_findings::FindingKey;
 
 /// The part of the workspace that a finding was found in.
@@ -186,6 +187,7 @@ impl FindingStore {
             let sources = self.by_source.get(&path).into_iter().flatten();
             let all = sources.flat_map(|(_, findings)| findings);
             let mut shown = Vec::from_iter(all.clone().filter(|it| !it.is_allowed(snapshot)));
+            drop_notes_at_duplicates(&mut shown);
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
             let has_changed = !shown.iter().copied().eq(self.by_file.list(&path));
             FileCommit {

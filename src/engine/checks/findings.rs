@@ -263,7 +263,7 @@ impl Findings {
             let mut findings = StackFindings::new(None);
             let file = snapshot
                 .file(path)
-                .filter(|_| is_checked_alone(snapshot, path));
+                .filter(|_| is_checked_alone(snapshot, path) || snapshot.is_terragrunt_file(path));
             for check in &self.checks {
                 if let CheckScope::StackOrFile(_, run) = check.scope
                     && let Some(file) = file

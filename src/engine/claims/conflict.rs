@@ -33,6 +33,8 @@ pub struct Conflict {
 pub enum ConflictSubject {
     /// An object that the causes and the victims manage.
     Duplicate(ObjectKey),
+    /// An object that the cause removes, and that the victims manage under an ignore comment.
+    IgnoredObject(ObjectKey),
     /// A slot, a list or a parent, as the cause uses it.
     Overlap(OverlapUse),
     /// An object that some victims read. Further victims can mention it.
@@ -95,6 +97,8 @@ pub enum HarmDoubt {
     Use(Doubt),
     /// The cause may create a successor that the victim finds.
     Successor(Doubt),
+    /// The victim has an ignore comment, which may mean that its object is another one.
+    Ignored,
     /// The state of the victim is empty, so it is harmed only if it is applied again.
     EmptyState,
     /// The victim mentions the subject, and needs it little or not at all.
@@ -283,6 +287,9 @@ impl Conflict {
     /// Whether all parties manage one object. Until their states record its id, the conflict is
     /// found as an overlap in one slot.
     pub fn is_about_managed_object(&self) -> bool {
-        self.duplicate_key().is_some() || self.relation() == Some(OverlapRelation::Slot)
+        matches!(
+            self.subject,
+            ConflictSubject::Duplicate(_) | ConflictSubject::IgnoredObject(_)
+        ) || self.relation() == Some(OverlapRelation::Slot)
     }
 }

@@ -16,7 +16,7 @@ impl ClaimIndex {
         });
         // The overlaps of a key follow from its users, and can be far slower to hash.
         let overlaps = self.overlaps.keys().map(|key| {
-            let stacks = self.key_users(*key).map(|user| user.stack.id).collect();
+            let stacks = self.rows_with_key(*key).map(|row| row.stack).collect();
             (SharedKey::Overlap(*key), Digest::new(key), stacks)
         });
         duplicates.chain(overlaps)

@@ -30,6 +30,10 @@ pub struct StackFacts {
     pub(super) objects: PackedUses,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
+    /// The objects that the stack keeps under an ignore comment.
+    pub(super) ignored_objects: PackedUses,
+    /// See [`Stack::ignored_overlap_uses`].
+    pub(super) ignored_overlap_uses: Arc<[OverlapUse]>,
     pub(super) unscoped_names: Box<[UnscopedName]>,
     pub(super) scoped_names: ScopedNames,
     pub ids: StackIds,
@@ -107,7 +111,9 @@ pub(super) struct StateRead {
 impl StackFacts {
     pub fn new(stack: &Stack) -> Self {
         let mut objects = Vec::with_capacity(stack.rows.len());
+        let mut ignored = Vec::new();
         for row in stack.rows.indices() {
+            ignored.extend(find_ignored_use(stack, row));
             add_object_uses(stack, row, &mut objects);
         }
         Self {
@@ -117,6 +123,8 @@ impl StackFacts {
             scoped_names: ScopedNames::new(&objects, &stack.overlap_uses),
             objects: PackedUses::new(&objects),
             overlap_uses: stack.overlap_uses.clone(),
+            ignored_objects: PackedUses::new(&ignored),
+            ignored_overlap_uses: stack.ignored_overlap_uses.clone(),
             unscoped_names: UnscopedName::list(stack),
             ids: StackIds::new(stack),
             searches: SearchFacts::new(stack),
@@ -225,6 +233,19 @@ fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
             UseRole::Reader(ObjectReader::new(stack, row, timing)),
         );
     }
+}
+
+fn find_ignored_use(stack: &Stack, row: RowId) -> Option<ObjectUse> {
+    let identity = stack.rows[row].kept_ignored_claim()?;
+    let timing = Timing::new(stack.record(row).is_some(), true);
+    Some(ObjectUse {
+        row,
+        address: stack.address(row).clone(),
+        id: identity.id.clone(),
+        realm: identity.realm.clone(),
+        timing,
+        role: UseRole::Manager(Manager::new(stack, row, identity, timing)),
+    })
 }
 
 /// Joins a recorded and a planned identity if they are equal.

@@ -224,8 +224,13 @@ impl ClaimIndex {
         let shared = shared
             .with_min_len(OBJECTS_PER_TASK)
             .flat_map_iter(|entry| {
-                let uses = self.facts(entry.stack).uses_of_row(entry.row);
-                uses.iter().map(ObjectUse::key)
+                let facts = self.facts(entry.stack);
+                let ignored = facts.ignored_objects.of_row(entry.row);
+                facts
+                    .uses_of_row(entry.row)
+                    .iter()
+                    .chain(ignored)
+                    .map(ObjectUse::key)
             });
         let mut keys: Vec<_> = shared.collect();
         keys.extend(uses.removed);
@@ -276,6 +281,7 @@ impl ClaimIndex {
         let mut stacks = Vec::from_iter(uses.managers.iter().map(|manager| manager.stack.id));
         if self.removed_objects.contains(key) {
             stacks.extend(uses.readers.iter().map(|reader| reader.stack.id));
+            stacks.extend(self.ignored_managers(key).map(|manager| manager.stack.id));
         }
         stacks
     }
@@ -334,5 +340,13 @@ fn differing_keys<'a>(
     let other = other.filter(|other| other.has_same_state_and_servers(facts));
     let is_same = move |row| other.is_some_and(|it| it.objects.has_same_uses(&facts.objects, row));
     let keys = facts.objects.keys().iter();
+    let has_same_ignored = move |row| {
+        other.is_some_and(|it| {
+            it.ignored_objects
+                .has_same_uses(&facts.ignored_objects, row)
+        })
+    };
+    let ignored = facts.ignored_objects.keys().iter();
     keys.filter(move |key| !is_same(key.row))
+        .chain(ignored.filter(move |key| !has_same_ignored(key.row)))
 }

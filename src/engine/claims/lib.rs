@@ -14,6 +14,7 @@ mod duplicates;
 mod facts;
 mod families;
 mod harm;
+mod ignored_managers;
 mod index;
 mod keys;
 mod links;

@@ -133,7 +133,11 @@ impl ClaimIndex {
                 User::Mention(row, used, grade) => (row.stack, Source::Row(used), grade),
                 User::Argument(party, it, grade) => (party.stack, Source::Argument(it), grade),
                 // These are duplicates, dependencies and overlaps.
-                User::Manager(_) | User::Reader(_) | User::Search(_) | User::Content(..) => {
+                User::Manager(_)
+                | User::IgnoredManager(_)
+                | User::Reader(_)
+                | User::Search(_)
+                | User::Content(..) => {
                     return None;
                 }
             };

@@ -46,9 +46,11 @@ impl ClaimIndex {
         managers.chain(readers).collect()
     }
 
-    /// The rows that have a role in a slot, a list or a parent.
+    /// The rows that have a role in a slot, a list or a parent, also under an ignore comment.
     pub fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
-        self.key_users(key).map(|user| user.row())
+        self.key_users(key)
+            .chain(self.ignored_key_users(key))
+            .map(|user| user.row())
     }
 
     /// The data sources that ask for an object which they have not read before.

@@ -90,7 +90,7 @@ impl ClaimIndex {
         self.collect_uses(key, managers).managers
     }
 
-    fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
+    pub(super) fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
         let hash = object_hash(&key.id, key.realm.as_ref(), &key.resource_type);
         self.entries.with_hash(hash)
     }

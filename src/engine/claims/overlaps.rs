@@ -30,6 +30,8 @@ pub(super) struct KeyUser<'a> {
     objects: &'a [UseKey],
     /// Whether this stack certainly shares its state with no other user of the key.
     has_own_state: bool,
+    /// Whether its block has an ignore comment.
+    is_ignored: bool,
 }
 
 /// All uses of one key, sorted by stack and row. The search names them by their positions.
@@ -89,6 +91,7 @@ impl<'a> KeyUsers<'a> {
             let doubt = user.used.doubt.as_deref().filter(|_| has_doubts);
             Victim {
                 doubt: match user.used.role() {
+                    _ if user.is_ignored => Some(HarmDoubt::Ignored),
                     OverlapRole::Content => user.stack.reader_doubt(doubt),
                     _ => doubt.cloned().map(HarmDoubt::Use),
                 },
@@ -144,7 +147,11 @@ impl ClaimIndex {
 
     /// The keys of a stack that have an overlap, also one between other stacks.
     pub(super) fn overlapping_keys(&self, facts: &StackFacts) -> impl Iterator<Item = OverlapKey> {
-        let keys = facts.overlap_uses.iter().map(|used| used.key);
+        let keys = facts
+            .overlap_uses
+            .iter()
+            .chain(&*facts.ignored_overlap_uses)
+            .map(|used| used.key);
         keys.filter(|key| self.overlaps.contains_key(key))
     }
 
@@ -176,6 +183,40 @@ impl ClaimIndex {
         )
     }
 
+    /// The further users of a key, which have an ignore comment.
+    pub(super) fn ignored_key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
+        self.key_entries
+            .with_hash(key.into())
+            .iter()
+            .flat_map(move |entry| {
+                let stack = self.facts(entry.stack);
+                let uses = overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row).iter();
+                uses.filter(move |used| used.key == key)
+                    .map(move |used| KeyUser {
+                        objects: stack.ignored_objects.keys_of(used.row),
+                        is_ignored: true,
+                        ..KeyUser::new(stack, used)
+                    })
+            })
+    }
+
+    /// All users of a key, if an apply removes it and some of them have an ignore comment.
+    fn users_with_ignored<'a>(
+        &'a self,
+        key: OverlapKey,
+        users: &[KeyUser<'a>],
+    ) -> Option<KeyUsers<'a>> {
+        users.iter().find(|user| user.used.is_removal())?;
+        let ignored = self.ignored_key_users(key);
+        let mut all = Vec::from_iter(ignored.filter(|user| user.used.action != Action::Create));
+        if all.is_empty() {
+            return None;
+        }
+        all.extend(users);
+        all.sort_by_key(KeyUser::row);
+        Some(KeyUsers::new(all))
+    }
+
     fn users_of_entries<'a>(
         &'a self,
         key: OverlapKey,
@@ -191,9 +232,11 @@ impl ClaimIndex {
 
     fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
         let users: Vec<_> = self.key_users(key).collect();
-        if users
-            .iter()
-            .all(|user| user.has_only_identity_of(&users[0]))
+        let with_ignored = self.users_with_ignored(key, &users);
+        if with_ignored.is_none()
+            && users
+                .iter()
+                .all(|user| user.has_only_identity_of(&users[0]))
         {
             return Vec::new();
         }
@@ -214,6 +257,7 @@ impl ClaimIndex {
                 OverlapRole::Parent => cause.parent_overlap(&users),
                 OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
             };
+            let conflict = conflict.or_else(|| cause.ignored_loss(with_ignored.as_ref()?));
             conflict.into_iter().chain(cause.read_overlap(&users))
         });
         conflicts.collect()
@@ -230,15 +274,21 @@ fn differing_entries<'a>(
             .as_ref()
             .filter(|it| it.has_same_state_and_servers(facts));
         // The identity of a row decides too, so equal uses can have other results.
-        let is_same = move |uses: &[OverlapUse]| {
-            let row = uses[0].row;
+        let is_same = move |row| {
             other.is_some_and(|other| {
-                overlap_uses_of_row(&other.overlap_uses, row) == uses
+                let has_same =
+                    |own, others| overlap_uses_of_row(own, row) == overlap_uses_of_row(others, row);
+                has_same(&facts.overlap_uses, &other.overlap_uses)
+                    && has_same(&facts.ignored_overlap_uses, &other.ignored_overlap_uses)
                     && other.objects.has_same_uses(&facts.objects, row)
+                    && other
+                        .ignored_objects
+                        .has_same_uses(&facts.ignored_objects, row)
             })
         };
-        let rows = facts.overlap_uses.chunk_by(|a, b| a.row == b.row);
-        rows.filter(move |uses| !is_same(uses))
+        let lists = [&facts.overlap_uses, &facts.ignored_overlap_uses].into_iter();
+        let rows = lists.flat_map(|uses| uses.chunk_by(|a, b| a.row == b.row));
+        rows.filter(move |uses| !is_same(uses[0].row))
             .flatten()
             .map(|used| ClaimEntry {
                 hash: used.key.into(),
@@ -257,6 +307,7 @@ impl<'a> KeyUser<'a> {
             used,
             objects,
             has_own_state: false,
+            is_ignored: false,
         }
     }
 
@@ -294,6 +345,18 @@ impl<'a> KeyUser<'a> {
             _ => !other.used.is_new(),
         });
         self.overlap(users, harm, others)
+    }
+
+    /// An ignore comment hides each overlap but the destruction of its object.
+    fn ignored_loss(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        let conflict = match self.used.role() {
+            _ if !self.used.is_removal() => None,
+            OverlapRole::Slot => self.slot_overlap(users, &users.staying),
+            OverlapRole::Parent => self.parent_overlap(users),
+            OverlapRole::List => self.list_overlap(users),
+            OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+        };
+        conflict.filter(|conflict| conflict.harm == Some(Harm::Destroys))
     }
 
     fn read_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
@@ -489,7 +552,13 @@ impl<'a> KeyUser<'a> {
         if !self.objects.iter().any(has_hash) {
             return false;
         }
-        let [own, others] = [self, other].map(|it| it.stack.uses_of_row(it.used.row));
+        let [own, others] = [self, other].map(|user| {
+            if user.is_ignored {
+                user.stack.ignored_objects.of_row(user.used.row)
+            } else {
+                user.stack.uses_of_row(user.used.row)
+            }
+        });
         own.iter().filter(is_named).any(|own| {
             let mut others = others.iter().filter(is_named);
             others.any(|it| it.id == own.id && it.key() == own.key())

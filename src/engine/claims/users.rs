@@ -19,6 +19,8 @@ use super::{
 pub enum User<'a> {
     /// A resource that manages the same object, now or after its next apply.
     Manager(RowRef),
+    /// The same with an ignore comment. Only the removal of the object concerns it.
+    IgnoredManager(RowRef),
     /// A block that has read the object, or that asks for its name, id or alias.
     Reader(Reader<'a>),
     /// A data source that has found the object, and whose type can search by tags or filters.
@@ -94,6 +96,10 @@ impl ClaimIndex {
             let others =
                 managers.filter(|row| self.can_reach((*row).into(), object.owner, object.row));
             users.extend(others.map(User::Manager));
+            let ignored = self.ignored_managers(key).map(|manager| manager.row());
+            let ignored =
+                ignored.filter(|row| self.can_reach((*row).into(), object.owner, object.row));
+            users.extend(ignored.map(User::IgnoredManager));
             users.extend(self.readers_of(object, key).into_iter().map(User::Reader));
         }
         for &id in &object.ids {

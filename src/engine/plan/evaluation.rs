@@ -83,7 +83,7 @@ pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
 pub(super) use guesses::{ANY_ACCOUNT, Guesses};
-pub(super) use ignored_removals::find_ignored_removal;
+pub(super) use ignored_removals::is_ignored_removal;
 pub use inspection::{InspectedExpression, InspectedValue};
 pub(super) use instance_lists::Instance;
 pub use instances::{BlockInstances, InstanceId, Repetition};
@@ -101,7 +101,9 @@ pub(super) use servers::find_servers;
 pub use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
 pub(super) use tag_support::shows_tags;
-pub use tag_support::{Evidence, find_support, known_resource_types, missing_support, takes_tags};
+pub use tag_support::{
+    Evidence, find_support, gets_identity, known_resource_types, missing_support, takes_tags,
+};
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_sources::SourceAttribute;
 

@@ -16,7 +16,7 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange, SavedPl
 use gantrycd_language::eval::json_to_value;
 use index_vec::IndexVec;
 
-use crate::evaluation::{find_ignored_removal, find_servers};
+use crate::evaluation::{find_servers, is_ignored_removal};
 
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
@@ -94,8 +94,8 @@ pub(crate) fn resolve_rows(
             row.extras.update(|it| it.doubt = Some(doubt));
         }
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
-            let ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
-            row.extras.update(|it| it.ignored_removal = ignored_removal);
+            let is_removal = is_ignored_removal(stack, evaluation, (record, row));
+            row.extras.update(|it| it.is_ignored_removal = is_removal);
         }
     }
     resolved.successors = resolver.find_successors(&rows, &positions);

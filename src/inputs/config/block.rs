@@ -113,6 +113,14 @@ impl BlockRef {
         self.file.is_opted_out(self.id)
     }
 
+    /// The comments that opt it out.
+    pub fn ignore_comments(&self) -> impl Iterator<Item = Location> {
+        let comments = self.file.comments.iter();
+        comments
+            .filter(|comment| comment.opted_out_block() == Some(self.id))
+            .map(|comment| Location::new(&self.file.path, comment.span))
+    }
+
     /// Which block of the file it is.
     pub fn id(&self) -> BlockId {
         self.id

@@ -234,7 +234,9 @@ impl HoverPrinter<'_> {
     }
 
     fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
-        let rows = self.snapshot.rows_of(file, block.id);
+        let mut rows = self.snapshot.rows_of(file, block.id);
+        // For a new resource, the comment says everything.
+        rows.retain(|row| !block.is_opted_out || !self.snapshot.row(*row).has_only_keys());
         if block.label().and_then(OutputSource::from_type).is_some() {
             return self.state_reader(file, block, &rows);
         }

@@ -56,7 +56,7 @@ pub struct Explanation<'a> {
     /// Whether its type has tags, and how that is known.
     pub(crate) tag_support: Option<(TagSupport, Evidence)>,
     /// The realm or opt-out in default tags that does not reach it.
-    pub(crate) unreached_tag: Option<UnreachedTag>,
+    pub unreached_tag: Option<UnreachedTag>,
     /// Rows that claim, read, use or own the same object, and those whose objects it uses.
     pub(crate) related: Vec<RelatedRow>,
     /// For `terraform_remote_state`: the stacks whose state it reads.
@@ -150,7 +150,9 @@ impl<'a> Explanation<'a> {
             relation: target.relation,
             module_call: shown_at
                 .filter(|location| header.as_ref().is_some_and(|header| header != location)),
-            ignore_comment: block.as_ref().and_then(find_ignore_comment),
+            ignore_comment: block
+                .as_ref()
+                .and_then(|block| block.ignore_comments().next()),
             block,
             recorded_trace: target.row.and_then(|it| snapshot.trace(it)),
             planned_trace: planned_row
@@ -281,14 +283,6 @@ fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef>
         .map(|row| RowRef { row, ..own })
         .filter(|row| snapshot.address(*row) == snapshot.address(own))
         .collect()
-}
-
-/// The comment that opts a block out.
-fn find_ignore_comment(block: &BlockRef) -> Option<Location> {
-    let id = block.block().id;
-    let mut comments = block.file.comments.iter();
-    let comment = comments.find(|comment| comment.opted_out_block() == Some(id))?;
-    Some(Location::new(&block.file.path, comment.span))
 }
 
 impl ConfiguredTags {

@@ -24,6 +24,27 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
 }
 
 #[test]
+fn an_ignore_comment_hides_no_removal_in_another_stack() {
+    let ignored = format!(
+        "# gantrycd:resource-identity: ignore=true\n{}",
+        TOPIC.trim_start()
+    );
+    for before in [TOPIC, &ignored] {
+        let repository = Repository::new(&[("a", &ignored), ("b", before)]);
+        repository.write("b/main.tf", &format!("{before}{OUTPUT}"));
+        assert_eq!(repository.new_findings(), NOTHING);
+        for after in ["", &before.replace("= \"sales\"", "= \"orders\"")] {
+            repository.write("b/main.tf", after);
+            assert_eq!(
+                repository.new_findings(),
+                ["warning duplicate-identity b"],
+                "{after}"
+            );
+        }
+    }
+}
+
+#[test]
 fn changes_that_keep_the_topic_are_quiet() {
     let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
     let moved = "moved {\n  from = aws_sns_topic.sales\n  to = aws_sns_topic.new\n}\n";

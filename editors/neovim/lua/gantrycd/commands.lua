@@ -81,6 +81,7 @@ end
 function M.ignore_all()
   local unreached = vim.tbl_filter(function(diagnostic)
     return diagnostic.code == 'declaration-does-not-reach'
+      or diagnostic.source == 'gantrycd' and diagnostic.message:find('does not reach', 1, true) ~= nil
   end, vim.diagnostic.get(0))
   if #unreached == 0 then
     notify('default_tags reach every resource in this file')

@@ -5,6 +5,7 @@ use gantrycd_claims::{
 };
 
 use super::outputs::add_failing_readers;
+use super::separate_objects::may_be_separate;
 use super::state_conflicts::find_state_conflicts;
 use super::uses::find_harmed_users;
 use crate::Snapshot;
@@ -18,6 +19,11 @@ pub fn find_conflicts(snapshot: &Snapshot, key: &SharedKey) -> Vec<Conflict> {
         SharedKey::Object(key) => {
             let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
             conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
+            conflicts.extend(
+                snapshot
+                    .claims
+                    .ignored_losses(key, |rows| may_be_separate(snapshot, key, rows)),
+            );
         }
         SharedKey::LostIds(_) => {}
         SharedKey::Overlap(key) => {
@@ -54,6 +60,7 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
             | ConflictSubject::Move { .. }
             | ConflictSubject::Order(_) => {}
             ConflictSubject::Overlap(_)
+            | ConflictSubject::IgnoredObject(_)
             | ConflictSubject::ReadObject(_)
             | ConflictSubject::UsedObject
             | ConflictSubject::SearchedObjects => with_blocks.push(&mut conflict.victims),

@@ -83,7 +83,7 @@ impl OlderSnapshot {
         resources.retain(|row| !hides_new_id(row, [old, new.force()]));
         let reads = parts.reads.into_iter().map(assume_read);
         let records = resources.into_iter().map(RecordedRow::from).chain(reads);
-        let uses = old.overlap_uses.iter();
+        let uses = old.overlap_uses.iter().chain(&*old.ignored_overlap_uses);
         let uses = uses.filter(|used| parts.resources.contains(old.address(used.row)));
         let keys = uses.map(|used| used.key).collect();
         let mut state = AssumedState::new(records.collect(), keys, list_outputs(&old.outputs));
@@ -130,9 +130,14 @@ impl<'a> ConcernSearch<'a> {
         if list_outputs(&old.outputs).is_some_and(|it| Some(it) != list_outputs(&facts.outputs)) {
             self.parts.entry(id).or_default();
         }
-        let kept = BTreeSet::from_iter(facts.managed_ids().map(|it| (it.address, it.id)));
+        let kept = BTreeSet::from_iter(
+            facts
+                .managed_ids()
+                .map(|it| (it.address, it.id))
+                .chain(facts.ignored_ids()),
+        );
         let mut used = Vec::new();
-        for object in OlderObject::list(old) {
+        for object in OlderObject::list(old).chain(OlderObject::list_ignored(old)) {
             if kept.contains(&(object.address, object.key.id.as_str())) {
                 continue;
             }
@@ -141,7 +146,7 @@ impl<'a> ConcernSearch<'a> {
                 used.push(object.address);
             }
         }
-        for overlap in old.overlap_uses.iter() {
+        for overlap in old.overlap_uses.iter().chain(&*old.ignored_overlap_uses) {
             let address = old.address(overlap.row);
             let rows = || current.claims.rows_with_key(overlap.key);
             if rows().any(|row| row.stack != id)
@@ -225,7 +230,9 @@ impl<'a> ConcernSearch<'a> {
         let (older, mut has_users) = (self.older, false);
         for user in object.find_users([&older.snapshot, &older.current]) {
             has_users |= match user {
-                User::Manager(row) | User::Content(row, _) => self.add_rows(owner, [row]),
+                User::Manager(row) | User::IgnoredManager(row) | User::Content(row, _) => {
+                    self.add_rows(owner, [row])
+                }
                 User::Reader(reader) => {
                     self.add_rows(owner, reader.party.row());
                     reader.party.stack != owner

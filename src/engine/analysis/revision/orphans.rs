@@ -99,7 +99,7 @@ fn find_uses(
     for user in object.find_users(snapshots) {
         match user {
             User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
-            User::Manager(_) => {}
+            User::Manager(_) | User::IgnoredManager(_) => {}
             User::Reader(reader) => match (reader.party.row(), reader.new_read, reader.name) {
                 (Some(row), _, Some(name)) => found.extend(to_use(row, true, name.doubt)),
                 (_, Some(read), _) => {

@@ -325,6 +325,7 @@ impl<'a> UserSearch<'a> {
         {
             stacks.extend(match user {
                 User::Search(row) => Some(row.stack),
+                User::IgnoredManager(_) => None,
                 _ if is_only_tagged || user.is_only_possible() => None,
                 User::Manager(row) | User::Mention(row, ..) | User::Content(row, _) => {
                     Some(row.stack)

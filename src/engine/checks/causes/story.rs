@@ -332,7 +332,7 @@ impl<'a> Story<'a> {
                     .to_owned()
             }
             (Some(Effect::Loses), _) if self.has_shared_object() => {
-                "undo the edit, or first apply `removed` blocks with `destroy = false`".to_owned()
+                "undo the edit, or first apply `removed` blocks with `lifecycle { destroy = false }`".to_owned()
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
                 format!("undo the edit, or add a second {noun} and move {who} to it first")

@@ -71,7 +71,7 @@ impl RemovalEdits {
                     let path = snapshot.relative(&removed.file.path);
                     ForgetObstacle::ForeignFile(
                         path,
-                        "set `destroy = false` in its `removed` block",
+                        "set `lifecycle { destroy = false }` in its `removed` block",
                     )
                 })?)
             }

@@ -49,7 +49,7 @@ impl ForgetObstacle {
 }
 
 /// The command that makes a stack forget an address in each version of its tool.
-pub(super) fn state_rm_command(stack: &Stack, address: &str) -> String {
+pub(crate) fn state_rm_command(stack: &Stack, address: &str) -> String {
     let program = match stack.tool() {
         _ if stack.unit.is_some() => "terragrunt",
         Some(tool) => tool.tool.as_str(),

@@ -22,6 +22,9 @@ const MAX_RELATED_ROWS: usize = 1000;
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
+/// The words for the block that forgets an object. Both tools refuse `destroy` outside of `lifecycle`.
+pub(crate) const FORGET: &str = "a `removed` block with `lifecycle { destroy = false }`";
+
 /// The help if [`is_kept_by_move`].
 pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
 
@@ -33,12 +36,11 @@ pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
 /// The help for a finding about the loss of a row's object. Without `destroy = false`, Terraform's
 /// `removed` block destroys the object too.
 pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
-    const FORGET: &str = "a `removed` block with `destroy = false`";
     let Some(stack) = snapshot.stacks.get(at.stack) else {
         return format!("undo the edit, or first apply {FORGET} for the resource");
     };
     if let Some(help) = describe_keep_fix(snapshot, at) {
-        return help.to_owned();
+        return help;
     }
     let (id, address) = (stack.id, stack.address(at.row));
     let command = state_rm_command(stack, &address.to_string());
@@ -59,12 +61,14 @@ pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
 }
 
 /// The help for a finding that [`keep_fix`] resolves.
-fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
+fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<String> {
     let kept = KeptObjects::find(snapshot, row)?;
     let help = match (kept.is_moved, &snapshot.row(row).extras.refactoring_block) {
-        (true, _) => MOVE_REMEDY,
-        (false, Some(_)) => "keep it with `destroy = false` in the `removed` block",
-        (false, None) => "keep it with a `removed` block and `destroy = false`",
+        (true, _) => MOVE_REMEDY.to_owned(),
+        (false, Some(_)) => {
+            "keep it with `lifecycle { destroy = false }` in the `removed` block".to_owned()
+        }
+        (false, None) => format!("keep it with {FORGET}"),
     };
     kept.into_fix(snapshot, row).map(|_| help)
 }
@@ -194,28 +198,4 @@ impl<'a> KeptObjects<'a> {
         };
         format!("Keep the object: {action}{related}")
     }
-}
-
-/// The help if one block gives several stacks the same recorded object. A `removed` block would make
-/// all of them forget it. `None` if the rows have different blocks.
-pub(crate) fn describe_shared_block_remedy(
-    snapshot: &Snapshot,
-    mut rows: impl Iterator<Item = RowRef>,
-) -> Option<String> {
-    let directory = |row: RowRef| Some(&snapshot.stacks.get_lazy(row.stack)?.directory);
-    let first = rows.next().filter(|row| directory(*row).is_some())?;
-    let is_twin = |row: RowRef| {
-        row.stack != first.stack
-            && directory(row) == directory(first)
-            && snapshot.address(row) == snapshot.address(first)
-    };
-    let second = rows.next().filter(|row| is_twin(*row))?;
-    let address = snapshot.address(second).to_string();
-    rows.all(is_twin).then(|| {
-        format!(
-            "these stacks share one block. Run `{}` in all but one of them, and give the block \
-             another name or `count = 0` only there",
-            state_rm_command(snapshot.stack(second), &address)
-        )
-    })
 }

@@ -72,7 +72,9 @@ impl<'a> FixLister<'a> {
         if is_further_reader(finding) {
             return self.own_fixes(finding);
         }
-        if finding.code == declaration_does_not_reach::CHECK.code {
+        if finding.code == declaration_does_not_reach::CHECK.code
+            || finding.fix_data == FixData::UnreachedTag
+        {
             let own = self.own_fixes(finding);
             let file = Location::new(&finding.location.path, Span::empty_at(0));
             let shared = self.shared_fixes(finding, file, own.len());

@@ -2,7 +2,7 @@
 
 mod aligned_edits;
 pub(crate) mod forget_fix;
-mod forget_obstacle;
+pub(super) mod forget_obstacle;
 pub(super) mod ignore_fix;
 pub(crate) mod keep_fix;
 pub(super) mod key_uses;

@@ -9,6 +9,7 @@ use gantrycd_language::eval::Location;
 
 use crate::Finding;
 use crate::ignored_calls::{calls_download, rows_of_call};
+use crate::rules::stacks::duplicate::realm_advice::find_separating_declaration;
 
 /// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
 pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
@@ -79,11 +80,18 @@ fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {
 
 /// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.
 fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
+    let may_be_separate = || {
+        let mut duplicates = snapshot.claims.duplicates_of_row(row);
+        snapshot.stack(row).uses_emulator
+            || duplicates.any(|(group, _)| {
+                find_separating_declaration(snapshot, &group.claimants().rows).is_some()
+            })
+    };
     let is_harm = |conflict: &Conflict| {
         !conflict.is_mutual()
             && conflict.parties().any(|party| party == row.into())
             // Two emulators can have one id. A realm or an opt-out is then the remedy.
-            && (conflict.harm.is_some_and(Harm::is_loss) || !snapshot.stack(row).uses_emulator)
+            && (conflict.harm.is_some_and(Harm::is_loss) || !may_be_separate())
     };
     let change = snapshot.stack(row).rows.change(row.row);
     change.action.removes_object()

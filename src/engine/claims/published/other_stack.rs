@@ -231,6 +231,8 @@ impl FactsBuilder {
             has_empty_state: false,
             objects: PackedUses::new(&self.objects),
             overlap_uses: self.overlap_uses.into(),
+            ignored_objects: PackedUses::new(&[]),
+            ignored_overlap_uses: Default::default(),
             scoped_names: Default::default(),
             unscoped_names: Box::default(),
             ids: self.ids.finish(),

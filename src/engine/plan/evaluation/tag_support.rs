@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
-use gantrycd_identity::{CLOUDS, Mode, TagScheme};
+use gantrycd_identity::{CLOUDS, IdSource, Mode, ResourceType, TagScheme};
 use gantrycd_inputs::project::{ProviderSchema, TagSupport};
 use gantrycd_inputs::state::RecordedRow;
 use rustc_hash::FxHashMap;
@@ -49,6 +49,9 @@ struct TagSupportTable {
 #[derive(Deserialize)]
 struct TagSupportEntry {
     tags: TagSupport,
+    /// Only the table of AWS has it.
+    #[serde(rename = "arn")]
+    has_arn: Option<bool>,
 }
 
 /// The source of a fact about a resource type.
@@ -97,6 +100,26 @@ pub fn missing_support(
 pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
     let (takes, _) = known_support(stack, resource_type, source)?;
     Some(takes == TagSupport::Map)
+}
+
+/// Whether a new resource of a type gets an identity with its first apply, even without tags.
+pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) -> bool {
+    let known = ResourceType::find(resource_type);
+    let entry = bundled_table(source).and_then(|table| table.resources.get(resource_type));
+    match IdSource::for_type(resource_type, Mode::Managed) {
+        // Only the state shows whether the tool is new enough to record one.
+        id @ IdSource::TerraformIdentity(_) => {
+            !id.attributes().is_empty()
+                || stack
+                    .records()
+                    .any(|record| record.row.attributes.terraform_identity.is_some())
+        }
+        IdSource::Attributes(names) if names.is_empty() || known.has_foreign_id() => false,
+        IdSource::Attributes(names) => match entry.and_then(|entry| entry.has_arn) {
+            Some(has_arn) => has_arn || names[0] != "arn",
+            None => known.has_id_form(),
+        },
+    }
 }
 
 /// Whether a data source type certainly records the tags of the object.

@@ -59,11 +59,17 @@ impl ResolvedRow {
             IdentityAfter::Unchanged,
             PlanReason::NoConfiguration,
         );
-        Self {
+        let mut row = Self {
             claim: Some(claim),
             lookup,
             ..Self::planned(address, change, resource_id)
+        };
+        if ignored && row.address.mode == Mode::Managed {
+            let hidden = rule_input(registry, record, false).identity().ok();
+            row.extras
+                .update(|it| it.ignored_claim = hidden.map(Box::new));
         }
+        row
     }
 
     /// A row that is in no state yet.
@@ -124,7 +130,8 @@ impl ResolvedRow {
         doubt.is_some_and(|doubt| doubt.gap() != GapReason::UnknownValue)
     }
 
-    /// Whether the row exists only for the slots, lists or parents of a new resource.
+    /// Whether the row exists only for the slots, lists or parents of a new resource, or for
+    /// the identity that its ignore comment hides.
     pub(crate) fn has_only_keys(&self) -> bool {
         self.change.reason() == Some(PlanReason::OnlyKeys)
     }
@@ -132,7 +139,14 @@ impl ResolvedRow {
     /// The identity that it claims in the state.
     pub fn recorded_claim(&self) -> Option<&Identity> {
         let claim = self.claim.as_ref()?.as_ref().ok();
-        claim.or(self.extras.ignored_removal.as_deref())
+        let ignored = self.extras.ignored_claim.as_deref();
+        claim.or(ignored.filter(|_| self.extras.is_ignored_removal))
+    }
+
+    /// The identity that an ignore comment hides, if the stack needs its object after the next apply.
+    pub fn kept_ignored_claim(&self) -> Option<&Identity> {
+        let ignored = self.extras.ignored_claim.as_deref();
+        ignored.filter(|_| self.keeps_object() && !self.change.action.removes_object())
     }
 
     /// The identity that it claims after the next apply.

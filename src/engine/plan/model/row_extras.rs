@@ -17,8 +17,10 @@ pub struct RowExtras {
     pub doubt: Option<Doubt>,
     /// Set if the next apply may replace its object. That is a gap only if another stack needs it.
     pub replacement_doubt: Option<ReplacementDoubt>,
-    /// The identity that an ignore comment hides, if the next apply removes its object.
-    pub ignored_removal: Option<Box<Identity>>,
+    /// The identity that an ignore comment hides: the recorded one, or that of a new resource.
+    pub(crate) ignored_claim: Option<Box<Identity>>,
+    /// Whether that identity counts in spite of the comment, because the next apply removes its object.
+    pub is_ignored_removal: bool,
     /// The id by which an import or a data source names an object whose identity is unknown here.
     pub short_id: Option<IdHash>,
     /// For a data source: the name or id by which it asks for its object. `None` if it searches.
@@ -33,7 +35,8 @@ impl RowExtras {
     const EMPTY: Self = Self {
         doubt: None,
         replacement_doubt: None,
-        ignored_removal: None,
+        ignored_claim: None,
+        is_ignored_removal: false,
         short_id: None,
         lookup_name: None,
         moved_to: None,
@@ -46,7 +49,8 @@ impl RowExtras {
             Self {
                 doubt: None,
                 replacement_doubt: None,
-                ignored_removal: None,
+                ignored_claim: None,
+                is_ignored_removal: false,
                 short_id: None,
                 lookup_name: None,
                 moved_to: None,

@@ -40,6 +40,8 @@ pub struct Stack {
     pub rows: ResolvedRows,
     /// The slots, lists and parents of its rows, sorted by row.
     pub overlap_uses: Arc<[OverlapUse]>,
+    /// Those that an ignore comment hides. They count only if another stack destroys the object.
+    pub ignored_overlap_uses: Arc<[OverlapUse]>,
     /// The new resources whose identity is unknown, sorted by block.
     pub(crate) unidentified: Box<[UnidentifiedInstances]>,
     /// The names of these resources, as far as they can be compared.
@@ -174,6 +176,12 @@ impl Stack {
         let mut declared =
             Vec::from_iter(rows.filter_map(|(id, row)| Some((row.resource_id?, id))));
         declared.sort_unstable();
+        let ignored_overlap_uses = plan
+            .overlap_uses
+            .extract_if(.., |used| {
+                !used.is_removal() && context.is_ignored(plan.rows[used.row].resource_id)
+            })
+            .collect();
         let claims = plan.rows.iter().filter_map(ResolvedRow::planned_claim);
         Self {
             uses_emulator: uses_emulator(&context, &plan.provider_configs),
@@ -183,6 +191,7 @@ impl Stack {
             rows_by_resource: declared.into_iter().map(|(_, id)| id).collect(),
             rows: plan.rows.into(),
             overlap_uses: plan.overlap_uses.into(),
+            ignored_overlap_uses,
             unidentified: plan.unidentified.into(),
             new_names: plan.new_names.into(),
             imports: plan.imports,

@@ -4,8 +4,8 @@
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
-    Declaration, IdOrigin, Identity, IdentityResult, NoIdentity, ProviderRules, Realm, StateRow,
-    opts_out,
+    Declaration, IdOrigin, Identity, IdentityResult, Mode, NoIdentity, ProviderRules, Realm,
+    StateRow, opts_out,
 };
 use rustc_hash::FxHashMap;
 
@@ -89,6 +89,17 @@ impl<'a> RealmFinder<'a> {
             return None;
         }
         self.find_tags(row, None)
+    }
+
+    /// The same for the keys that only an ignore comment hides.
+    pub(super) fn find_ignored(&mut self, row: &OverlapRow) -> Option<KeyTags> {
+        if row.address.mode == Mode::Data || !self.stack.is_ignored(row.resolved.resource_id) {
+            return None;
+        }
+        match row.record {
+            Some(_) => self.find_recorded(row),
+            None => self.find_tags(row, None),
+        }
     }
 
     /// The tags of the `planned` identity win over the recorded ones.

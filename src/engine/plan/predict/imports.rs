@@ -1,8 +1,8 @@
 //! Plans the resources of `import` blocks. Since Terraform 1.16, every module can have them.
 
 use gantrycd_identity::{
-    Address, Identity, InstanceKey, ModulePath, PlacementPart, ResourceType, RowAttributes,
-    StateRow, opts_out,
+    Address, Identity, InstanceKey, ModulePath, NoIdentity, PlacementPart, ResourceType,
+    RowAttributes, StateRow, opts_out,
 };
 use gantrycd_inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
 use gantrycd_inputs::project::NodeId;
@@ -151,9 +151,20 @@ impl<'a> Planner<'a> {
                 let expanded = self.expand_import_id(&address, object)?;
                 self.imported_claim(&address, configured, expanded)
             });
+        if self.stack.is_ignored(resource_id) {
+            let (claim, identity) = (
+                claim?,
+                IdentityAfter::Changed(Err(NoIdentity::OptedOutByComment)),
+            );
+            let change = Change::predicted(Action::Import, identity, PlanReason::OnlyKeys);
+            let mut row = ResolvedRow::planned(address, change, resource_id);
+            row.extras
+                .update(|it| it.ignored_claim = Some(claim.into()));
+            return Some(row);
+        }
         let (change, short_id) = match claim {
             Some(claim) => (new_claim(claim, true), None),
-            None if configured.is_some_and(|it| self.may_opt_out(it)) => return None,
+            None if configured.is_some_and(Self::has_opt_out_tag) => return None,
             None => {
                 let short_id = ResourceType::find(&address.resource_type)
                     .hash_short_id(object.id.as_ref()?)?;
@@ -183,10 +194,11 @@ impl<'a> Planner<'a> {
             && !self.evaluations.is_module_excluded(address)
     }
 
-    fn may_opt_out(&self, configured: &ResourceConfig) -> bool {
+    fn has_opt_out_tag(configured: &ResourceConfig) -> bool {
         let sections = [&configured.own_tags, &*configured.provider.default_tags];
-        self.stack.is_ignored(Some(configured.resource_id))
-            || (sections.iter()).any(|tags| tags.identity.text().is_some_and(opts_out))
+        sections
+            .iter()
+            .any(|tags| tags.identity.text().is_some_and(opts_out))
     }
 
     /// The address in `to`. Only an `import` block with `for_each` may have a computed key.
@@ -247,7 +259,7 @@ impl<'a> Planner<'a> {
             .serving_provider(NodeId::ROOT, InstanceId::ROOT, Some(wanted));
         let source = serving.source.clone()?;
         let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
-        self.new_resource_claim(address, source, Some(imported), (own, all), false)
+        self.new_resource_claim(address, source, Some(imported), (own, all))
     }
 }
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use gantrycd_identity as identity;
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
+use gantrycd_identity::{
+    Address, IdOrigin, Identity, Mode, NoIdentity, ResourceType, RowAttributes,
+};
 use gantrycd_inputs::config::{MergedBlock, Module};
 use gantrycd_inputs::project::{ResourceId, RowId};
 use index_vec::IndexSlice;
@@ -220,6 +222,7 @@ impl<'a> Planner<'a> {
         new: &mut NewRows,
     ) {
         let attributes = predict_attributes(self.evaluations, &address);
+        let (is_ignored, mut ignored_claim) = (self.stack.is_ignored(Some(id)), None);
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
             let claim = if self.stack.completeness.lacks_var_files() {
@@ -227,7 +230,9 @@ impl<'a> Planner<'a> {
             } else {
                 self.declared_claim(&address, &configured, attributes)
             };
-            if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
+            if is_ignored {
+                ignored_claim = claim.map(Box::new);
+            } else if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
                 let change = Change {
                     on_conflict: on_conflict(self.evaluations, &address),
                     ..new_claim(claim, imports.by_address.contains_key(&address))
@@ -248,9 +253,15 @@ impl<'a> Planner<'a> {
             } else {
                 Action::Import
             };
-            let change = Change::predicted(action, IdentityAfter::UnknownId, PlanReason::OnlyKeys);
-            new.without_identity
-                .push(ResolvedRow::planned(address, change, Some(id)));
+            let identity = if is_ignored {
+                IdentityAfter::Changed(Err(NoIdentity::OptedOutByComment))
+            } else {
+                IdentityAfter::UnknownId
+            };
+            let change = Change::predicted(action, identity, PlanReason::OnlyKeys);
+            let mut row = ResolvedRow::planned(address, change, Some(id));
+            row.extras.update(|it| it.ignored_claim = ignored_claim);
+            new.without_identity.push(row);
         }
     }
 
@@ -267,7 +278,8 @@ impl<'a> Planner<'a> {
         claim.filter(|_| self.evaluations.is_declared(address))
     }
 
-    /// The identity that a new resource will claim: a declared id, or the id in `attributes`.
+    /// The identity that a new resource will claim without an ignore comment: a declared id, or the
+    /// id in `attributes`.
     pub(super) fn declared_claim(
         &self,
         address: &Address,
@@ -279,8 +291,7 @@ impl<'a> Planner<'a> {
         if attributes.is_none() && own.identity.is_none() {
             return None;
         }
-        let ignored = self.stack.is_ignored(Some(configured.resource_id));
-        self.new_resource_claim(address, source, attributes, (own, all), ignored)
+        self.new_resource_claim(address, source, attributes, (own, all))
     }
 
     /// The identity that a new resource will claim, from its imported id and its tags.
@@ -290,7 +301,6 @@ impl<'a> Planner<'a> {
         provider: Arc<str>,
         attributes: Option<RowAttributes>,
         (own, all): (identity::RowTags, identity::RowTags),
-        ignored: bool,
     ) -> Option<Identity> {
         let takes_tags_map = takes_tags(self.stack, &address.resource_type, &provider);
         let (tags, tags_all) = supported_tags(takes_tags_map, attributes.is_some(), own, all)?;
@@ -300,7 +310,7 @@ impl<'a> Planner<'a> {
             ..attributes.unwrap_or_default()
         };
         let row = identity::StateRow::new(address.clone(), (&*provider).into(), attributes);
-        self.registry.claim(&row, ignored).ok()
+        self.registry.claim(&row, false).ok()
     }
 }
 

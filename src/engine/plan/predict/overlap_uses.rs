@@ -64,9 +64,9 @@ impl Planner<'_> {
         }
         let mut next = plan.rows.next_idx();
         without_identity.retain(|row| {
-            let has_uses = add_uses(next, row);
-            next += usize::from(has_uses);
-            has_uses
+            let is_needed = add_uses(next, row) || row.extras.ignored_claim.is_some();
+            next += usize::from(is_needed);
+            is_needed
         });
         if self.without_defaults.needs_objects() {
             self.resolve_foreign_parents(&mut finder, &plan.rows, uses);

@@ -7,7 +7,7 @@ use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{ResourceId, RowId};
 use gantrycd_inputs::state::RecordedRow;
 
-use crate::evaluation::{Moves, find_ignored_removal};
+use crate::evaluation::{Moves, is_ignored_removal};
 use crate::model::{
     Action, Doubt, IdentityAfter, PlanReason, PlannedOutcome, Replacement, ResolvedRow,
     ResourceConfig, StackPlan,
@@ -96,13 +96,8 @@ impl Planner<'_> {
         }
         let outcome = self.planned_outcome(at, record, &row, replacement);
         row.change = outcome.change;
-        let ignored_removal = find_ignored_removal(
-            self.stack,
-            self.registry,
-            self.without_defaults,
-            (record, &row),
-        );
-        row.extras.update(|it| it.ignored_removal = ignored_removal);
+        let is_removal = is_ignored_removal(self.stack, self.without_defaults, (record, &row));
+        row.extras.update(|it| it.is_ignored_removal = is_removal);
         let lookup_name = self.lookup_name(&row, Some(record));
         row.extras.update(|it| it.lookup_name = lookup_name);
         let short_id = self.find_unrecorded_short_id(&row);

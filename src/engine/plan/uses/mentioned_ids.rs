@@ -397,7 +397,7 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
         _ if ended.is_empty() => return None,
         _ => Some(&[][..]),
     };
-    if is_ignored(stack, row) && row.extras.ignored_removal.is_none() {
+    if is_ignored(stack, row) && !row.extras.is_ignored_removal {
         return None;
     }
     // The rules of a provider without identities know when a destruction leaves the object.

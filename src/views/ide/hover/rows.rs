@@ -1,5 +1,7 @@
 //! The hover text of resources with rows.
 
+use std::collections::HashSet;
+
 use gantrycd_base::text::{MAX_NAMES, capitalize, join_names};
 use gantrycd_checks::unreached_tag;
 use gantrycd_claims::RowRef;
@@ -11,8 +13,8 @@ use gantrycd_language::eval::Location;
 
 use crate::report::markdown::{code, prose};
 use crate::report::{
-    EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, describe_state,
-    group_by_phrase, related_and_used_rows,
+    EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, RowRelation,
+    describe_state, group_by_phrase, related_and_used_rows, related_rows,
 };
 
 use super::HoverPrinter;
@@ -151,6 +153,7 @@ impl HoverPrinter<'_> {
     /// Several rows. Neovim cannot draw a table.
     pub(super) fn list_rows(&self, rows: &[RowRef]) -> String {
         let has_one_stack = rows.iter().all(|row| row.stack == rows[0].stack);
+        let names_claimants = are_instances(rows);
         let items = rows.iter().map(|row| {
             let report = ResourceReport::new(self.snapshot, *row);
             let mut name = code(self.snapshot.address(*row));
@@ -160,6 +163,11 @@ impl HoverPrinter<'_> {
             let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
             lines.extend(report.describe_replacement(Markup::Markdown));
             lines.extend(report.describe_planned(Markup::Markdown));
+            if names_claimants {
+                let mut others = related_rows(self.snapshot, &[*row]);
+                others.retain(is_claimant);
+                lines.extend(self.describe_related(others));
+            }
             lines.extend(self.endpoint_line(row.stack, self.snapshot.planned_address(*row)));
             lines.extend(self.missing_owner_lines(&report));
             lines.join("  \n  ")
@@ -169,10 +177,27 @@ impl HoverPrinter<'_> {
 
     /// Several rows, and then the rows that are related to any of them.
     pub(super) fn list(&self, rows: &[RowRef]) -> String {
-        let list = self.list_rows(rows);
-        match &self.related_lines(&rows[..rows.len().min(MAX_NAMES)])[..] {
+        // Only the first rows are shown, and a duplicate must be among them.
+        let mut rows = rows.to_vec();
+        rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
+        let list = self.list_rows(&rows);
+        let mut related = related_and_used_rows(self.snapshot, &rows[..rows.len().min(MAX_NAMES)]);
+        if are_instances(&rows) {
+            related.retain(|row| !is_claimant(row));
+        }
+        match &self.describe_related(related)[..] {
             [] => list,
             related => format!("{list}\n\n{}", related.join("  \n")),
         }
     }
+}
+
+/// Whether a stack has several of the rows. Each row then names the other managers of its object.
+fn are_instances(rows: &[RowRef]) -> bool {
+    let mut stacks = HashSet::new();
+    rows.iter().any(|row| !stacks.insert(row.stack))
+}
+
+fn is_claimant(row: &RelatedRow) -> bool {
+    row.relation == RowRelation::Claimant
 }

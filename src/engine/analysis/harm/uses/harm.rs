@@ -69,7 +69,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
             // The object keeps this id, or an equal new object gets it.
             User::Mention(..) | User::Argument(..) => {}
             // A duplicate and an overlap are conflicts of their own.
-            User::Manager(_) | User::Content(..) => {}
+            User::Manager(_) | User::IgnoredManager(_) | User::Content(..) => {}
         }
     }
     // A rule knows more about a data source than its arguments show.

@@ -42,7 +42,11 @@ pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
             // A parent says in its own conflict whether a content holds it.
             User::Content(..) => None,
             // The cloud knows nothing of these.
-            User::Manager(_) | User::Reader(_) | User::Search(_) | User::Argument(..) => None,
+            User::Manager(_)
+            | User::IgnoredManager(_)
+            | User::Reader(_)
+            | User::Search(_)
+            | User::Argument(..) => None,
         })
 }
 

@@ -28,7 +28,6 @@ use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{IdSource, NoIdentity};
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::{StackId, is_editable};
-use gantrycd_language::eval::Location;
 
 use crate::ignored_calls::{find_ignored_calls, has_comments};
 use crate::{Check, CheckScope, Severity, StackFindings, fixes};
@@ -53,7 +52,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         let own = own.filter(|it| !it.file.comments.is_empty() && is_editable(&it.file.path));
         let calls = has_calls.then(|| find_ignored_calls(snapshot, row));
         let blocks = own.into_iter().chain(calls.iter().flatten());
-        for location in blocks.flat_map(ignore_comments) {
+        for location in blocks.flat_map(BlockRef::ignore_comments) {
             let Some(reason) = refusal_without_comment(snapshot, row) else {
                 findings.suppress(location);
                 continue;
@@ -71,15 +70,6 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             findings.report(finding);
         }
     }
-}
-
-/// The comments that exclude a block.
-fn ignore_comments(block: &BlockRef) -> impl Iterator<Item = Location> {
-    let id = block.block().id;
-    let comments = block.file.comments.iter();
-    comments
-        .filter(move |comment| comment.opted_out_block() == Some(id))
-        .map(|comment| Location::new(&block.file.path, comment.span))
 }
 
 /// Why a row would have no identity without the comment, neither now nor after the next apply.

@@ -1,8 +1,10 @@
 //! Reports a group of duplicates. Used by the checks for duplicates.
 
+pub(super) mod ignored_loss;
+pub(crate) mod realm_advice;
 mod wording;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
@@ -14,19 +16,20 @@ use gantrycd_plan::{Action, ResolvedRow};
 
 use crate::fixes::keep_fix::keep_fix;
 use crate::fixes::restore_fix::restore_fix;
-use crate::ignored_calls::is_downloaded;
-use crate::rules::tags::declaration_does_not_reach::find_unreached_tag;
 use crate::{Check, Finding, Fix, RelatedLocation, limit_related, locate_claim};
 
 use super::harm_wording::describe_change;
-use wording::{DuplicateWording, EmulatorAdvice, NamedRows, find_owners};
+use super::shared_object_help::SharedBlock;
+use realm_advice::RealmAdvice;
+use wording::{DuplicateWording, NamedRows, find_owners};
 
 /// The words in which the checks for duplicates differ.
 pub(super) struct DuplicateTexts {
     /// Stands between the addresses of the claims.
     pub(super) relation: &'static str,
     pub consequence: &'static str,
-    pub help: &'static str,
+    /// Stands before the advice to give the object up.
+    pub(crate) alternative: &'static str,
 }
 
 /// The duplicate that some conflicts are about.
@@ -58,7 +61,8 @@ pub(crate) fn findings(
         .map(|it| Claim::new(snapshot, group, *it))
         .collect();
     let uninstalled = describe_uninstalled_module(snapshot, &here);
-    let emulator_advice = advise_on_emulators(snapshot, group, &here);
+    let realm_advice = RealmAdvice::find(snapshot, group, &here);
+    let shared_block = SharedBlock::find(snapshot, rows.iter().copied());
     let (claimants, owners) = (NamedRows::new(rows), find_owners(snapshot, group));
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];
@@ -91,7 +95,8 @@ pub(crate) fn findings(
             facts,
             claimants: &claimants,
             owners: &owners,
-            emulator_advice: emulator_advice.as_ref(),
+            realm_advice: realm_advice.as_ref(),
+            shared_block: shared_block.as_ref(),
         };
         let mut finding = wording
             .finding()
@@ -193,6 +198,13 @@ pub(crate) fn fixes(
     finding: &Finding,
     usual: impl FnOnce() -> Vec<Fix>,
 ) -> Vec<Fix> {
+    if let Some(cause) = finding
+        .conflict
+        .as_deref()
+        .and_then(ignored_loss::find_cause)
+    {
+        return Vec::from_iter(keep_fix(snapshot, cause).or_else(|| restore_fix(snapshot, cause)));
+    }
     let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
         if finding.has_correct_caller(snapshot) {
@@ -284,46 +296,6 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
     let note = "the module is not installed, so ignore comments in it were not read. Run \
                 `gantrycd-ls refresh --modules`";
     is_in_uninstalled.then(|| note.to_owned())
-}
-
-/// `None` if no row is in a stack that uses an emulator, or if one realm shows that the rows share
-/// their object.
-fn advise_on_emulators(
-    snapshot: &Snapshot,
-    group: &Duplicate,
-    rows: &[RowRef],
-) -> Option<EmulatorAdvice> {
-    let declaration = |row: &RowRef| Some(find_unreached_tag(snapshot, *row)?.declaration);
-    let mut emulated = rows
-        .iter()
-        .filter(|row| snapshot.stack(**row).uses_emulator);
-    let stack = emulated.clone().next()?.stack;
-    let declarations = BTreeSet::from_iter(rows.iter().map(declaration));
-    if declarations.len() == rows.len()
-        && let Some((row, declared)) = emulated.find_map(|row| Some((row, declaration(row)?)))
-    {
-        let resource_type = &snapshot.address(*row).resource_type;
-        return Some(EmulatorAdvice {
-            reason: format!(
-                "{} uses an emulator, but its {declared} does not reach {resource_type}",
-                row.stack
-            ),
-            help: if is_downloaded(snapshot, *row) {
-                "if each emulator has its own object, add an ignore comment above the call of the module"
-            } else {
-                "if each emulator has its own object, add an ignore comment"
-            },
-        });
-    }
-    // Endpoints decide nothing: `localhost` is another emulator on each machine, and one emulator
-    // can have several addresses.
-    let has_one_realm =
-        group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
-    (group.claimants().across_stacks && !has_one_realm).then(|| EmulatorAdvice {
-        reason: format!("{stack} uses an emulator, so the objects may only look the same"),
-        help: "if they are separate objects, give them different realms. If not, replace one \
-               block by a `removed` block with `destroy = false`",
-    })
 }
 
 /// A note with the settings of the object that are duplicates too.

@@ -5,9 +5,12 @@
 //! reports a new resource with the name of an existing object.
 //!
 //! [End the duplicate](../guide/end-a-duplicate.md): keep the resource in one stack, and replace it
-//! in the others by a data source and a `removed` block with `destroy = false`. The finding is then
+//! in the others by a data source and a `removed` block with `lifecycle { destroy = false }`. The finding is then
 //! information until you apply. If the objects only look the same, as on two emulators,
 //! [give them different realms](../guide/keep-emulators-apart.md).
+//!
+//! An [ignore comment](../reference/identity.md#ignore-comment) ends the duplicate. If the other stack
+//! then destroys or renames the object, that stack gets a warning.
 //!
 //! Two directories with the same `backend` settings and the same state lineage count as one stack,
 //! so their resources are no duplicates.
@@ -56,7 +59,8 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 
 use crate::fixes::{self, read_fix, tag_fix};
-use crate::{Check, CheckScope, Finding, Fix, Severity};
+use crate::rules::tags::declaration_does_not_reach::ignore_all_fix;
+use crate::{Check, CheckScope, Finding, Fix, FixData, Severity};
 
 use super::duplicate;
 
@@ -64,14 +68,17 @@ pub(crate) const CHECK: Check = Check {
     code: "duplicate-identity",
     page: include_str!("../../../../../docs/checks/duplicate-identity.md"),
     severity: Severity::Error,
-    scope: CheckScope::Conflicts(check),
+    scope: CheckScope::Several(&[
+        CheckScope::Conflicts(check),
+        CheckScope::Conflicts(duplicate::ignored_loss::check_across_stacks),
+    ]),
     fixes,
 };
 
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
     consequence: "each apply in one stack overwrites the changes of the other",
-    help: "replace one block by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
+    alternative: "",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
@@ -88,6 +95,9 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         fixes.extend(fixes::ignore_fixes(snapshot, finding));
         fixes.extend(tag_fix::own_realm_fix(snapshot, finding));
         fixes.extend(tag_fix::opt_out_fix(snapshot, finding));
+        if finding.fix_data == FixData::UnreachedTag {
+            fixes.extend(ignore_all_fix(snapshot, &finding.location.path));
+        }
         fixes
     })
 }

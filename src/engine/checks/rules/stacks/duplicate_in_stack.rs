@@ -2,7 +2,7 @@
 //!
 //! The object was imported twice, a block was copied with its name, or `count` or `for_each`
 //! repeats one id. If they are two objects, give each its own name or identity tag. Otherwise
-//! replace one by a `removed` block with `destroy = false`. Deleting an applied block, or changing
+//! replace one by a `removed` block with `lifecycle { destroy = false }`. Deleting an applied block, or changing
 //! its name, destroys the object for both.
 //!
 //! # Example
@@ -54,6 +54,7 @@ pub(crate) const CHECK: Check = Check {
     severity: Severity::Warning,
     scope: CheckScope::Several(&[
         CheckScope::Conflicts(check),
+        CheckScope::Conflicts(duplicate::ignored_loss::check_in_stack),
         CheckScope::Stack(new_names::check),
     ]),
     fixes,
@@ -67,7 +68,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        help: "if they are two objects, give each its own identity tag. Otherwise replace one by a `removed` block with `destroy = false`, because a plain deletion would destroy the object",
+        alternative: "if they are two objects, give each its own identity tag. Otherwise ",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }

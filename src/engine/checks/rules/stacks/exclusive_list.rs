@@ -6,7 +6,7 @@
 //!
 //! Add the child to the list, put the argument into `ignore_changes`, or switch to resources that
 //! add one child each. If the resource with the list then goes away, replace it by a `removed`
-//! block with `destroy = false`: destroying it removes the children of all stacks.
+//! block with `lifecycle { destroy = false }`: destroying it removes the children of all stacks.
 //!
 //! There is no finding if an unknown entry may be the child.
 //!
@@ -63,6 +63,7 @@ use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_plan::object_noun;
 
 use crate::fixes::conflict_fixes;
+use crate::fixes::keep_fix::FORGET;
 use crate::fixes::keep_fix::describe_loss_remedy;
 use crate::{Check, CheckScope, Finding, Severity};
 
@@ -104,7 +105,9 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
             rule.list?,
             snapshot.describe_party(list)
         ))
-        .with_help(format!("add the {noun} to that list, and replace this block by a `removed` block with `destroy = false`"));
+        .with_help(format!(
+            "add the {noun} to that list, and replace this block by {FORGET}"
+        ));
     Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }
 

@@ -6,6 +6,24 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
+/// Whether `count` or `for_each` gives the block of a row further rows in its stack.
+pub(super) fn is_one_of_instances(snapshot: &Snapshot, row: RowRef) -> bool {
+    let block = snapshot.row(row).resource_id;
+    let mut rows = block
+        .into_iter()
+        .flat_map(|id| snapshot.stack(row).rows_of_resource(id));
+    rows.any(|other| snapshot.stack(row).address(other) != snapshot.address(row))
+}
+
+/// `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has several.
+pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
+    if is_one_of_instances(snapshot, row) {
+        format!("the {noun} {}", snapshot.address(row))
+    } else {
+        format!("this {noun}")
+    }
+}
+
 /// The help if `cause` wants the name of another resource. The finding is in the stack `viewer`.
 pub(super) fn describe_collision_remedy(
     snapshot: &Snapshot,

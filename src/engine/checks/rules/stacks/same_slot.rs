@@ -5,7 +5,10 @@
 //! overwrites the first one, although its plan shows only a creation.
 //!
 //! Manage the slot in one stack, and remove it from the other with a `removed` block and
-//! `destroy = false`.
+//! `lifecycle { destroy = false }`.
+//!
+//! If the stacks share one block, as the callers of a module do, another fixed name collides again.
+//! Build the name from a variable or `terraform.workspace`. Move a setting without a name into one stack.
 //!
 //! Stacks can share some slots, such as a grant of Google Cloud. These are reported when one stack
 //! destroys its resource, because the other stack loses the grant too.
@@ -47,16 +50,17 @@
 use std::iter::once;
 
 use gantrycd_base::text::with_article;
-use gantrycd_claims::Harm;
+use gantrycd_claims::{Harm, RowRef};
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
 use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
+use crate::fixes::keep_fix::describe_loss_remedy;
 use crate::{Check, CheckScope, Finding, Severity};
 
-use super::duplicate_identity;
+use super::harm_wording::name_object;
 use super::overlap::{self, OverlapWording};
+use super::shared_object_help::{self, SharedBlock, describe_move};
 
 pub(crate) const CHECK: Check = Check {
     code: "same-slot",
@@ -93,24 +97,36 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             let help = describe_loss_remedy(wording.snapshot, wording.cause);
             wording.with_removal(finding).with_help(help)
         }
-        Action::Import => finding.with_help(
-            "to move the object, replace its old block by a `removed` block with `destroy = false`",
-        ),
+        Action::Import => finding.with_help(describe_move()),
         Action::Create => finding
             .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }))
-            .with_help(describe_slot_remedy(wording)),
+            .with_help(
+                describe_separation(wording).unwrap_or_else(|| describe_slot_remedy(wording)),
+            ),
         _ => finding
             .with_detail("each apply in one stack overwrites the changes of the other")
             .with_help(describe_ending(wording)),
     })
 }
 
+fn list_rows(wording: &OverlapWording) -> impl Iterator<Item = RowRef> {
+    once(wording.cause).chain(wording.conflict.victim_rows())
+}
+
 fn describe_ending(wording: &OverlapWording) -> String {
-    let rows = once(wording.cause).chain(wording.conflict.victim_rows());
-    describe_shared_block_remedy(wording.snapshot, rows)
-        .unwrap_or_else(|| duplicate_identity::TEXTS.help.to_owned())
+    SharedBlock::find(wording.snapshot, list_rows(wording))
+        .and_then(|block| block.describe_ending())
+        .unwrap_or_else(|| {
+            shared_object_help::describe_ending(wording.snapshot, wording.cause, list_rows(wording))
+        })
+}
+
+/// `None` unless one block fills the slot in all stacks.
+fn describe_separation(wording: &OverlapWording) -> Option<String> {
+    let block = SharedBlock::find(wording.snapshot, list_rows(wording))?;
+    Some(block.describe_separation(wording.noun(), wording.used.rule().naming_arguments()))
 }
 
 fn range_finding(wording: &OverlapWording) -> Finding {
@@ -124,7 +140,9 @@ fn range_finding(wording: &OverlapWording) -> Finding {
     let finding = wording
         .finding(&CHECK, title, "has a range that overlaps")
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
-        .with_help("choose a range that no other subnet of the network has");
+        .with_help(describe_separation(wording).unwrap_or_else(|| {
+            "choose a range that no other subnet of the network has".to_owned()
+        }));
     if wording.used.is_further_key() {
         return with_lookup_doubt(finding);
     }
@@ -153,6 +171,7 @@ fn describe_slot_remedy(wording: &OverlapWording) -> String {
 
 fn title(wording: &OverlapWording, harm: Harm) -> String {
     let noun = wording.noun();
+    let object = name_object(wording.snapshot, wording.cause, noun);
     let (count, stacks) = wording.stack_names();
     let (has, manages) = if count == 1 {
         ("has", "manages")
@@ -163,13 +182,13 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
         (Harm::Destroys, _) => {
             format!("The next apply destroys {} of {stacks}", with_article(noun))
         }
-        (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} this {noun}"),
-        (Harm::Fails, false) => format!("The second apply fails: this {noun} is also in {stacks}"),
-        (Harm::TakesOver, true) => format!("The next apply takes over this {noun} from {stacks}"),
+        (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} {object}"),
+        (Harm::Fails, false) => format!("The second apply fails: {object} is also in {stacks}"),
+        (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::TakesOver, false) => {
-            format!("The second apply takes over this {noun}, which is also in {stacks}")
+            format!("The second apply takes over {object}, which is also in {stacks}")
         }
-        _ => format!("{stacks} also {manages} this {noun}"),
+        _ => format!("{stacks} also {manages} {object}"),
     }
 }
 

@@ -1,8 +1,11 @@
-//! Default tags or labels, or a shared map, set a realm or opt out, but this resource type takes none.
+//! This type takes no tags, so it does not get your realm.
 //!
+//! The same holds for an opt-out, for labels, and for a shared map in place of `default_tags`.
 //! The resource keeps its id, without a realm. So the resources of two emulators can look like one
 //! object. To exclude the resource, add an ignore comment. For a
 //! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
+//!
+//! The note appears before the first apply. If the resource is a duplicate, that finding replaces it.
 //!
 //! # Example
 //!
@@ -42,19 +45,18 @@
 //! }
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
-use gantrycd_identity::{IdOrigin, TagScheme, opts_out};
-use gantrycd_inputs::config::BlockRef;
-use gantrycd_inputs::project::{StackId, TagSupport};
+use gantrycd_identity::{Address, IdOrigin, Identity, TagScheme, opts_out};
+use gantrycd_inputs::project::{StackId, TagSupport, is_editable};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{Evidence, missing_support};
+use gantrycd_plan::{Evidence, ResourceConfig, Stack, gets_identity, missing_support};
 
 use crate::finding::FixData;
-use crate::ignored_calls::is_downloaded;
 use crate::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
 
 use super::tag_keys;
@@ -67,20 +69,22 @@ pub(crate) const CHECK: Check = Check {
     fixes,
 };
 
+/// The [declaration](UnreachedTag::declaration) that is no realm.
+pub(crate) const OPT_OUT: &str = "opt-out";
+
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
     let effective: BTreeSet<_> = tag_keys::effective_keys(snapshot, stack).collect();
-    for (index, resolved) in stack.rows.unpack_all().iter_enumerated() {
-        let row = RowRef {
-            stack: stack_id,
-            row: index,
-        };
-        if let Some(tag) = find_unreached_tag(snapshot, row)
-            && let Some(finding) = finding(snapshot, row, &tag)
+    for configured in &stack.resource_configs {
+        if let Some(tag) = find_unreached_tag(snapshot, stack, configured)
+            && let Some(finding) = finding(snapshot, stack, configured, &tag)
         {
-            let block = resolved
-                .resource_id
-                .map(|id| stack.resource(id).base().header_location());
+            let block = Some(
+                stack
+                    .resource(configured.resource_id)
+                    .base()
+                    .header_location(),
+            );
             // `untaggable-type` reports a key that has no effect in any stack.
             match tag.shared_key.filter(|key| !effective.contains(key)) {
                 Some(key) => findings.report_if_effective(finding, block, key),
@@ -91,6 +95,25 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     for key in effective {
         findings.mark_effective(key.clone());
     }
+}
+
+/// Takes the findings of one file. Only a duplicate knows whether an ignore comment is the right advice.
+pub(crate) fn drop_notes_at_duplicates(findings: &mut Vec<&Arc<Finding>>) {
+    if findings.iter().all(|finding| finding.code != CHECK.code) {
+        return;
+    }
+    // The call of a module has the findings of several blocks.
+    let block = |finding: &Finding| {
+        let address = Address::parse(finding.address.as_deref()?)?;
+        Some((finding.location.span, address.resource_type, address.name))
+    };
+    let duplicates = findings.iter().filter(|finding| {
+        finding.object().is_some() && finding.harm().is_some() && !finding.is_relocated()
+    });
+    let duplicates = BTreeSet::from_iter(duplicates.filter_map(|finding| block(finding)));
+    findings.retain(|finding| {
+        finding.code != CHECK.code || block(finding).is_none_or(|own| !duplicates.contains(&own))
+    });
 }
 
 /// A realm or an opt-out in `default_tags` or a shared map that has no effect on a resource.
@@ -121,35 +144,89 @@ impl UnreachedTag {
 }
 
 /// The realm or the opt-out that a row would get from `default_tags` or a shared map if its type
-/// had tags. `None` if the row has no identity, or one that does not come from its recorded id alone.
+/// had tags. `None` if the row has no identity, or one that does not come from its id alone.
 pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
-    let is_effective = |key: &Location| {
-        let stacks = [row.stack]
+    let stack = snapshot.stack(row);
+    let tag = find_unreached_tag(snapshot, stack, stack.row_config(row.row)?);
+    tag.filter(|tag| is_effective(snapshot, row.stack, tag))
+}
+
+/// Whether the tag reaches any resource or provider.
+fn is_effective(snapshot: &Snapshot, stack: StackId, tag: &UnreachedTag) -> bool {
+    tag.shared_key.as_ref().is_none_or(|key| {
+        let stacks = [stack]
             .into_iter()
             .chain(snapshot.stacks_affected_by(&key.path));
         let mut keys =
             stacks.flat_map(|stack| tag_keys::effective_keys(snapshot, &snapshot.stacks[stack]));
         keys.any(|effective| effective == key)
+    })
+}
+
+/// The [declaration](UnreachedTag::declaration) that a row misses. If the realm in `default_tags` is
+/// unknown, the other resources of the stack show it.
+pub(crate) fn find_missed_declaration(snapshot: &Snapshot, row: RowRef) -> Option<String> {
+    let stack = snapshot.stack(row);
+    let configured = stack.row_config(row.row)?;
+    if let Some(tag) = find_unreached_tag(snapshot, stack, configured) {
+        return Some(tag.declaration);
+    }
+    let is_unknown = configured
+        .provider
+        .default_tags
+        .realm
+        .unknown_references()
+        .is_some();
+    let realm = stack
+        .realms
+        .first()
+        .filter(|_| is_unknown && stack.realms.len() == 1)?;
+    find_missing_support(snapshot, stack, configured).map(|_| format!("realm {realm}"))
+}
+
+/// The recorded identity of a resource, or the planned one of a new resource.
+fn find_identity<'a>(stack: &'a Stack, configured: &ResourceConfig) -> Option<&'a Identity> {
+    let row = &stack.rows[configured.row?];
+    row.recorded_claim().or(row.planned_claim())
+}
+
+/// `None` if the type takes tags, or if the resource neither has nor gets an identity without a realm.
+fn find_missing_support(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+) -> Option<(TagSupport, Evidence)> {
+    let block = stack.resource(configured.resource_id).base();
+    let (_, resource_type, _) = block.resource()?;
+    let record = configured.row.and_then(|row| stack.record(row));
+    let source: &str = match record {
+        Some(record) => &record.row.provider,
+        None => configured.provider.source.as_deref()?,
     };
-    find_unreached_tag(snapshot, row).filter(|tag| tag.shared_key.as_ref().is_none_or(is_effective))
+    let support = missing_support(stack, resource_type, source)?;
+    let needs_realm = match find_identity(stack, configured) {
+        Some(identity) => identity.origin == IdOrigin::Discovered && identity.realm.is_none(),
+        None => {
+            record.is_none()
+                && snapshot.registry.supports(source)
+                && gets_identity(stack, resource_type, source)
+        }
+    };
+    (needs_realm && !block.is_opted_out()).then_some(support)
 }
 
 /// Like [`unreached_tag`], but also for a shared map that has no effect anywhere.
-pub(crate) fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedTag> {
-    let stack = snapshot.stack(row_ref);
-    let configured = stack.row_config(row_ref.row)?;
+fn find_unreached_tag(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+) -> Option<UnreachedTag> {
     if configured.provider.default_tags.is_empty()
         && configured.written_tags().all(|(_, tag)| tag.key.is_none())
     {
         return None;
     }
-    let identity = snapshot.row(row_ref).recorded_claim()?;
-    if identity.origin != IdOrigin::Discovered || identity.realm.is_some() {
-        return None;
-    }
-    let resource_type = &snapshot.address(row_ref).resource_type;
-    let source = &stack.record(row_ref.row)?.row.provider;
-    let (tagging, evidence) = missing_support(stack, resource_type, source)?;
+    let (tagging, evidence) = find_missing_support(snapshot, stack, configured)?;
     let (scheme, provider) = (configured.scheme, configured.provider.block.as_ref());
     let defaults = configured.provider.default_tags.with_keys(scheme);
     let defaults = defaults.map(|tag| (tag, provider));
@@ -178,38 +255,68 @@ pub(crate) fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option
 /// `realm NAME` or `opt-out`. `None` for an id or a malformed realm.
 fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<String> {
     if key == scheme.identity_key {
-        opts_out(value).then(|| "opt-out".to_owned())
+        opts_out(value).then(|| OPT_OUT.to_owned())
     } else {
         Some(format!("realm {}", scheme.parse_realm(value).ok()?))
     }
 }
 
-fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<Finding> {
-    let address = snapshot.address(row_ref);
+fn finding(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+    tag: &UnreachedTag,
+) -> Option<Finding> {
+    let block = stack.resource(configured.resource_id).base();
+    let (_, resource_type, name) = block.resource()?;
+    let address = match configured.row {
+        Some(row) => stack.address(row).to_string(),
+        None => {
+            let calls = stack
+                .tree
+                .as_ref()?
+                .call_path(configured.resource_id.module_node);
+            let module = String::from_iter(calls.iter().flat_map(|call| ["module.", call, "."]));
+            format!("{module}{resource_type}.{name}")
+        }
+    };
     let title = format!(
         "The {} in {} does not reach {address}",
         tag.declaration,
         tag.section()
     );
-    let resource_type = &address.resource_type;
     let tagging = tag.tagging.describe(resource_type);
-    let id = &snapshot.row(row_ref).recorded_claim()?.id;
+    let consequence = match find_identity(stack, configured) {
+        Some(Identity { id, .. }) => format!("its identity is {id} without a realm"),
+        None => "it gets an identity without a realm".to_owned(),
+    };
     let mut finding = CHECK
-        .finding(snapshot.location(row_ref)?, title)
+        .finding(
+            snapshot.resource_location(stack, configured.resource_id)?,
+            title,
+        )
         .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
-        .with_detail(format!("its identity is {id} without a realm"))
-        .with_help(if is_downloaded(snapshot, row_ref) {
-            "to hide the duplicates of this module, add an ignore comment above its call"
-        } else {
+        .with_detail(consequence)
+        .with_help(if is_editable(&block.file.path) {
             "to exclude it, add an ignore comment"
+        } else {
+            "to hide the duplicates of this module, add an ignore comment above its call"
         });
-    finding.further_sources = vec![row_ref.stack];
+    finding.further_sources = vec![stack.id];
+    finding.address = Some(address);
+    finding.parties = vec![match configured.row {
+        Some(row) => RowRef {
+            stack: stack.id,
+            row,
+        }
+        .into(),
+        None => stack.id.into(),
+    }];
     let related = match &tag.provider {
         Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),
         None => format!("the {} in the shared map", tag.declaration),
     };
-    let finding = finding.with_related(related, tag.location.clone());
-    Some(finding.with_row(snapshot, row_ref))
+    Some(finding.with_related(related, tag.location.clone()))
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
@@ -221,18 +328,26 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 }
 
 /// Adds ignore comments to all resources of a file with such a finding, if there are several.
-fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
-    let file = snapshot.file(path)?;
-    let mut edits = Vec::new();
-    let mut sections = BTreeSet::new();
-    for block in file.blocks() {
-        let mut rows = snapshot.rows_in_stacks(file, block.id, |_| true);
-        if let Some(tag) = rows.find_map(|it| unreached_tag(snapshot, it)) {
-            sections.insert(tag.scheme.defaults_name());
-            let ignore_fix = fixes::ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));
-            edits.extend(ignore_fix.into_iter().flat_map(|it| it.edits));
+pub(crate) fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
+    let (mut blocks, mut sections) = (BTreeMap::new(), BTreeSet::new());
+    for id in snapshot.stacks_of(snapshot.file(path)?) {
+        let stack = &snapshot.stacks[id];
+        for configured in &stack.resource_configs {
+            let block = stack.resource(configured.resource_id).base();
+            if *block.file.path == *path
+                && !blocks.contains_key(&block.block().span)
+                && let Some(tag) = find_unreached_tag(snapshot, stack, configured)
+                && is_effective(snapshot, id, &tag)
+            {
+                sections.insert(tag.scheme.defaults_name());
+                blocks.insert(block.block().span, block);
+            }
         }
     }
+    let comments = blocks
+        .into_values()
+        .filter_map(|block| fixes::ignore_comment_fix(snapshot, block));
+    let edits = Vec::from_iter(comments.flat_map(|fix| fix.edits));
     let (count, sections) = (edits.len(), Vec::from_iter(sections).join(" and "));
     let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
     (count > 1).then(|| Fix::new(title, edits))

@@ -5,8 +5,10 @@
 //! their dependencies are found. gantrycd does not correct the realm, because the result could be
 //! that of other resources.
 //!
-//! `"team/${var.who}"` is reported even if `who` is unknown. A realm is not reported if unknown
-//! tags after it in a `merge` may replace it.
+//! `"team/${var.who}"` is reported even if `who` is unknown. So is each branch of a condition, and
+//! the realm key in the tags of any `.tfvars` file. A realm is not reported if unknown tags after it
+//! in a `merge` may replace it. A plain variable such as `realm = "a/b"` in a file for `-var-file`
+//! is checked only if [`var_files`](../reference/settings.md) names that file.
 //!
 //! # Example
 //!
@@ -43,10 +45,11 @@
 //! }
 //! ```
 
+mod branches;
 mod literals;
 mod templates;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::{REALM_TAG, Realm, RealmError, TagScheme};
@@ -74,7 +77,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// Whether gantrycd reads a realm tag.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum RealmUse {
     Unread,
     /// An unknown value may opt out, or keep the tag out of the state.
@@ -118,7 +121,49 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             findings.report(finding);
         }
     }
+    check_branches(snapshot, stack, findings);
     literals::mark_overridable(snapshot, stack, findings);
+}
+
+fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindings) {
+    let resources = stack
+        .resource_configs
+        .iter()
+        .filter(|configured| configured.own_tags.realm.key.is_some());
+    let own = resources.map(|configured| {
+        (
+            &configured.own_tags.realm,
+            configured.scheme,
+            resource_realm_use(snapshot, stack, configured),
+        )
+    });
+    let providers = stack
+        .provider_configs
+        .iter()
+        .filter(|provider| provider.default_tags.realm.key.is_some());
+    let defaults = providers.map(|provider| {
+        (
+            &provider.default_tags.realm,
+            provider.scheme,
+            provider_realm_use(snapshot, stack, provider),
+        )
+    });
+    // Many resources share one map of tags.
+    let mut seen = HashSet::new();
+    for (tag, scheme, realm_use) in own.chain(defaults) {
+        // `sensitive-declaration` reports a sensitive tag, without its text.
+        let realm_use = match tag.value {
+            ResolvedTagValue::Sensitive => RealmUse::Unread,
+            _ => realm_use,
+        };
+        if seen.insert((
+            &tag.key,
+            tag.origin().map(|origin| &origin.location),
+            realm_use,
+        )) {
+            branches::check_tag(snapshot, tag, scheme, realm_use, findings);
+        }
+    }
 }
 
 /// The finding for a malformed realm tag that gantrycd may read. Marks the tag as harmless if
@@ -290,10 +335,14 @@ fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static
     let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
     let schemes = stacks.filter_map(|stack| realm_schemes(&snapshot.stacks[stack]).get(location));
     let strictest = schemes.copied().max_by_key(|it| it.has_strict_values);
-    // If no stack evaluates the realm, the keys in its block decide.
+    // If no stack evaluates the realm, the keys in its block or variable decide.
     strictest.or_else(|| {
-        let block = snapshot.block_at(location)?;
-        let text = &block.file.code()[block.block().span.range()];
+        let file = snapshot.file(&location.path)?;
+        let span = match file.block_at(location.span.start) {
+            Some(block) => block.span,
+            None => file.attribute_at(location.span.start)?.value.span,
+        };
+        let text = &file.code()[span.range()];
         snapshot
             .registry
             .tag_schemes()
@@ -315,6 +364,9 @@ fn realm_schemes(stack: &Stack) -> &HashMap<Location, &'static TagScheme> {
 
 /// Offers the most similar realm that is in use, and a valid realm made from the text.
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
+    if finding.fix_data == FixData::WithoutFix {
+        return None;
+    }
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
     let source = file.source();

@@ -92,6 +92,15 @@ impl<'a> OverlapFinder<'a> {
         }
         let (start, tags) = (uses.len(), self.realms.find(row));
         uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
+        if let Some(ignored) = self.realms.find_ignored(row) {
+            // `Stack::new` sets these apart from the others.
+            uses.extend(
+                found
+                    .iter()
+                    .filter(|used| !used.is_removal())
+                    .filter_map(|used| ignored.apply(used)),
+            );
+        }
         found.retain(|used| used.is_removal());
         if !found.is_empty()
             && let Some(recorded) = self.realms.find_recorded(row)

@@ -3,19 +3,21 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
-use gantrycd_identity::Server;
 use gantrycd_identity::stand_in::readable_id;
+use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun};
 
 use crate::finding::Audience;
-use crate::fixes::keep_fix::{describe_loss_remedy, describe_shared_block_remedy};
+use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
 use crate::rules::stacks::harm_wording::{
-    describe_change, describe_collision_remedy, describe_rename_remedy,
+    describe_change, describe_collision_remedy, describe_rename_remedy, name_object,
 };
+use crate::rules::stacks::shared_object_help::{SharedBlock, describe_ending, describe_move};
 use crate::{Check, Finding, Severity};
 
+use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity};
 
 /// The finding of one row of a duplicate, before it has words.
@@ -32,15 +34,8 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) claimants: &'a NamedRows<'a>,
     /// See [`find_owners`].
     pub(super) owners: &'a [RowRef],
-    pub(super) emulator_advice: Option<&'a EmulatorAdvice>,
-}
-
-/// Replaces the usual help, because a `removed` block would leave the object of a separate emulator
-/// in no state.
-pub(super) struct EmulatorAdvice {
-    /// The reason why the objects may only look the same.
-    pub(super) reason: String,
-    pub(super) help: &'static str,
+    pub(super) realm_advice: Option<&'a RealmAdvice>,
+    pub(super) shared_block: Option<&'a SharedBlock<'a>>,
 }
 
 /// Some sorted rows, and the stacks that a text names for them.
@@ -102,7 +97,7 @@ impl DuplicateWording<'_> {
             ))
             .with_label(change)
         } else {
-            self.titled(format!("{} {verb} this {noun}", self.apply_of(cause)))
+            self.titled(format!("{} {verb} {}", self.apply_of(cause), self.object()))
                 .with_note(change)
         };
         finding.with_help(describe_loss_remedy(self.snapshot, cause))
@@ -112,14 +107,15 @@ impl DuplicateWording<'_> {
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
         let owner = self.owners.iter().find(|row| **row != cause);
+        let object = self.object();
         let title = match owner.map(|owner| self.name(*owner, cause)) {
-            Some(owner) if fails => format!("{apply} fails, because {owner} has this {noun}"),
-            Some(owner) => format!("{apply} takes over this {noun} from {owner}"),
+            Some(owner) if fails => format!("{apply} fails, because {owner} has {object}"),
+            Some(owner) => format!("{apply} takes over {object} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
                 let (_, others) = self.names(self.claimants);
                 let result = if fails { "fails" } else { "takes over" };
-                format!("The second apply {result}: this {noun} is also in {others}")
+                format!("The second apply {result}: {object} is also in {others}")
             }
         };
         let change = &self.snapshot.row(cause).change;
@@ -128,12 +124,16 @@ impl DuplicateWording<'_> {
             self.titled(title).with_notes(needs_equal_settings.then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }));
-        let remedy = match owner {
-            Some(_) => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
-            None => describe_rename_remedy(noun),
+        if let Some(advice) = self.realm_advice.filter(|advice| advice.needs_comment) {
+            return advice.add_to(finding);
+        }
+        let remedy = match (self.shared_block, owner) {
+            (Some(block), _) if change.action == Action::Create => self.describe_separation(block),
+            (_, Some(_)) => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
+            (_, None) => describe_rename_remedy(noun),
         };
         if change.action == Action::Import {
-            finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
+            finding.with_help(describe_move())
         } else if owner.is_some_and(|it| {
             it.stack != cause.stack
                 && !it.stack.is_elsewhere()
@@ -141,8 +141,7 @@ impl DuplicateWording<'_> {
         }) {
             // The owner may be giving the object up, and another name would then hide its loss.
             finding.with_help(format!(
-                "to move the {noun}, import it, and give its old stack a `removed` block with \
-                 `destroy = false`. Otherwise {remedy}"
+                "to move the {noun}, import it, and give its old stack {FORGET}. Otherwise {remedy}"
             ))
         } else {
             finding.with_help(remedy)
@@ -163,16 +162,42 @@ impl DuplicateWording<'_> {
             Timing::AfterApply | Timing::Always => None,
         };
         let finding = self.titled(self.also_managed()).with_notes(next_apply);
-        match self.emulator_advice {
-            Some(advice) => finding.with_note(&advice.reason).with_help(advice.help),
-            None => {
-                let rows = self.group.claimants().rows.iter().copied();
-                let help = describe_shared_block_remedy(self.snapshot, rows);
-                finding
-                    .with_detail(self.texts.consequence)
-                    .with_help(help.unwrap_or_else(|| self.texts.help.to_owned()))
-            }
+        match self.realm_advice {
+            Some(advice) => advice.add_to(finding),
+            None => finding
+                .with_detail(self.texts.consequence)
+                .with_help(self.describe_remedy()),
         }
+    }
+
+    /// The help if the rows have one object, and no apply does more than to overwrite it.
+    fn describe_remedy(&self) -> String {
+        let rows = &self.group.claimants().rows;
+        let is_new = |row: &RowRef| self.snapshot.row(*row).change.action == Action::Create;
+        let for_shared_block = match self.shared_block {
+            Some(block) if rows.iter().any(is_new) => Some(self.describe_separation(block)),
+            Some(block) => block.describe_ending(),
+            None => None,
+        };
+        for_shared_block.unwrap_or_else(|| {
+            self.texts.alternative.to_owned()
+                + &describe_ending(self.snapshot, self.row, rows.iter().copied())
+        })
+    }
+
+    fn describe_separation(&self, block: &SharedBlock) -> String {
+        let resource_type = &self.group.key.resource_type;
+        let claim = self.snapshot.row(self.row).planned_claim();
+        if claim.is_some_and(|claim| claim.origin == IdOrigin::Declared) {
+            let key = TagScheme::for_type(resource_type).identity_key;
+            return format!(
+                "these stacks share one block. Give `{key}` a value that differs between them"
+            );
+        }
+        block.describe_separation(
+            self.noun(),
+            ResourceType::find(resource_type).used_arguments(),
+        )
     }
 
     /// The configuration ends the duplicate, and no stack loses the object.
@@ -187,7 +212,10 @@ impl DuplicateWording<'_> {
                     "the next plan of {} fails, because `prevent_destroy` protects the object",
                     row.stack
                 ))
-                .with_help(self.emulator_advice.map_or(self.texts.help, |it| it.help)),
+                .with_help(
+                    self.realm_advice
+                        .map_or_else(|| self.describe_remedy(), |advice| advice.help.clone()),
+                ),
             None => self
                 .titled(format!("{} until the next apply", self.also_managed()))
                 .with_summary("the next apply resolves this"),
@@ -216,12 +244,12 @@ impl DuplicateWording<'_> {
     fn also_managed(&self) -> String {
         let (count, others) = self.names(self.claimants);
         let verb = if count == 1 { "manages" } else { "manage" };
-        format!("{others} also {verb} this {}", self.noun())
+        format!("{others} also {verb} {}", self.object())
     }
 
     fn titled(&self, title: String) -> Finding {
         let has_other_cause = self.conflict.harm.is_some_and(Harm::is_loss)
-            || self.conflict.harm == Some(Harm::Overwrites) && self.emulator_advice.is_some();
+            || self.conflict.harm == Some(Harm::Overwrites) && self.realm_advice.is_some();
         let id = (!has_other_cause)
             .then(|| format!("the shared id is {}", readable_id(&self.group.key.id)));
         self.check
@@ -236,6 +264,10 @@ impl DuplicateWording<'_> {
 
     fn noun(&self) -> &str {
         object_noun(&self.group.key.resource_type)
+    }
+
+    fn object(&self) -> String {
+        name_object(self.snapshot, self.row, self.noun())
     }
 
     fn apply_of(&self, cause: RowRef) -> String {

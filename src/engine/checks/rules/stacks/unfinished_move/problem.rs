@@ -257,7 +257,7 @@ impl<'a> MoveProblem<'a> {
         }
         if self.is_removal_open {
             notes.push(
-                "without a `removed` block with `destroy = false`, the tool or the provider decides whether the object stays"
+                "without a `removed` block with `lifecycle { destroy = false }`, the tool or the provider decides whether the object stays"
                     .to_owned(),
             );
         }

@@ -1,20 +1,23 @@
 //! Finds malformed realms in one file alone, for tags that no stack evaluates: those of an unused
-//! module, of a resource with `count = 0`, or for a module that is not installed.
+//! module, of a resource with `count = 0`, of a file for `-var-file`, or for a module that is not
+//! installed.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
 use gantrycd_identity::{TagScheme, opts_out};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
-use gantrycd_language::eval::constant;
+use gantrycd_inputs::project::{is_loaded_automatically, is_variables_file};
+use gantrycd_language::eval::{Value, ValueData, constant};
 use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::Stack;
 use memchr::memmem;
 
 use crate::{Finding, StackFindings};
 
+use super::branches::{check_branch, list_branches};
 use super::{MalformedRealm, RealmUse, finding};
 
-/// Checks each call of `merge`, and each argument whose name ends in `tags` or `labels`.
+/// Checks each call of `merge`, and each argument or key whose name ends in `tags` or `labels`.
 pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let mut findings = Vec::new();
     if !file.mentions_gantrycd() {
@@ -24,6 +27,13 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
     schemes.sort_by_key(|it| it.realm_key);
     schemes.dedup_by_key(|it| it.realm_key);
     for scheme in schemes {
+        if has_root_variables(snapshot, file) {
+            check_body(snapshot, file, scheme, &file.top_level(), &mut findings);
+        }
+        // Other text in a Terragrunt file counts only if it reaches a unit.
+        if snapshot.is_terragrunt_file(&file.path) {
+            continue;
+        }
         let keys = memmem::find_iter(file.source().text().as_bytes(), scheme.realm_key);
         let mut blocks: Vec<_> = keys.filter_map(|at| file.block_at(at as u32)).collect();
         blocks.dedup_by_key(|block| block.id);
@@ -33,6 +43,20 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
         }
     }
     findings
+}
+
+/// Whether the arguments outside of blocks set variables, and no known file overrides them.
+fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
+    let (path, name) = (&*file.path, file_name(&file.path));
+    if is_variables_file(name) {
+        // A stack evaluates the files that it certainly reads, in their order.
+        let is_automatic =
+            is_loaded_automatically(path) && !snapshot.nodes_of_file(file).is_empty();
+        return !is_automatic && snapshot.stacks_passed(path).next().is_none();
+    }
+    snapshot
+        .units_reading(path)
+        .any(|(_, unit)| *unit.location.path == *path && unit.gap.is_some())
 }
 
 /// Marks the realms of modules with override files as harmless. There, one file alone does not
@@ -72,17 +96,34 @@ fn check_body(
 ) {
     for attribute in &body.attributes {
         let mut maps = Vec::new();
-        if attribute.name.text.ends_with(scheme.own) {
-            maps.push(&*attribute.value);
-        }
+        find_tags(scheme, &attribute.name.text, &attribute.value, &mut maps);
         find_merges(&attribute.value, false, &mut maps);
         findings.extend(
             maps.into_iter()
-                .filter_map(|it| check_map(snapshot, file, scheme, it)),
+                .flat_map(|it| check_map(snapshot, file, scheme, it)),
         );
     }
     for block in &body.blocks {
         check_body(snapshot, file, scheme, &block.body, findings);
+    }
+}
+
+/// Finds the maps whose names show that they are tags, also inside of objects and lists.
+fn find_tags<'a>(
+    scheme: &TagScheme,
+    name: &str,
+    value: &'a Expression,
+    maps: &mut Vec<&'a Expression>,
+) {
+    if name.ends_with(scheme.own) {
+        maps.push(value);
+    }
+    for entry in value.entries() {
+        let key = entry.key.literal().map_or("", |(key, _)| key);
+        find_tags(scheme, key, &entry.value, maps);
+    }
+    for element in value.elements() {
+        find_tags(scheme, "", element, maps);
     }
 }
 
@@ -102,16 +143,56 @@ fn check_map(
     file: &ConfigFile,
     scheme: &TagScheme,
     map: &Expression,
-) -> Option<Finding> {
-    let map = constant(map, &file.path);
-    let realm = map.entry_value(scheme.realm_key)?;
-    let is_opted_out = map
-        .entry_value(scheme.identity_key)
-        .and_then(|it| it.as_text())
-        .is_some_and(opts_out);
-    if is_opted_out || map.is_sensitive() || realm.is_sensitive() {
-        return None;
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for branch in list_branches(map) {
+        let value = constant(branch, &file.path);
+        let identity = value
+            .entry_value(scheme.identity_key)
+            .and_then(|it| it.as_text());
+        if identity.is_some_and(opts_out) || value.is_sensitive() {
+            continue;
+        }
+        findings.extend(check_value(snapshot, scheme, &value));
+        // If a key occurs twice, the last entry counts.
+        let mut entries = branch.entries().iter();
+        let realm = entries.rfind(|entry| {
+            entry
+                .key
+                .literal()
+                .is_some_and(|(key, _)| key == scheme.realm_key)
+        });
+        let texts = realm
+            .into_iter()
+            .flat_map(|entry| list_branches(&entry.value));
+        findings.extend(texts.filter_map(|text| check_branch(snapshot, file, scheme, text)));
+        for part in branch
+            .call_of("merge")
+            .iter()
+            .flat_map(|call| call.arguments.iter().rev())
+        {
+            findings.extend(check_map(snapshot, file, scheme, part));
+            // This part may always replace the realm of those before it.
+            if !list_branches(part)
+                .iter()
+                .any(|map| lacks_realm(scheme, &constant(map, &file.path)))
+            {
+                break;
+            }
+        }
     }
+    findings
+}
+
+fn lacks_realm(scheme: &TagScheme, map: &Value) -> bool {
+    matches!(map.data, ValueData::Object(_) | ValueData::Map(..))
+        && map.entry_value(scheme.realm_key).is_none()
+}
+
+fn check_value(snapshot: &Snapshot, scheme: &TagScheme, map: &Value) -> Option<Finding> {
+    let realm = map
+        .entry_value(scheme.realm_key)
+        .filter(|realm| !realm.is_sensitive())?;
     let origin = realm.origin.as_ref()?;
     let realm = MalformedRealm::find(snapshot, scheme, realm.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)

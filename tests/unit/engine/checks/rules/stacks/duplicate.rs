@@ -96,7 +96,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         "The next apply destroys a bucket of b: a destroys aws_s3_bucket.b, because its block is gone. \
          Note: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
          arn:aws:s3:::logs (aws_s3_bucket, no realm). \
-         Help: keep it with a `removed` block and `destroy = false`."
+         Help: keep it with a `removed` block with `lifecycle { destroy = false }`."
     );
     assert_eq!(
         found[0].related[0].message,

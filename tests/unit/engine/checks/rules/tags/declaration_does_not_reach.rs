@@ -25,6 +25,7 @@ resource "aws_kms_alias" "a" {{
 resource "aws_sqs_queue" "q" {{}}
 resource "aws_ses_domain_identity_verification" "no_identity" {{}}
 resource "aws_kms_alias" "never_applied" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: it gets an identity without a realm
 #- terraform.tfstate
 aws_kms_alias.a[0] arn=arn:aws:kms:us-east-1:000000000000:alias/a0 untaggable
 aws_kms_alias.a[1] arn=arn:aws:kms:us-east-1:000000000000:alias/a1 untaggable

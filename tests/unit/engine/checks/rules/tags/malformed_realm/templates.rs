@@ -75,7 +75,7 @@ fn silent_if_some_value_gives_a_valid_realm() {
         r#"replace("team/${var.who}", "/", "-")"#,
         r#""${basename("a/${var.who}")}-b""#,
         r#""a%{if var.who}/%{endif}""#,
-        r#"var.who ? "a/b" : "a""#,
+        r#"replace(var.who ? "a/b" : "a", "/", "-")"#,
         r#"format("%-5s%[1]s", var.who)"#,
         r#"join("/", [var.who])"#,
         r#"join("/", var.who)"#,

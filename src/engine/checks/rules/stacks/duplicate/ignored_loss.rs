@@ -1,0 +1,79 @@
+//! Reports the removal of an object that another resource manages under an ignore comment.
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
+use gantrycd_plan::object_noun;
+
+use crate::Finding;
+use crate::fixes::keep_fix::describe_loss_remedy;
+use crate::rules::stacks::harm_wording::describe_change;
+use crate::rules::stacks::{duplicate_identity, duplicate_in_stack};
+
+pub(crate) fn check_across_stacks(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let across = conflicts
+        .iter()
+        .filter(|conflict| !is_in_one_stack(conflict));
+    across
+        .filter_map(|conflict| finding(snapshot, conflict))
+        .collect()
+}
+
+pub(crate) fn check_in_stack(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let within = conflicts
+        .iter()
+        .filter(|conflict| is_in_one_stack(conflict));
+    within
+        .filter_map(|conflict| finding(snapshot, conflict))
+        .collect()
+}
+
+/// The row that removes the object. `None` for any other kind of conflict.
+pub(super) fn find_cause(conflict: &Conflict) -> Option<RowRef> {
+    conflict
+        .causing_row()
+        .filter(|_| matches!(conflict.subject, ConflictSubject::IgnoredObject(_)))
+}
+
+fn is_in_one_stack(conflict: &Conflict) -> bool {
+    conflict
+        .parties()
+        .all(|party| party.stack == conflict.causes[0].stack)
+}
+
+/// Only the cause has a finding, because the victims have opted out.
+fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
+    let cause = find_cause(conflict)?;
+    let (check, keepers) = if is_in_one_stack(conflict) {
+        let addresses = conflict.victim_rows().map(|row| snapshot.address(row));
+        (
+            duplicate_in_stack::CHECK,
+            join_briefly(conflict.victims.len(), addresses),
+        )
+    } else {
+        let stacks = conflict.victim_stacks();
+        (
+            duplicate_identity::CHECK,
+            join_briefly(stacks.len(), stacks),
+        )
+    };
+    let object = with_article(object_noun(&snapshot.address(cause).resource_type));
+    let title = format!(
+        "The next apply {} {object} of {keepers}",
+        conflict.harm?.as_str()
+    );
+    let location = snapshot
+        .change_location(cause)
+        .or_else(|| snapshot.state_location(cause))?;
+    let finding = check
+        .finding(location, title)
+        .with_label(describe_change(snapshot, cause))
+        .with_help(describe_loss_remedy(snapshot, cause))
+        .with_victims(conflict, |victim| {
+            format!(
+                "{} manages the same object",
+                snapshot.describe_party(victim.party)
+            )
+        });
+    Some(finding.with_conflict(snapshot, conflict, vec![cause.into()]))
+}

@@ -1,0 +1,93 @@
+//! The help for a duplicate whose objects may only have the same id, as on two emulators.
+//!
+//! It replaces the usual help, because a `removed` block would leave one of two objects in no state.
+
+use std::collections::BTreeSet;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Duplicate, RowRef};
+
+use crate::fixes::keep_fix::FORGET;
+use crate::ignored_calls::is_downloaded;
+use crate::rules::tags::declaration_does_not_reach::{OPT_OUT, find_missed_declaration};
+use crate::{Finding, FixData};
+
+pub(super) struct RealmAdvice {
+    /// The reason why the objects may only look the same.
+    reason: String,
+    pub(super) help: String,
+    /// Whether the user has kept the stacks apart, with tags that this type does not take.
+    pub(super) needs_comment: bool,
+}
+
+impl RealmAdvice {
+    /// `None` if neither a tag nor an emulator suggests separate objects.
+    pub(super) fn find(snapshot: &Snapshot, group: &Duplicate, rows: &[RowRef]) -> Option<Self> {
+        if let Some((row, declaration)) = find_separating_declaration(snapshot, rows) {
+            return Some(Self::for_untaggable_type(snapshot, row, &declaration));
+        }
+        let stack = rows
+            .iter()
+            .find(|row| snapshot.stack(**row).uses_emulator)?
+            .stack;
+        let declarations = BTreeSet::from_iter(
+            rows.iter()
+                .map(|row| find_missed_declaration(snapshot, *row)),
+        );
+        // Endpoints decide nothing: `localhost` is another emulator on each machine, and one emulator
+        // can have several addresses.
+        let has_one_realm =
+            group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
+        (group.claimants().across_stacks && !has_one_realm).then(|| Self {
+            reason: format!("{stack} uses an emulator, so the objects may only look the same"),
+            help: format!("if they are separate objects, give them different realms. If not, replace one block by {FORGET}"),
+            needs_comment: false,
+        })
+    }
+
+    fn for_untaggable_type(snapshot: &Snapshot, row: RowRef, declaration: &str) -> Self {
+        let (stack, resource_type) = (row.stack, &snapshot.address(row).resource_type);
+        let (subject, owner) = if snapshot.stack(row).uses_emulator {
+            (
+                format!("{stack} uses an emulator, but its {declaration}"),
+                "emulator",
+            )
+        } else {
+            (format!("the {declaration} of {stack}"), "stack")
+        };
+        let place = if is_downloaded(snapshot, row) {
+            " above the call of the module"
+        } else {
+            ""
+        };
+        Self {
+            reason: format!("{subject} does not reach {resource_type}"),
+            help: format!("if each {owner} has its own object, add an ignore comment{place}"),
+            needs_comment: true,
+        }
+    }
+
+    pub(super) fn add_to(&self, mut finding: Finding) -> Finding {
+        if self.needs_comment {
+            finding.fix_data = FixData::UnreachedTag;
+        }
+        finding.with_note(&self.reason).with_help(&self.help)
+    }
+}
+
+/// The first realm or opt-out that misses one of the rows. `None` if two of them would also be
+/// duplicates with a type that takes tags.
+pub(crate) fn find_separating_declaration(
+    snapshot: &Snapshot,
+    rows: &[RowRef],
+) -> Option<(RowRef, String)> {
+    let (mut first, mut seen) = (None, BTreeSet::new());
+    for &row in rows.iter().filter(|row| !row.stack.is_elsewhere()) {
+        let declaration = find_missed_declaration(snapshot, row);
+        if declaration.as_deref() != Some(OPT_OUT) && !seen.insert(declaration.clone()) {
+            return None;
+        }
+        first = first.or(Some(row).zip(declaration));
+    }
+    first
+}
