@@ -3,9 +3,20 @@
 //! Everything beyond a limit is unknown, and the user gets a note. `docs/reference/limits.md` has the
 //! same table; a test compares them.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::LazyLock;
 
 const MIB: usize = 1 << 20;
+
+/// For tests: an environment variable that lowers limits, as in `{"StackSteps": 10}`.
+pub const LOWERING_VARIABLE: &str = "GANTRYCD_LS_TEST_LIMITS";
+
+/// The content of [`LOWERING_VARIABLE`]. All results depend on it, so the cache does too.
+pub(crate) static LOWERED: LazyLock<BTreeMap<Limit, usize>> = LazyLock::new(|| {
+    let text = std::env::var(LOWERING_VARIABLE).unwrap_or_default();
+    serde_json::from_str(&text).unwrap_or_default()
+});
 
 /// A quantity that the analysis limits.
 #[derive(
@@ -55,9 +66,36 @@ pub enum Limit {
     ScriptDepth,
     /// The entries that the search for the states of one `external` block visits.
     ExternalFiles,
+    /// The expressions and instances that one search for the sources of an unknown value visits.
+    SourceSteps,
+    /// The stacks between the owner of an output and the reader that its next value harms.
+    PassingStacks,
+    /// The stacks that lose one address or name at once, or the equal blocks that a change deletes.
+    MoveOrigins,
+    /// The pairs of stacks that are compared only because one loses a type that the other gains.
+    StackPairs,
+    /// The pairs of an old and a new resource that only their arguments can match.
+    ResourcePairs,
+    /// The instances with which a moved object is compared if no key shows the right one.
+    InstanceGuesses,
+    /// The new data sources with which one is compared whose address is gone.
+    ReaderGuesses,
 }
 
 impl Limit {
+    /// In the order of the table.
+    #[rustfmt::skip]
+    pub const ALL: [Self; Self::ReaderGuesses as usize + 1] = {
+        use Limit::*;
+        [
+            Nesting, DecodedJsonNesting, EvaluationDepth, FileSize, ListedFiles, ValueSize,
+            TextLength, ExpressionSteps, StackSteps, ProducedText, KeptValues, Instances,
+            ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText, ScriptSize,
+            ScriptDepth, ExternalFiles, SourceSteps, PassingStacks, MoveOrigins, StackPairs,
+            ResourcePairs, InstanceGuesses, ReaderGuesses,
+        ]
+    };
+
     /// The table: the largest allowed quantity, and its name.
     #[rustfmt::skip]
     const fn row(self) -> (usize, &'static str) {
@@ -82,16 +120,38 @@ impl Limit {
             Self::ScriptSize         => (MIB,        "in a script of a workflow"),
             Self::ScriptDepth        => (16,         "levels of scripts and local actions"),
             Self::ExternalFiles      => (200_000,    "files and directories below an `external` path"),
+            Self::SourceSteps        => (128,        "expressions behind an unknown argument"),
+            Self::PassingStacks      => (2,          "stacks that pass on the value of an output"),
+            Self::MoveOrigins        => (64,         "possible origins of a moved resource"),
+            Self::StackPairs         => (256,        "pairs of stacks that lose and gain one type"),
+            Self::ResourcePairs      => (20_000,     "pairs of an old and a new resource"),
+            Self::InstanceGuesses    => (16,         "possible new keys of a moved resource"),
+            Self::ReaderGuesses      => (64,         "possible new addresses of a data source"),
         }
     }
 
-    /// The largest allowed quantity.
-    pub const fn maximum(self) -> usize {
+    /// The maximum if no test lowers it.
+    pub const fn usual_maximum(self) -> usize {
         self.row().0
     }
 
+    /// The largest allowed quantity.
+    #[inline]
+    pub fn maximum(self) -> usize {
+        let usual = self.usual_maximum();
+        LOWERED
+            .get(&self)
+            .map_or(usual, |lowered| usual.min(*lowered))
+    }
+
+    /// Whether values beyond it would be known without it. If not, it gives a gap but no finding.
+    pub fn hides_values(self) -> bool {
+        self != Self::SourceSteps
+    }
+
     /// Whether a quantity is within the limit.
-    pub const fn allows(self, quantity: usize) -> bool {
+    #[inline]
+    pub fn allows(self, quantity: usize) -> bool {
         quantity <= self.maximum()
     }
 }
@@ -99,7 +159,7 @@ impl Limit {
 impl fmt::Display for Limit {
     /// The maximum and its name: `50,000 instances in one stack`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (maximum, name) = self.row();
+        let (maximum, name) = (self.maximum(), self.row().1);
         match self {
             Self::FileSize
             | Self::TextLength
@@ -122,18 +182,10 @@ fn group_digits(number: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::Limit::*;
+    use super::Limit;
 
     #[test]
     fn the_page_has_the_same_table() {
-        #[rustfmt::skip]
-        let all = [
-            Nesting, DecodedJsonNesting, EvaluationDepth, FileSize, ListedFiles, ValueSize,
-            TextLength, ExpressionSteps, StackSteps, ProducedText, KeptValues, Instances,
-            ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText,
-            ScriptSize, ScriptDepth, ExternalFiles,
-        ];
-        assert_eq!(all.len(), ExternalFiles as usize + 1);
         let page = std::fs::read_to_string(concat!(
             concat!(env!("CARGO_MANIFEST_DIR"), "/../.."),
             "/docs/reference/limits.md"
@@ -143,7 +195,7 @@ mod tests {
         let rows = rows.skip(2).map_while(|it| it.split('|').nth(1));
         assert_eq!(
             Vec::from_iter(rows.map(str::trim)),
-            all.map(|limit| limit.to_string())
+            Limit::ALL.map(|limit| limit.to_string())
         );
     }
 }

@@ -147,6 +147,9 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     {
         super::print_message(format!("note: {}", proposal.recommendation()));
     }
+    if arguments.dependents {
+        super::warn_of_missing_links(&snapshot);
+    }
     Ok(if arguments.order {
         report_order_problems(&order)
     } else {

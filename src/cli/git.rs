@@ -8,6 +8,7 @@ use std::{fs, thread};
 
 use gantrycd_base::files::{self, FileVersion, normalize};
 use gantrycd_base::limits::Limit;
+use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_inputs::project::is_module_file;
 use gantrycd_network::git::{Git, GitFailure};
@@ -31,6 +32,8 @@ pub(super) enum GitError {
     NotInstalled,
     #[error("--since cannot run `git`: {0}")]
     Io(#[from] io::Error),
+    #[error(transparent)]
+    Thread(#[from] RefusedThread),
     #[error("--since needs `git {command}`, which failed: {message}")]
     Failed { command: String, message: String },
     #[error("this clone has no commit {revision}. Fetch it with `{command}`")]
@@ -291,7 +294,10 @@ impl GitRepository {
         let ids = String::from_iter(blobs.iter().flat_map(|blob| [&blob.id, "\n"]));
         let result = thread::scope(|scope| {
             // If git ends early, its answers show that.
-            scope.spawn(move || input.write_all(ids.as_bytes()));
+            let write = move || input.write_all(ids.as_bytes());
+            thread::Builder::new()
+                .spawn_scoped(scope, write)
+                .map_err(RefusedThread)?;
             let mut output = BufReader::new(output);
             for blob in blobs {
                 let Some(version) = blob.read_version(&mut output)? else {

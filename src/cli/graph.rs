@@ -101,6 +101,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         }
         None => super::print(&text)?,
     }
+    super::warn_of_missing_links(&read.snapshot);
     // JSON lists these blocks.
     if arguments.format() != GraphFormat::Json
         && let count @ 1.. = graph.unowned_readers().len()

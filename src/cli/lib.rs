@@ -33,8 +33,9 @@ use std::time::Duration;
 
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
-use gantrycd_analysis::Snapshot;
-use gantrycd_base::pool::run_in_pool;
+use gantrycd_analysis::{Snapshot, find_cut_links};
+use gantrycd_base::pool::{run_in_pool, start_pool};
+use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::project::{GivenPlan, StackDefinition, find_root};
 use gantrycd_inputs::state::LostRows;
 use gantrycd_views::report::{OutputSyntax, escape_output};
@@ -194,18 +195,27 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
     let arguments = match CliArgs::try_parse() {
         Ok(arguments) => arguments,
         // with this option, clap's exit code 2 would mean that the plan has changes
-        Err(error)
-            if error.use_stderr() && std::env::args_os().any(|it| it == "--detailed-exitcode") =>
-        {
+        Err(error) if error.use_stderr() && has_detailed_exit_code() => {
             _ = error.print();
             return ExitCode::FAILURE;
         }
         Err(error) => error.exit(),
     };
+    // The server starts the pool itself, after it has turned off huge pages.
+    if arguments.command.is_some()
+        && let Err(error) = start_pool()
+    {
+        print_error(&error.to_string());
+        return ExitCode::from(if has_detailed_exit_code() { 1 } else { 2 });
+    }
     LostRows::catch(|| run_command(arguments, run_server)).unwrap_or_else(|error| {
         print_error(&error.to_string());
         ExitCode::from(2)
     })
+}
+
+fn has_detailed_exit_code() -> bool {
+    std::env::args_os().any(|it| it == "--detailed-exitcode")
 }
 
 fn run_command(arguments: CliArgs, run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
@@ -321,6 +331,16 @@ fn print_gaps<'a>(coverage: &CoverageReport, messages: impl Iterator<Item = &'a 
     }
     for message in messages {
         print_message(format!("  {message}"));
+    }
+}
+
+/// Warns of the stacks whose links a limit may hide, for commands that print links but no findings.
+fn warn_of_missing_links(snapshot: &Snapshot) {
+    for (limit, stacks) in find_cut_links(snapshot) {
+        let stacks = join_briefly(stacks.len(), &stacks);
+        print_message(format!(
+            "warning: links of {stacks} may be missing: the search exceeds the limit of {limit}"
+        ));
     }
 }
 

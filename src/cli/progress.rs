@@ -24,7 +24,8 @@ pub(super) fn with_progress_bar<T>(work: impl FnOnce(Arc<Progress>) -> T) -> T {
         let counted = progress.clone();
         // dropped at the end of the work, even after a panic
         let (working, done) = channel::<()>();
-        scope.spawn(move || {
+        // If the system refuses the thread, the work only lacks its bar.
+        _ = thread::Builder::new().spawn_scoped(scope, move || {
             let mut wait = SHOW_AFTER;
             while done.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
                 let (read, found) = counted.counts();

@@ -15,7 +15,7 @@ use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::{
     self, CancelToken, FetchOutcome, FetchProgress, FetchRun, StackFilter, TargetSelection,
-    WorkspaceFilter,
+    WorkspaceFilter, start_runtime,
 };
 use gantrycd_views::setup::{Advisor, NextStep, Proposal};
 use indicatif::ProgressBar;
@@ -283,7 +283,7 @@ fn run_until_interrupted<T>(
     cancel: CancelToken,
     work: impl Future<Output = T>,
 ) -> Result<T, String> {
-    let runtime = tokio::runtime::Runtime::new().map_err(|it| it.to_string())?;
+    let runtime = start_runtime(rayon::current_num_threads(), 1).map_err(|it| it.to_string())?;
     runtime.block_on(async {
         tokio::spawn(async move {
             interrupted().await;

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::thread::{self, JoinHandle};
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
+use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{self as checks, Finding, Findings};
 use gantrycd_claims::Timing;
@@ -24,7 +25,7 @@ use unversioned_files::UnversionedFiles;
 /// A question to git, which runs while the command reads the workspace.
 pub(super) struct RevisionLookup {
     name: String,
-    change: JoinHandle<Result<GitChange, GitError>>,
+    change: std::io::Result<JoinHandle<Result<GitChange, GitError>>>,
 }
 
 /// The change since a revision.
@@ -58,12 +59,15 @@ impl RevisionLookup {
         let (root, revision) = (super::workspace_root(path), name.to_owned());
         Self {
             name: name.to_owned(),
-            change: thread::spawn(move || GitChange::read(&root, &revision)),
+            change: thread::Builder::new().spawn(move || GitChange::read(&root, &revision)),
         }
     }
 
     pub(super) fn finish(self) -> Result<ChangeSince, String> {
-        let change = self.change.join();
+        let change = self
+            .change
+            .map_err(|it| RefusedThread(it).to_string())?
+            .join();
         let change = change.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         Ok(ChangeSince {
             name: self.name,

@@ -61,7 +61,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gantrycd_network::fetch::CancelToken;
+use gantrycd_base::pool::start_pool;
+use gantrycd_network::fetch::{CancelToken, start_runtime};
 use tower_lsp::LanguageServer;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
@@ -96,7 +97,9 @@ pub fn replay(file: &Path, longest_pause: Duration) -> ExitCode {
 
 /// Runs to the end. The exit code is 2 if the server cannot start.
 fn run_in_runtime(future: impl Future<Output = std::io::Result<ExitCode>>) -> ExitCode {
-    let runtime = tokio::runtime::Runtime::new();
+    // Standard input, standard output and a request each block a thread.
+    let start = |()| start_runtime(rayon::current_num_threads(), 3);
+    let runtime = start_pool().map_err(std::io::Error::other).and_then(start);
     let result = runtime.and_then(|runtime| {
         let exit_code = runtime.block_on(future);
         // a blocking read of standard input must not keep the process alive

@@ -64,8 +64,13 @@ fn a_report_says_how_many_fixes_it_omits() {
         let findings = report["findings"].as_array().unwrap().iter();
         let with_fix = findings.filter(|it| it["fixes"][0].is_object());
         assert_eq!(with_fix.count(), 2 * parts.min(32));
+        assert_eq!(report["summary"]["omitted_fixes"], parts.saturating_sub(32));
         match note {
-            Some(note) => assert!(output.err.contains(note), "{}", output.err),
+            Some(note) => {
+                assert!(output.err.contains(note), "{}", output.err);
+                let sarif = json(&run(example.root(), &["check", "--format", "sarif"]));
+                assert_eq!(sarif["runs"][0]["properties"]["omitted_fixes"], 2);
+            }
             None => assert!(!output.err.contains("omits"), "{}", output.err),
         }
     }

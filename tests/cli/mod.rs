@@ -36,6 +36,8 @@ mod provider_files;
 mod providers;
 mod pull_request_formats;
 mod recommendation;
+#[cfg(target_os = "linux")]
+mod refused_threads;
 mod released;
 mod released_stores;
 mod remote_state;
@@ -130,6 +132,7 @@ fn check_prints_findings_as_json() {
     let summary = json!({
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
         "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
+        "omitted_fixes": 0,
         "units_not_predicted": 0, "unread_stack_files": 0, "stacks_never_applied": 0, "coverage": null,
         "index": { "state": "off", "answered_at": null },
     });

@@ -80,6 +80,31 @@ fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
     assert_eq!(run(workspace.root(), &["check"]).err, warning);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_passed_file_that_is_a_broken_link_fails_the_check() {
+    for setting in ["var_files", "backend_files"] {
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", RESOURCE);
+        workspace.write(
+            "gantrycd.hcl",
+            format!("stack \"a\" {{\n  {setting} = [\"prod.tfvars\"]\n}}\n"),
+        );
+        std::os::unix::fs::symlink("../secrets/prod.tfvars", workspace.path("a/prod.tfvars"))
+            .unwrap();
+        let checked = run(workspace.root(), &["check"]);
+        assert_eq!(checked.code, Some(1), "{checked:?}");
+        assert!(
+            checked
+                .out
+                .contains("[unreadable-file]: The file a/prod.tfvars"),
+            "{checked:?}"
+        );
+        workspace.write("secrets/prod.tfvars", "");
+        assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
+    }
+}
+
 #[test]
 fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
     let workspace = Example::empty();

@@ -4,6 +4,7 @@ mod assumed_states;
 mod edited_reads;
 mod edited_users;
 mod git;
+mod limits;
 mod moved_stacks;
 mod moves;
 mod new_findings;

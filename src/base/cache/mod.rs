@@ -27,7 +27,7 @@ use serde::de::DeserializeOwned;
 
 use crate::files;
 use crate::files::FileStamp;
-use crate::limits::Limit;
+use crate::limits::{LOWERED, Limit};
 
 pub use digest::{Digest, DigestBuilder};
 use pack::{Pack, PackWriter};
@@ -55,6 +55,7 @@ pub fn program_digest() -> Digest {
         SOURCE_ID.get(),
         std::env::consts::OS,
         std::env::consts::ARCH,
+        &*LOWERED,
     ))
 }
 

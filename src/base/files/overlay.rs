@@ -81,6 +81,12 @@ impl Overlay {
         self.stamp(path).is_some()
     }
 
+    /// Whether a path is a symbolic link whose target cannot be reached.
+    pub fn is_broken_link(&self, path: &Path) -> bool {
+        self.path_on_disk(path)
+            .is_some_and(|path| path.is_symlink() && !path.exists())
+    }
+
     /// Reads the bytes of a regular file.
     pub fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
         match self.locate(path) {

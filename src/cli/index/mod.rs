@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use gantrycd_network::elsewhere::normalize_repository_name;
+use gantrycd_network::fetch::start_runtime;
 use gantrycd_network::organization_index::{
     IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, SERVER_VARIABLE, ServerUrlError,
     setup_script,
@@ -115,9 +116,7 @@ async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
 }
 
 fn new_runtime() -> Result<tokio::runtime::Runtime, String> {
-    let mut builder = tokio::runtime::Builder::new_multi_thread();
-    let runtime = builder.worker_threads(1).enable_all().build();
-    runtime.map_err(|error| error.to_string())
+    start_runtime(1, 1).map_err(|error| error.to_string())
 }
 
 fn with_connection<T>(

@@ -65,13 +65,16 @@ struct JsonEdit<'a> {
 
 /// Writes the document of one check.
 pub(super) fn render(report: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
+    let (fixes, omitted_fixes) = report.list_fixes();
+    let mut summary = json!(report.summary);
+    summary["omitted_fixes"] = omitted_fixes.into();
     let frame = format_json(&json!({
         "version": FORMAT_VERSION,
         "findings": [],
-        "summary": report.summary,
+        "summary": summary,
         "touched": Vec::from_iter(report.touched.iter().map(|it| touched::to_json(report.snapshot, it))),
     }));
-    let (fixes, mut problems) = (report.list_fixes(), FxHashMap::default());
+    let mut problems = FxHashMap::default();
     for (position, problem) in report.problems.iter().enumerate() {
         problems.extend(
             problem

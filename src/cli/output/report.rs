@@ -81,8 +81,8 @@ impl<'a> CheckReport<'a> {
             .recommend(&Advisor::new(&self.workspace.snapshot))
     }
 
-    /// The fixes of each finding that may be printed.
-    pub(super) fn list_fixes(&self) -> Vec<Vec<Fix>> {
+    /// The fixes of each finding that may be printed, and the number of fixes beyond the limits.
+    pub(super) fn list_fixes(&self) -> (Vec<Vec<Fix>>, usize) {
         let cache = self.workspace.finding_cache();
         let listed = list_fixes(self.snapshot, self.findings, cache.as_ref());
         if listed.untried_count > 0 {
@@ -94,7 +94,7 @@ impl<'a> CheckReport<'a> {
         }
         let mut all = listed.by_finding;
         remove_sensitive_fixes(self.snapshot, self.findings, &mut all);
-        all
+        (all, listed.untried_count)
     }
 }
 

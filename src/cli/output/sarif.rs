@@ -35,7 +35,8 @@ const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
 pub(super) fn render(checked: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
-    let findings = checked.findings.iter().zip(checked.list_fixes());
+    let (fixes, omitted_fixes) = checked.list_fixes();
+    let findings = checked.findings.iter().zip(fixes);
     let entries = Vec::from_iter(findings.zip(fingerprints));
     let driver = json!({
         "name": "gantrycd-ls",
@@ -49,7 +50,7 @@ pub(super) fn render(checked: &CheckReport, clean: Cleaner, write: Writer) -> Re
         "runs": [{
             "tool": { "driver": driver },
             "columnKind": "utf16CodeUnits",
-            "properties": { "coverage": checked.summary.coverage },
+            "properties": { "coverage": checked.summary.coverage, "omitted_fixes": omitted_fixes },
             "results": [],
         }],
     }));

@@ -5,6 +5,7 @@ pub(crate) mod address_arguments;
 mod configuration_digest;
 pub(crate) mod conflicts;
 pub(crate) mod coverage;
+pub(crate) mod cut_searches;
 pub(crate) mod data_losses;
 pub(crate) mod elsewhere;
 pub(crate) mod order;

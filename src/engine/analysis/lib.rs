@@ -14,19 +14,19 @@ pub use harm::conflicts::find_conflicts;
 pub use harm::coverage::{
     Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage,
 };
+pub use harm::cut_searches::{CutSearches, find_cut_links};
 pub use harm::data_losses::{find_data_losses, list_named_moves};
 pub use harm::order::find_order_conflicts;
-pub use harm::output_values::{OutputLoss, find_output_losses};
+pub use harm::output_values::OutputLoss;
 pub use harm::outputs::{output_owners_digest, unstable_output_owners};
-pub use harm::passed_values::{ValueEffect, ValueHarm, find_value_harms};
+pub use harm::passed_values::{ValueEffect, ValueHarm};
 pub use harm::stack_moves::{
     StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
 };
 pub use harm::state_gap::{StateGap, find_state_gap};
 pub use harm::uses::{
-    configured_uses, find_configured_losses, find_holder, find_second_matches,
-    has_new_configured_uses, is_needed_by_others, known_configured_losses, prepare_users,
-    row_coverage,
+    configured_uses, find_configured_losses, find_holder, has_new_configured_uses,
+    is_needed_by_others, known_configured_losses, prepare_users, row_coverage,
 };
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks, locate_deletion, locate_edit};

@@ -28,7 +28,8 @@ use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{LazyStack, PendingImport};
 
 use crate::harm::outputs::{find_reviewed_reads, review_reads};
-use crate::{AbandonedState, Analyzer, Snapshot, SnapshotDiff};
+use crate::snapshot::overview::Overview;
+use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
 use edited_text::EditedTexts;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
@@ -57,6 +58,8 @@ pub struct Revision {
     pub(super) inherited_states: Vec<AbandonedState>,
     added: AddedSigns,
     pub(super) pasted: PastedBlocks,
+    /// The stacks whose blocks `pasted` may lack.
+    pub(crate) cut_pastes: CutSearches,
     pub orphaned_uses: Vec<OrphanedUse>,
     /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
     pub(super) deleted_without_ids: Vec<StackId>,
@@ -105,10 +108,11 @@ impl Analyzer {
         older: &OlderSnapshot,
     ) -> (Snapshot, SnapshotDiff) {
         workspace.drop_overlay();
-        workspace.set_assumptions(older.find_assumptions());
+        let (assumptions, cuts) = older.find_assumptions();
+        workspace.set_assumptions(assumptions);
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
-        snapshot.overview = Arc::default();
+        snapshot.overview = Overview::for_revision(cuts).into();
         review_reads(
             &mut snapshot,
             older.snapshot.outputs.reviewed.clone(),
@@ -147,12 +151,19 @@ impl Revision {
         }
         let mut added_stacks = Vec::from_iter(current.stacks.ids());
         added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
+        let mut cut_pastes = CutSearches::default();
         let mut revision = Self {
             name: name.into(),
             added_stacks,
             edited_files: EditedTexts::new(older, overlay),
             added: find_added_signs([older, current], &diff.stacks, &successors),
-            pasted: find_pasted_blocks([older, current], &diff.stacks, &successors),
+            pasted: find_pasted_blocks(
+                [older, current],
+                &diff.stacks,
+                &successors,
+                &mut cut_pastes,
+            ),
+            cut_pastes,
             successors,
             edited,
             abandoned_states,

@@ -7,7 +7,7 @@ mod file_entries;
 mod indexes;
 pub(crate) mod labels;
 mod module_nodes;
-mod overview;
+pub(crate) mod overview;
 mod pinned_files;
 pub(crate) mod preview;
 pub(crate) mod skipped_files;

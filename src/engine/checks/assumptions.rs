@@ -6,6 +6,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
+use super::rules::inputs::analysis_limit;
 use super::rules::stacks::missing_stack;
 use super::{Finding, Severity};
 
@@ -27,7 +28,8 @@ impl Finding {
             return true;
         };
         if self.conflict.is_none() && !self.is_data_loss() {
-            return self.code == missing_stack::CHECK.code || self.cycle.is_some();
+            return [missing_stack::CHECK.code, analysis_limit::CHECK.code].contains(&self.code)
+                || self.cycle.is_some();
         }
         if let Some(conflict) = &self.conflict
             && needs_second_creation(snapshot, conflict)

@@ -264,8 +264,8 @@ impl Findings {
             let file = snapshot
                 .file(path)
                 .filter(|_| is_checked_alone(snapshot, path) || snapshot.is_terragrunt_file(path));
-            for check in &self.checks {
-                if let CheckScope::StackOrFile(_, run) = check.scope
+            for (check, scope) in self.scopes() {
+                if let CheckScope::StackOrFile(_, run) = scope
                     && let Some(file) = file
                 {
                     findings.code = check.code;

@@ -30,7 +30,7 @@ use gantrycd_inputs::project::ModuleTree;
 use crate::evaluation::{
     Evaluation, Evaluations, StackConfigReader, find_servers, find_tag_mention,
 };
-use crate::model::{ProviderConfig, StackContext, StackPlan, TagMention};
+use crate::model::{Limited, ProviderConfig, StackContext, StackPlan, TagMention};
 use crate::real_plan::inputs_of_plan;
 
 pub use assumptions::{
@@ -84,6 +84,18 @@ pub(super) fn with_evaluations<T>(
     let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));
     let both = [evaluation, other.as_ref().unwrap_or(evaluation)];
     Some(action(&Evaluations::new(both, ids::has_other_id)))
+}
+
+/// Like [`with_evaluations`], for a search whose empty result would look like "no harm".
+pub(super) fn search_stack<T: Default>(
+    stack: &StackContext,
+    search: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
+) -> Limited<T> {
+    let result = with_evaluations(stack, |evaluations| Limited {
+        found: search(evaluations),
+        limits: evaluations.with_defaults.take_exceeded_limits(),
+    });
+    result.unwrap_or_default()
 }
 
 /// Plans one stack that has a configuration.

@@ -21,7 +21,7 @@ use super::string_text::{byte_set, heredoc_start};
 use super::{Block, BlockId, ChunkKind, HclFile, SyntaxError, header};
 
 /// The maximum height of a syntax tree.
-const MAX_DEPTH: u32 = Limit::Nesting.maximum() as u32;
+const MAX_DEPTH: u32 = Limit::Nesting.usual_maximum() as u32;
 
 /// The ASCII characters of an identifier.
 const IN_WORD: [bool; 256] =

@@ -16,7 +16,7 @@ use super::expression::{
 use super::yaml_spaces::SpacedYaml;
 
 /// Deeper levels are unreadable.
-const MAX_DEPTH: usize = Limit::Nesting.maximum();
+const MAX_DEPTH: usize = Limit::Nesting.usual_maximum();
 
 /// Reads a YAML text. Strings are literal: they have no templates of HCL. Keys are names without
 /// quotes. An empty text is `null`. The merge key `<<` is replaced by the entries that it names.

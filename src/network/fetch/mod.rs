@@ -15,6 +15,7 @@ mod overridden_address;
 mod packages;
 mod pull;
 mod run;
+mod runtime;
 mod schemas;
 mod silent_servers;
 mod status;
@@ -35,6 +36,7 @@ pub use packages::{
 };
 pub use pull::{FetchFailure, FetchOutcome};
 pub use run::{FetchProgress, FetchRun, FetchSummary};
+pub use runtime::start_runtime;
 pub use status::stack_states_json;
 pub use store::write_private;
 pub use targets::{

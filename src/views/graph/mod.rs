@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
-use gantrycd_analysis::{Snapshot, configured_uses, find_second_matches};
+use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{self as checks, Finding, Findings};
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
@@ -349,7 +349,10 @@ fn select_dependencies(
         }
     }
     let links = claims.all_links(configured_uses(snapshot));
-    for used in links.into_iter().chain(find_second_matches(snapshot)) {
+    for used in links
+        .into_iter()
+        .chain(snapshot.second_matches().found.clone())
+    {
         let key = used
             .owner
             .row()

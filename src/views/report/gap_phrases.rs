@@ -42,6 +42,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         }
         GapReason::InvalidTag => "it has an invalid gantrycd tag",
         GapReason::UnsupportedProvider => "there are no rules for its provider",
+        GapReason::Limit => "its stack exceeds a limit",
         GapReason::NoRule => "no rule finds its id",
     };
     text.to_owned()

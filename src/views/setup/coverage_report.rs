@@ -130,8 +130,8 @@ impl CoverageReport {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
-    /// The messages of the largest gaps. Missing states are always among them, because a state can
-    /// have any number of further resources.
+    /// The messages of the largest gaps. Missing states and limits are always among them, because
+    /// they can hide any number of further resources.
     pub fn summary_lines(&self) -> Vec<String> {
         self.summarize(|gap| &gap.message)
     }
@@ -148,9 +148,15 @@ impl CoverageReport {
     }
 
     fn summarize(&self, describe: impl Fn(&GapReport) -> &String) -> Vec<String> {
-        let is_state = |gap: &GapReport| gap.reason == GapReason::NoState;
-        let room = MAX_GAPS - usize::from(self.gaps.iter().skip(MAX_GAPS).any(is_state));
-        let shown = (self.gaps.iter().enumerate()).filter(|(at, gap)| *at < room || is_state(gap));
+        let is_open = |gap: &GapReport| matches!(gap.reason, GapReason::NoState | GapReason::Limit);
+        let room = MAX_GAPS
+            - self
+                .gaps
+                .iter()
+                .skip(MAX_GAPS)
+                .filter(|gap| is_open(gap))
+                .count();
+        let shown = (self.gaps.iter().enumerate()).filter(|(at, gap)| *at < room || is_open(gap));
         let mut lines = Vec::from_iter(shown.map(|(_, gap)| describe(gap).clone()));
         if let omitted @ 1.. = self.gaps.len() - lines.len() {
             let reasons = count_noun(omitted, "more reason");
@@ -254,6 +260,13 @@ fn describe_size(gap: &Gap) -> String {
             return format!(
                 "{readers} may need {} that an apply may remove or change",
                 causes("output")
+            );
+        }
+        GapReason::Limit => {
+            let stacks = join_briefly(gap.stacks.len(), &gap.stacks);
+            return format!(
+                "Findings may be missing, because the analysis of {stacks} ends at {}",
+                causes("limit")
             );
         }
         GapReason::DeletedStack => {

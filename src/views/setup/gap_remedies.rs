@@ -64,7 +64,8 @@ impl Advisor<'_> {
             | GapReason::UnreadFormat
             | GapReason::InvalidTag
             | GapReason::UnsupportedProvider
-            | GapReason::NoRule => return None,
+            | GapReason::NoRule
+            | GapReason::Limit => return None,
         };
         Some(remedy.into())
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::SystemTime;
 use std::{env, fs, panic};
 
-use gantrycd_analysis::{Analyzer, Snapshot, count_coverage};
+use gantrycd_analysis::{Analyzer, Snapshot, count_reviewed_coverage};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_fixture::{Fixture, REPOSITORY, assert_findings, unrelated_resources};
@@ -51,7 +51,13 @@ impl<'a> Case<'a> {
 
 /// Each gap as `REASON STACK` or `REASON`, with the causes of all gaps for that reason.
 pub(super) fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
-    let coverage = count_coverage(snapshot, &Default::default(), SystemTime::now());
+    let coverage = count_reviewed_coverage(
+        snapshot,
+        snapshot,
+        None,
+        &Default::default(),
+        SystemTime::now(),
+    );
     let mut gaps = Vec::new();
     for gap in &coverage.gaps {
         let reason = gap.reason.name();

@@ -1,6 +1,5 @@
 //! Counts the compared resources of a workspace, and gives a reason for the others. This is the
-//! only source of these numbers. It plans only the stacks that change an output, or have new blocks
-//! while an object is removed.
+//! only source of these numbers. It plans only the stacks that the searches for harm need.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +16,7 @@ use gantrycd_plan::{GapExtent, GapReason, LazyStack};
 use super::outputs::find_unknown_reads;
 use super::state_gap::find_state_gap;
 use super::uses::{find_unknown_uses, is_needed_by_others};
-use crate::{ChangeReach, Snapshot, StateGap};
+use crate::{ChangeReach, CutSearches, Snapshot, StateGap};
 
 /// Each managed resource is compared, or belongs to one gap.
 #[derive(Clone, PartialEq, Default, Debug)]
@@ -85,8 +84,9 @@ impl Coverage {
     }
 }
 
+/// Fast enough for each key press, because it leaves out the [cut searches](Snapshot::cut_searches).
 pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
-    count_reviewed_coverage(snapshot, snapshot, None, settings, now)
+    sum_workspace(snapshot, snapshot, None, settings, now).finish(snapshot)
 }
 
 /// `review` has the same stacks after the comparison with a revision. Its assumed states count
@@ -99,6 +99,18 @@ pub fn count_reviewed_coverage(
     settings: &StateSettings,
     now: SystemTime,
 ) -> Coverage {
+    let mut sum = sum_workspace(snapshot, review, change, settings, now);
+    sum.add_cut_searches(review.cut_searches());
+    sum.finish(snapshot)
+}
+
+fn sum_workspace<'a>(
+    snapshot: &Snapshot,
+    review: &Snapshot,
+    change: Option<&'a ChangeReach>,
+    settings: &StateSettings,
+    now: SystemTime,
+) -> CoverageSum<'a> {
     let mut sum = CoverageSum {
         change,
         ..CoverageSum::default()
@@ -120,7 +132,7 @@ pub fn count_reviewed_coverage(
         sum.gap(GapReason::DeletedStack, None)
             .add_cause(deleted.name());
     }
-    sum.finish(snapshot)
+    sum
 }
 
 pub fn count_stack_coverage(
@@ -237,6 +249,18 @@ impl CoverageSum<'_> {
         for argument in find_unknown_uses(snapshot, reader) {
             self.gap(GapReason::UnknownId, Some(reader))
                 .add_cause(argument);
+        }
+    }
+
+    fn add_cut_searches(&mut self, cuts: &CutSearches) {
+        for cut in &cuts.0 {
+            self.gap(GapReason::Limit, Some(cut.stack))
+                .add_cause(&cut.limit.to_string());
+        }
+        // The stacks whose plans exceed a limit are in the list already.
+        if let Some((_, stacks)) = self.gaps.get_mut(&GapReason::Limit) {
+            stacks.sort_unstable();
+            stacks.dedup();
         }
     }
 

@@ -2,26 +2,27 @@
 //!
 //! A state keeps no values of outputs, so only a second plan of the reader shows that.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_base::cache::Digest;
+use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Mode, ResourceType};
 use gantrycd_inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
 use gantrycd_language::eval::{Value, ValueEntry};
-use gantrycd_plan::{LazyStack, NextOutputs, Stack, plan_stack, predict_output_changes};
+use gantrycd_plan::{
+    ExceededLimits, LazyStack, Limited, NextOutputs, Stack, plan_stack, predict_output_changes,
+};
 use parking_lot::Mutex;
 use rayon::prelude::*;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::outputs::{find_applied_owner, find_output_changes};
 use super::uses::is_needed_by_others;
-use crate::Snapshot;
-
-/// A value is followed through this many stacks that pass it on.
-const MAX_DEPTH: usize = 2;
+use crate::{CutSearches, Snapshot};
 
 /// With the next value of an output, the plan of a reader removes an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -70,19 +71,28 @@ struct LaterPlan {
     removed: Vec<RowId>,
     /// Its own outputs, and the names of those that its usual plan does not know.
     outputs: Option<(NextOutputs, BTreeSet<ArcStr>)>,
+    limits: ExceededLimits,
 }
 
 /// Most edits of an owner leave its outputs as they are.
 type LastPlan = Mutex<Option<(Vec<GivenOutputs>, Arc<LaterPlan>)>>;
 
 /// The losses of objects that hold data, or that further stacks need. Sorted.
-pub fn find_output_losses(snapshot: &Snapshot) -> Vec<OutputLoss> {
-    let reached = find_reached_readers(snapshot);
+pub(crate) fn find_output_losses(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<OutputLoss> {
+    let reached = find_reached_readers(snapshot, cuts);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let readers = stacks.filter(|it| reached.contains(&it.id) && may_lose_much(snapshot, it));
-    let mut losses: Vec<_> = readers
-        .flat_map_iter(|stack| find_cached_losses(snapshot, stack))
-        .collect();
+    let by_reader = readers.map(|stack| {
+        (
+            stack.id,
+            query_with_owners(snapshot, "output losses", stack, find_losses),
+        )
+    });
+    let mut losses = Vec::new();
+    for (reader, result) in by_reader.collect::<Vec<_>>() {
+        losses.extend(result.found);
+        cuts.add(reader, &result.limits);
+    }
     losses.retain(|loss| is_great_loss(snapshot, loss.row));
     losses.sort_unstable();
     losses
@@ -97,8 +107,8 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
     Vec::from_iter(owners.filter(|(_, owner)| !snapshot.is_same_state(*owner, reader)))
 }
 
-/// The stacks that may get other values, also through stacks that pass them on. It needs no plan.
-fn find_reached_readers(snapshot: &Snapshot) -> BTreeSet<StackId> {
+/// The stacks that may get other values, also through stacks that pass them on.
+fn find_reached_readers(snapshot: &Snapshot, cuts: &mut CutSearches) -> BTreeSet<StackId> {
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let predicted = stacks.filter(|it| is_predicted(snapshot, it));
     let readers: Vec<_> = predicted
@@ -114,14 +124,51 @@ fn find_reached_readers(snapshot: &Snapshot) -> BTreeSet<StackId> {
         })
     });
     let mut reached: BTreeSet<_> = direct.map(|(reader, _)| *reader).collect();
-    for _ in 0..MAX_DEPTH {
+    let mut farthest = reached.clone();
+    for _ in 0..Limit::PassingStacks.maximum() {
         let next = readers
             .iter()
-            .filter(|(_, owners)| owners.iter().any(|(_, it)| reached.contains(it)));
-        let next = Vec::from_iter(next.map(|(reader, _)| *reader));
-        reached.extend(next);
+            .filter(|(_, owners)| owners.iter().any(|(_, it)| farthest.contains(it)));
+        farthest = next.map(|(reader, _)| *reader).collect();
+        reached.extend(&farthest);
+    }
+    let mut unfollowed = BTreeMap::new();
+    for (reader, owners) in &readers {
+        let facts = snapshot.claims.facts(*reader);
+        for (state, owner) in owners.iter().filter(|(_, it)| farthest.contains(it)) {
+            let names = unfollowed.entry(owner).or_insert_with(|| {
+                let owner = snapshot.stacks.lazy(*owner);
+                query_with_owners(
+                    snapshot,
+                    "unfollowed outputs",
+                    owner,
+                    find_unfollowed_outputs,
+                )
+            });
+            if names.iter().any(|name| facts.may_use_output(state, name)) {
+                cuts.add_without_location(*reader, Limit::PassingStacks);
+            }
+        }
     }
     reached
+}
+
+/// The outputs of a stack whose next values come from too far away for the search of its readers.
+fn find_unfollowed_outputs(snapshot: &Snapshot, stack: &LazyStack) -> BTreeSet<ArcStr> {
+    let list_given =
+        |depth| list_given_outputs(snapshot, stack.id, depth, &mut ExceededLimits::new());
+    let depth = Limit::PassingStacks.maximum();
+    let followed = depth.checked_sub(1).map(list_given).unwrap_or_default();
+    let all = list_given(depth);
+    if all == followed {
+        return BTreeSet::new();
+    }
+    let [followed, all] = [followed, all].map(|given| {
+        let plan = plan_later(snapshot, stack, &given);
+        let passed_on = plan.outputs.as_ref().map(|(_, names)| names.clone());
+        passed_on.unwrap_or_default()
+    });
+    &all - &followed
 }
 
 /// A real plan has the values of today, whatever the owners do next.
@@ -150,10 +197,16 @@ pub(crate) fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
                 .any(|it| it.owner.row().is_some()))
 }
 
-fn find_cached_losses(snapshot: &Snapshot, stack: &LazyStack) -> Vec<OutputLoss> {
-    let find = || find_losses(snapshot, stack);
-    match digest_owners(snapshot, stack.id, MAX_DEPTH) {
-        Some(owners) => snapshot.query(("output losses", owners), stack, find),
+/// Caches a result that also depends on the stacks behind the outputs that a stack reads.
+fn query_with_owners<T: Serialize + DeserializeOwned>(
+    snapshot: &Snapshot,
+    kind: &str,
+    stack: &LazyStack,
+    find: fn(&Snapshot, &LazyStack) -> T,
+) -> T {
+    let find = || find(snapshot, stack);
+    match digest_owners(snapshot, stack.id, Limit::PassingStacks.maximum()) {
+        Some(owners) => snapshot.query((kind, owners), stack, find),
         None => find(),
     }
 }
@@ -170,17 +223,23 @@ fn digest_owners(snapshot: &Snapshot, reader: StackId, depth: usize) -> Option<D
     Some(Digest::new(digests))
 }
 
-fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Vec<OutputLoss> {
-    let given = list_given_outputs(snapshot, stack.id, MAX_DEPTH);
+fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss>> {
+    let (depth, mut limits) = (Limit::PassingStacks.maximum(), ExceededLimits::new());
+    let given = list_given_outputs(snapshot, stack.id, depth, &mut limits);
+    let later = plan_later(snapshot, stack, &given);
+    limits.extend(later.limits.clone());
     let mut losses = Vec::new();
-    for &row in &plan_later(snapshot, stack, &given).removed {
+    for &row in &later.removed {
         let row = RowRef {
             stack: stack.id,
             row,
         };
         losses.extend(blame(snapshot, row, &given).map(|output| OutputLoss { output, row }));
     }
-    losses
+    Limited {
+        found: losses,
+        limits,
+    }
 }
 
 /// The first output that removes the object alone, or else the first of all.
@@ -208,7 +267,12 @@ fn blame(snapshot: &Snapshot, row: RowRef, given: &[GivenOutputs]) -> Option<Out
     cause.map(|(_, (_, origin))| origin.clone())
 }
 
-fn list_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Vec<GivenOutputs> {
+fn list_given_outputs(
+    snapshot: &Snapshot,
+    reader: StackId,
+    depth: usize,
+    limits: &mut ExceededLimits,
+) -> Vec<GivenOutputs> {
     let mut given = Vec::new();
     for (state, owner) in list_owners(snapshot, reader) {
         let is_used = |name: &ArcStr| snapshot.claims.facts(reader).may_use_output(state, name);
@@ -223,12 +287,13 @@ fn list_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Vec
         }
         let mut value = None;
         if depth > 0 && is_predicted(snapshot, stack) {
-            let earlier = list_given_outputs(snapshot, owner, depth - 1);
+            let earlier = list_given_outputs(snapshot, owner, depth - 1, limits);
+            let later = plan_later(snapshot, stack, &earlier);
+            limits.extend(later.limits.clone());
             let mut origins = earlier.iter().flat_map(|outputs| &outputs.causes);
-            if let (Some((outputs, passed_on)), Some((_, origin))) = (
-                &plan_later(snapshot, stack, &earlier).outputs,
-                origins.next(),
-            ) {
+            if let (Some((outputs, passed_on)), Some((_, origin))) =
+                (&later.outputs, origins.next())
+            {
                 let used = passed_on.iter().filter(|name| is_used(name));
                 causes.extend(used.map(|name| (name.clone(), origin.clone())));
                 value = Some(outputs.to_next_value(state));
@@ -271,7 +336,9 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     let mut plan = LaterPlan {
         removed,
         outputs: None,
+        limits: later.exceeded_limits(),
     };
+    plan.limits.extend(changes.limits.clone());
     if !passed_on.is_empty() {
         plan.outputs = Some((NextOutputs::new(&later, &changes, &names), passed_on));
     }

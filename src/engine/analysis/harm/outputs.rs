@@ -14,7 +14,7 @@ use gantrycd_plan::{
     NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
 };
 
-use crate::{Snapshot, SnapshotDiff};
+use crate::{CutSearches, Snapshot, SnapshotDiff};
 
 /// The outputs that the stacks of a snapshot read from each other.
 #[derive(Clone, Default)]
@@ -131,6 +131,23 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
         unknown.extend(names.iter().map(|name| format!("{name} of {owner}")));
     }
     unknown
+}
+
+/// Adds the limits in the rehearsal of a reader, and in the outputs of the stacks that it reads.
+pub(crate) fn add_cut_reads(snapshot: &Snapshot, reader: StackId, cuts: &mut CutSearches) {
+    if !snapshot.claims.has_stack(reader) {
+        return;
+    }
+    let mut has_owner = false;
+    for state in snapshot.claims.facts(reader).read_states() {
+        if let Some(owner) = find_applied_owner(snapshot, state) {
+            cuts.add(owner, &find_output_changes(snapshot, owner).limits);
+            has_owner = true;
+        }
+    }
+    if has_owner {
+        cuts.add(reader, &rehearse(snapshot, reader).limits);
+    }
 }
 
 fn rehearse(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {

@@ -10,13 +10,16 @@ use gantrycd_claims::{RowRef, Timing};
 use gantrycd_identity::ResourceType;
 use gantrycd_inputs::project::{RowId, StackId, StackInput};
 use gantrycd_language::eval::{Location, Value};
-use gantrycd_plan::{LazyStack, PassedValues, find_value_failure, plan_stack};
+use gantrycd_plan::{
+    ExceededLimits, LazyStack, Limited, PassedValues, find_value_failure, plan_stack,
+};
 use parking_lot::Mutex;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
+use super::cut_searches::SearchResult;
 use super::output_values::{is_great_loss, list_further_removals, may_lose_much};
-use crate::Snapshot;
+use crate::{CutSearches, Snapshot};
 
 /// The harm that the value of `owner` does to a reader.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,17 +43,21 @@ struct ValueRead {
 
 /// The rows of an owner whose value is known, each with whether a reader can take that value apart.
 #[derive(Serialize, Deserialize)]
-struct KnownValues(BTreeMap<RowId, bool>);
+struct KnownValues(Limited<BTreeMap<RowId, bool>>);
 
 /// Most edits of an owner leave its values as they are.
-type LastTrial = Mutex<Option<(Vec<(ValueRead, Value)>, Vec<ValueHarm>)>>;
+type LastTrial = Mutex<Option<(Vec<(ValueRead, Value)>, Limited<Vec<ValueHarm>>)>>;
 
 /// Sorted.
-pub fn find_value_harms(snapshot: &Snapshot) -> Vec<ValueHarm> {
+pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<ValueHarm> {
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let mut harms: Vec<_> = stacks
-        .flat_map_iter(|stack| find_in_reader(snapshot, stack))
-        .collect();
+    let by_reader =
+        stacks.map(|stack| SearchResult::new(|cuts| find_in_reader(snapshot, stack, cuts)));
+    let mut harms = Vec::new();
+    for result in by_reader.collect::<Vec<_>>() {
+        harms.extend(result.found);
+        cuts.0.extend(result.cuts.0);
+    }
     harms.retain(|harm| match harm.effect {
         ValueEffect::Fails(..) => true,
         ValueEffect::Removes(row) => is_great_loss(snapshot, row),
@@ -59,8 +66,12 @@ pub fn find_value_harms(snapshot: &Snapshot) -> Vec<ValueHarm> {
     harms
 }
 
-fn find_in_reader(snapshot: &Snapshot, stack: &LazyStack) -> Vec<ValueHarm> {
-    let reads = list_reads(snapshot, stack);
+fn find_in_reader(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    cuts: &mut CutSearches,
+) -> Vec<ValueHarm> {
+    let reads = list_reads(snapshot, stack, cuts);
     let may_fail = reads.iter().any(|(_, has_parts)| *has_parts);
     if reads.is_empty() || !may_fail && !may_lose_much(snapshot, stack) {
         return Vec::new();
@@ -71,14 +82,20 @@ fn find_in_reader(snapshot: &Snapshot, stack: &LazyStack) -> Vec<ValueHarm> {
         .into_iter()
         .map(|owner| snapshot.stacks.lazy(owner).cacheable_digest());
     let find = || try_values(snapshot, stack, &reads, may_fail);
-    match digests.collect::<Option<Vec<_>>>() {
+    let harms = match digests.collect::<Option<Vec<_>>>() {
         Some(digests) => snapshot.query(("value harms", Digest::new(digests)), stack, find),
         None => find(),
-    }
+    };
+    cuts.add(stack.id, &harms.limits);
+    harms.found
 }
 
 /// The reads of known values. The flag is that of [`KnownValues`].
-fn list_reads(snapshot: &Snapshot, stack: &LazyStack) -> Vec<(ValueRead, bool)> {
+fn list_reads(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    cuts: &mut CutSearches,
+) -> Vec<(ValueRead, bool)> {
     let mut reads = Vec::new();
     // A real plan has read the old values.
     let dependencies = snapshot
@@ -97,10 +114,9 @@ fn list_reads(snapshot: &Snapshot, stack: &LazyStack) -> Vec<(ValueRead, bool)> 
         }) {
             continue;
         }
-        if let Some(has_parts) = find_known_values(snapshot, snapshot.stacks.lazy(owner.stack))
-            .0
-            .get(&owner.row)
-        {
+        let KnownValues(known) = find_known_values(snapshot, snapshot.stacks.lazy(owner.stack));
+        cuts.add(owner.stack, &known.limits);
+        if let Some(has_parts) = known.found.get(&owner.row) {
             reads.push((ValueRead { reader, owner }, *has_parts));
         }
     }
@@ -114,13 +130,12 @@ fn find_known_values<'a>(snapshot: &Snapshot, owner: &'a LazyStack) -> &'a Known
             .is_some_and(|it| it.contains([',', '{', '[', '\n']))
     };
     let find = || {
-        KnownValues(
-            list_values(owner)
-                .0
-                .iter()
-                .map(|(row, value)| (*row, has_parts(value)))
-                .collect(),
-        )
+        let PassedValues(values) = list_values(owner);
+        let rows = values.found.iter();
+        KnownValues(Limited {
+            found: rows.map(|(row, value)| (*row, has_parts(value))).collect(),
+            limits: values.limits.clone(),
+        })
     };
     owner
         .answers
@@ -138,10 +153,11 @@ fn try_values(
     stack: &LazyStack,
     reads: &[ValueRead],
     may_fail: bool,
-) -> Vec<ValueHarm> {
+) -> Limited<Vec<ValueHarm>> {
     let find_value = |owner: RowRef| {
         list_values(snapshot.stacks.lazy(owner.stack))
             .0
+            .found
             .get(&owner.row)
             .cloned()
     };
@@ -156,14 +172,14 @@ fn try_values(
     {
         return harms.clone();
     }
-    let effects = find_effects(snapshot, stack, &values, may_fail);
+    let mut limits = ExceededLimits::new();
+    let mut find = |values: &[_]| find_effects(snapshot, stack, values, may_fail, &mut limits);
+    let effects = find(&values);
     let mut harms = Vec::new();
     for effect in effects {
         // The first value that does it alone is to blame, or else the first of all.
         let mut alone = values.iter().filter(|value| {
-            values.len() == 1
-                || find_effects(snapshot, stack, std::slice::from_ref(value), may_fail)
-                    .contains(&effect)
+            values.len() == 1 || find(std::slice::from_ref(*value)).contains(&effect)
         });
         if let Some((read, _)) = alone.next().or(values.first()) {
             harms.push(ValueHarm {
@@ -172,6 +188,10 @@ fn try_values(
             });
         }
     }
+    let harms = Limited {
+        found: harms,
+        limits,
+    };
     *last.lock() = Some((values, harms.clone()));
     harms
 }
@@ -181,6 +201,7 @@ fn find_effects(
     stack: &LazyStack,
     values: &[(ValueRead, Value)],
     may_fail: bool,
+    limits: &mut ExceededLimits,
 ) -> Vec<ValueEffect> {
     let usual = stack.force();
     let by_address = values
@@ -190,13 +211,14 @@ fn find_effects(
         read_values: Some(Arc::new(by_address.collect())),
         ..usual.input.clone()
     };
-    if may_fail && let Some(location) = find_value_failure(&input) {
+    if may_fail && let Some(location) = find_value_failure(&input, limits) {
         return vec![ValueEffect::Fails(
             stack.id,
             snapshot.written_location(location),
         )];
     }
     let later = plan_stack(input, &snapshot.registry, None);
+    limits.extend(later.exceeded_limits());
     let removed = list_further_removals(usual, &later).into_iter();
     Vec::from_iter(removed.map(|row| {
         ValueEffect::Removes(RowRef {

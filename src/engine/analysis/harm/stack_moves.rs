@@ -8,34 +8,29 @@ mod stack_move;
 use std::collections::BTreeMap;
 use std::hash::Hash;
 
+use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::moves::{
     Arrival, BlockLikeness, MoveEvidence, MoveSign, MovedObject, NewAddress, PastedBlock,
     PlacementMatch, moved_objects, new_addresses,
 };
-use rustc_hash::FxHashMap;
+use gantrycd_plan::{LazyStack, Limited};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::find_abandoned_copy;
-use crate::Snapshot;
+use crate::{CutSearches, Snapshot};
 
 pub use stack_move::StackMove;
 
 /// The code of the finding, which a comment in the new stack can allow.
 pub const UNFINISHED_MOVE: &str = "unfinished-move";
 
-/// An address or a name that leaves more stacks than this at once does not show where an object goes.
-pub(crate) const MAX_STACKS_PER_SIGN: usize = 64;
-
-/// A common type alone makes the planner compare at most this many pairs of stacks.
-const MAX_PAIRS_PER_TYPE: usize = 256;
-
 /// Sorted by the old and then by the new stack.
-pub(crate) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
-    let mut moves = find_move_candidates(snapshot, |_| true);
+pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<StackMove> {
+    let mut moves = compare_pairs(snapshot, |_| true, cuts);
     keep_best(
         &mut moves,
         |it, object| (it.from, object.old_row),
@@ -47,6 +42,11 @@ pub(crate) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
         |it| it.from,
     );
     moves.retain(|found| found.best_evidence() > MoveEvidence::Company);
+    if let Some(revision) = &snapshot.revision {
+        cuts.0.extend(revision.cut_pastes.0.iter().cloned());
+    }
+    cuts.0
+        .retain(|cut| has_unpaired_rows(snapshot, cut.stack, &moves));
     for StackMove {
         to,
         objects,
@@ -62,19 +62,44 @@ pub(crate) fn find_stack_moves(snapshot: &Snapshot) -> Vec<StackMove> {
     moves
 }
 
+/// A limit hides nothing if another sign has shown where each object of the stack goes.
+fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -> bool {
+    let own = moves[moves.partition_point(|it| it.from < stack)..].iter();
+    let objects = own
+        .take_while(|it| it.from == stack)
+        .flat_map(|it| &it.objects);
+    let paired = FxHashSet::from_iter(objects.map(|object| object.old_row));
+    paired.is_empty()
+        || snapshot.stacks[stack]
+            .leaving_rows()
+            .any(|row| !paired.contains(&row))
+}
+
 /// The moves between some pairs of stacks, with the objects that fit another pair better.
 pub fn find_move_candidates(
     snapshot: &Snapshot,
     is_wanted: impl Fn([StackId; 2]) -> bool,
 ) -> Vec<StackMove> {
-    let mut pairs = find_common_signs(snapshot);
+    compare_pairs(snapshot, is_wanted, &mut CutSearches::default())
+}
+
+fn compare_pairs(
+    snapshot: &Snapshot,
+    is_wanted: impl Fn([StackId; 2]) -> bool,
+    cuts: &mut CutSearches,
+) -> Vec<StackMove> {
+    let mut pairs = find_common_signs(snapshot, cuts);
     pairs.retain(|&(from, to), _| is_wanted([from, to]));
-    let compare = |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs);
+    let compare =
+        |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs, cuts);
     Vec::from_iter(pairs.into_iter().filter_map(compare))
 }
 
 /// By the old and the new stack.
-fn find_common_signs(snapshot: &Snapshot) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
+fn find_common_signs(
+    snapshot: &Snapshot,
+    cuts: &mut CutSearches,
+) -> BTreeMap<(StackId, StackId), Vec<MoveSign>> {
     let mut leaving = FxHashMap::<_, Vec<_>>::default();
     let stacks = snapshot.stacks.iter_lazy();
     for stack in stacks.filter(|it| !it.has_only_state() || is_deleted(snapshot, it)) {
@@ -82,7 +107,7 @@ fn find_common_signs(snapshot: &Snapshot) -> BTreeMap<(StackId, StackId), Vec<Mo
             leaving.entry(sign).or_default().push(stack.id);
         }
     }
-    leaving.retain(|_, stacks| stacks.len() <= MAX_STACKS_PER_SIGN);
+
     let mut common = BTreeMap::<_, Vec<_>>::new();
     if leaving.is_empty() {
         return common;
@@ -96,7 +121,20 @@ fn find_common_signs(snapshot: &Snapshot) -> BTreeMap<(StackId, StackId), Vec<Mo
     }
     for (sign, targets) in arriving {
         let sources = &leaving[sign];
-        if sign.is_type() && sources.len() * targets.len() > MAX_PAIRS_PER_TYPE {
+        let (limit, count) = if sign.is_type() {
+            (Limit::StackPairs, sources.len() * targets.len())
+        } else {
+            (Limit::MoveOrigins, sources.len())
+        };
+        if !limit.allows(count) {
+            // A stack that loses and gains a sign replaces its own resource, as after an edit of a
+            // shared module.
+            let mut others = targets
+                .iter()
+                .filter(|to| sources.binary_search(to).is_err());
+            if others.any(|to| may_gain(snapshot, *to, sign, |it| leaving.contains_key(it))) {
+                sources.iter().for_each(|from| cuts.add_move(*from, limit));
+            }
             continue;
         }
         for from in sources {
@@ -114,11 +152,28 @@ fn find_common_signs(snapshot: &Snapshot) -> BTreeMap<(StackId, StackId), Vec<Mo
     common
 }
 
+/// Whether [`compare_stacks`] could take a sign as new in a stack. Without a state, all its blocks
+/// look new.
+fn may_gain(
+    snapshot: &Snapshot,
+    stack: StackId,
+    sign: &MoveSign,
+    is_leaving: impl Fn(&MoveSign) -> bool,
+) -> bool {
+    let arriving = &snapshot.stacks.lazy(stack).outline.move_signs.arriving;
+    let blocks = || arriving.iter().filter(|it| it.is_block());
+    !sign.is_block()
+        || snapshot.knows_all_rows(stack)
+        || snapshot.revision.iter().any(|it| it.adds(stack, sign))
+        || 2 * blocks().filter(|it| is_leaving(it)).count() > blocks().count()
+}
+
 fn compare_stacks(
     snapshot: &Snapshot,
     from: StackId,
     to: StackId,
     signs: &[MoveSign],
+    cuts: &mut CutSearches,
 ) -> Option<StackMove> {
     let (old, new) = (snapshot.stacks.lazy(from), snapshot.stacks.lazy(to));
     let is_merge = is_merged_into(snapshot, old, new);
@@ -160,7 +215,7 @@ fn compare_stacks(
         return None;
     };
     let had_blocks = revision.is_some() && !is_added && !snapshot.knows_all_rows(to);
-    let objects = find_moved_objects(snapshot, old, new, pasted, is_new && !had_blocks);
+    let objects = find_moved_objects(snapshot, old, new, pasted, is_new && !had_blocks, cuts);
     let found = StackMove {
         from,
         to,
@@ -199,8 +254,15 @@ fn find_moved_objects(
     new: &LazyStack,
     pasted: &[PastedBlock],
     are_blocks_new: bool,
+    cuts: &mut CutSearches,
 ) -> Vec<MovedObject> {
-    let mut objects = pair_objects(snapshot, old, new, pasted);
+    let Limited {
+        found: mut objects,
+        limits,
+    } = pair_objects(snapshot, old, new, pasted);
+    for limit in limits.into_keys() {
+        cuts.add_move(old.id, limit);
+    }
     // The further steps would plan both stacks.
     if objects.is_empty() {
         return objects;
@@ -253,15 +315,18 @@ fn pair_objects(
     old: &LazyStack,
     new: &LazyStack,
     pasted: &[PastedBlock],
-) -> Vec<MovedObject> {
+) -> Limited<Vec<MovedObject>> {
     let find = || moved_objects(old.force(), new.force(), pasted, &snapshot.registry);
     let Some(digest) = new.cacheable_digest().filter(|_| pasted.is_empty()) else {
         return find();
     };
     let mut found = None;
-    let are_unrelated = || found.insert(find()).is_empty();
+    let are_unrelated = || {
+        let objects = found.insert(find());
+        objects.found.is_empty() && objects.limits.is_empty()
+    };
     if snapshot.query(("unrelated stack", digest), old, are_unrelated) {
-        return Vec::new();
+        return Limited::default();
     }
     found.unwrap_or_else(find)
 }

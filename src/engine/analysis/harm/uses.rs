@@ -16,5 +16,5 @@ pub(crate) use harm::find_harmed_users;
 pub(crate) use id_users::IdUsers;
 pub(crate) use needed_rows::users_of;
 pub use needed_rows::{find_holder, is_needed_by_others, row_coverage};
-pub(crate) use searches::update_searched_stacks;
-pub use second_matches::find_second_matches;
+pub(crate) use searches::{find_rows_leaving_searches, update_searched_stacks};
+pub(crate) use second_matches::find_second_matches;

@@ -19,8 +19,8 @@ use gantrycd_plan::predict::{assume_rows, deciding_variables, is_default_in_use,
 use gantrycd_plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
 use rayon::prelude::*;
 
-use crate::Snapshot;
 use crate::harm::uses::{argument_ids, configured_uses};
+use crate::{CutSearches, Snapshot};
 
 use super::OlderSnapshot;
 use super::readers::{OlderObject, ReaderSearch};
@@ -45,10 +45,13 @@ struct ConcernSearch<'a> {
     predecessors: HashMap<StackId, StackId>,
     readers: ReaderSearch<'a>,
     parts: BTreeMap<StackId, ConcernedParts>,
+    /// The stacks that give up an id or a name. Any other stack may have it in an argument.
+    owners: BTreeSet<StackId>,
+    cuts: CutSearches,
 }
 
 impl OlderSnapshot {
-    pub(super) fn find_assumptions(&self) -> HashMap<StackId, Assumptions> {
+    pub(super) fn find_assumptions(&self) -> (HashMap<StackId, Assumptions>, CutSearches) {
         let mut search = ConcernSearch::new(self);
         for &id in self.revision.edited.keys() {
             if let Some(stacks @ [old, new]) = search.find_versions(id) {
@@ -59,12 +62,13 @@ impl OlderSnapshot {
                 }
             }
         }
+        search.cuts.add_users(&self.current, &search.owners);
         let parts = std::mem::take(&mut search.parts).into_par_iter();
         let assumptions = parts.filter_map(|(id, parts)| {
             let stacks = search.find_versions(id)?;
             Some((id, self.assume(stacks, parts)?))
         });
-        assumptions.collect()
+        (assumptions.collect(), search.cuts)
     }
 
     fn assume(
@@ -109,6 +113,8 @@ impl<'a> ConcernSearch<'a> {
             predecessors: predecessors.collect(),
             readers: ReaderSearch::new([&older.snapshot, &older.current]),
             parts: BTreeMap::new(),
+            owners: older.revision.deleted_stacks().collect(),
+            cuts: CutSearches::default(),
         }
     }
 
@@ -127,6 +133,14 @@ impl<'a> ConcernSearch<'a> {
     fn add_stack_without_state(&mut self, old: &Stack, id: StackId) {
         let current = &self.older.current;
         let facts = current.claims.facts(id);
+        let older = &self.older.snapshot;
+        let in_arguments = &argument_ids(older, older.stacks.lazy(old.id)).limits;
+        for limit in old.exceeded_limits().keys().chain(in_arguments.keys()) {
+            // An object beyond the limit gets no assumed row, so its removal is not found.
+            if limit.hides_values() {
+                self.cuts.add_without_location(id, *limit);
+            }
+        }
         if list_outputs(&old.outputs).is_some_and(|it| Some(it) != list_outputs(&facts.outputs)) {
             self.parts.entry(id).or_default();
         }
@@ -167,7 +181,7 @@ impl<'a> ConcernSearch<'a> {
     }
 
     /// The older resources that give up a name which another stack has.
-    fn find_used_names(&self, old: StackId, new: StackId) -> Vec<Address> {
+    fn find_used_names(&mut self, old: StackId, new: StackId) -> Vec<Address> {
         let (older, current) = (&self.older.snapshot, &self.older.current);
         let [before, after] = [(older, old), (current, new)]
             .map(|(snapshot, id)| &argument_ids(snapshot, snapshot.stacks.lazy(id)).declared);
@@ -177,6 +191,7 @@ impl<'a> ConcernSearch<'a> {
             .iter()
             .filter(|it| !kept.contains(&(it.name.id, &it.block.address)))
         {
+            self.owners.insert(new);
             let owner = NameOwner::declared(older.claims.facts(old), name);
             if !current
                 .claims
@@ -227,6 +242,7 @@ impl<'a> ConcernSearch<'a> {
     /// Returns whether another stack needs the object. `owner` is today's id of its stack.
     #[deny(clippy::wildcard_enum_match_arm)]
     fn add_users_of_object(&mut self, owner: StackId, object: &OlderObject) -> bool {
+        self.owners.insert(owner);
         let (older, mut has_users) = (self.older, false);
         for user in object.find_users([&older.snapshot, &older.current]) {
             has_users |= match user {

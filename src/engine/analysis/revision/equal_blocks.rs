@@ -7,13 +7,14 @@ use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
 use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, is_editable};
 use gantrycd_plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::harm::stack_moves::MAX_STACKS_PER_SIGN;
+use crate::CutSearches;
 
 use super::Snapshot;
 
@@ -63,6 +64,7 @@ pub(super) fn find_pasted_blocks(
     snapshots @ [older, current]: [&Snapshot; 2],
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
+    cuts: &mut CutSearches,
 ) -> PastedBlocks {
     let (mut deleted, mut predecessors) = (BTreeMap::new(), BTreeMap::new());
     for (&id, &successor) in successors {
@@ -81,6 +83,7 @@ pub(super) fn find_pasted_blocks(
         // Most changes delete no block, and need no list of their new ones.
         return pasted;
     }
+    let mut crowded = FxHashSet::default();
     for &id in changed {
         let old = predecessors.get(&id).and_then(|it| find_tree(older, *it));
         for new in &list_own_blocks(id, find_tree(current, id), old) {
@@ -88,7 +91,21 @@ pub(super) fn find_pasted_blocks(
                 continue;
             };
             for key in list_keys(new, search.has_import(new)) {
-                for old in by_key.get(&key).into_iter().flatten() {
+                let origins = by_key.get(&key).map_or(&[][..], Vec::as_slice);
+                if !Limit::MoveOrigins.allows(origins.len()) {
+                    let mut first = origins.iter().take(Limit::MoveOrigins.maximum() + 1);
+                    let may_move = first
+                        .any(|old| search.compare(old, new, &key) > Some(BlockLikeness::Common));
+                    if may_move && crowded.insert(origins.as_ptr()) {
+                        for old in origins {
+                            // A deleted stack has no place for a finding.
+                            let stack = current.stacks.get_lazy(old.stack).map_or(id, |it| it.id);
+                            cuts.add_move(stack, Limit::MoveOrigins);
+                        }
+                    }
+                    continue;
+                }
+                for old in origins {
                     if let Some(likeness) = search.compare(old, new, &key) {
                         pasted
                             .entry((old.stack, id))
@@ -135,9 +152,7 @@ impl PasteSearch<'_> {
                 by_key.entry(key).or_default().push(block);
             }
         }
-        for by_key in by_type.values_mut() {
-            by_key.retain(|_, blocks| blocks.len() <= MAX_STACKS_PER_SIGN);
-        }
+
         by_type
     }
 

@@ -136,7 +136,10 @@ impl ChangeReach {
             | GapReason::UnknownId
             | GapReason::HiddenParent => self.changes_objects,
             _ if reason.hides_code()
-                || matches!(reason, GapReason::NoState | GapReason::OldState) =>
+                || matches!(
+                    reason,
+                    GapReason::NoState | GapReason::OldState | GapReason::Limit
+                ) =>
             {
                 self.changes_objects || self.stacks.contains(&stack)
             }

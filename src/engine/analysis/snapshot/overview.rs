@@ -3,27 +3,83 @@
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-use gantrycd_claims::ConfiguredUses;
+use gantrycd_claims::{ConfiguredUses, Link};
 use gantrycd_identity::Realm;
 use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashSet;
 
+use crate::harm::cut_searches::{CutSearches, SearchResult, find_cut_searches};
+use crate::harm::output_values::find_output_losses;
+use crate::harm::passed_values::find_value_harms;
 use crate::harm::stack_moves::find_stack_moves;
-use crate::{Snapshot, StackMove};
+use crate::harm::uses::find_second_matches;
+use crate::{OutputLoss, Snapshot, StackMove, ValueHarm};
 
 /// Each update of a snapshot starts with an empty one.
 #[derive(Default)]
 pub(crate) struct Overview {
     pub(crate) configured_uses: OnceLock<ConfiguredUses>,
-    stack_moves: OnceLock<Vec<StackMove>>,
+    stack_moves: OnceLock<SearchResult<StackMove>>,
+    output_losses: OnceLock<SearchResult<OutputLoss>>,
+    value_harms: OnceLock<SearchResult<ValueHarm>>,
+    second_matches: OnceLock<SearchResult<Link>>,
+    cut_searches: OnceLock<CutSearches>,
+    /// The limits that have ended the search for the assumed rows of a revision.
+    pub(crate) cut_assumptions: CutSearches,
     realms: OnceLock<BTreeMap<Realm, usize>>,
     stacks_with_harm: OnceLock<FxHashSet<StackId>>,
+}
+
+impl Overview {
+    pub(crate) fn for_revision(cut_assumptions: CutSearches) -> Self {
+        Self {
+            cut_assumptions,
+            ..Self::default()
+        }
+    }
+}
+
+/// Like `get_or_init`, for parallel work. While a thread of the pool waits for that work, it takes
+/// other tasks, which may need the same cell.
+pub(crate) fn get_or_compute<T>(cell: &OnceLock<T>, compute: impl FnOnce() -> T) -> &T {
+    cell.get().unwrap_or_else(|| {
+        let result = compute();
+        cell.get_or_init(|| result)
+    })
 }
 
 impl Snapshot {
     /// The objects that go from one stack to another, sorted by the old and the new stack.
     pub fn stack_moves(&self) -> &[StackMove] {
-        (self.overview.stack_moves).get_or_init(|| find_stack_moves(self))
+        &self.move_search().found
+    }
+
+    pub(crate) fn move_search(&self) -> &SearchResult<StackMove> {
+        let search = || SearchResult::new(|cuts| find_stack_moves(self, cuts));
+        self.overview.stack_moves.get_or_init(search)
+    }
+
+    /// See [`find_output_losses`].
+    pub fn output_losses(&self) -> &SearchResult<OutputLoss> {
+        let search = || SearchResult::new(|cuts| find_output_losses(self, cuts));
+        get_or_compute(&self.overview.output_losses, search)
+    }
+
+    /// See [`find_value_harms`].
+    pub fn value_harms(&self) -> &SearchResult<ValueHarm> {
+        let search = || SearchResult::new(|cuts| find_value_harms(self, cuts));
+        get_or_compute(&self.overview.value_harms, search)
+    }
+
+    /// See [`find_second_matches`].
+    pub fn second_matches(&self) -> &SearchResult<Link> {
+        let search = || SearchResult::new(|cuts| find_second_matches(self, cuts));
+        get_or_compute(&self.overview.second_matches, search)
+    }
+
+    /// The searches for harm that have ended at a limit.
+    pub fn cut_searches(&self) -> &CutSearches {
+        get_or_compute(&self.overview.cut_searches, || find_cut_searches(self))
     }
 
     /// The number of stacks for each realm that is used after the next apply.

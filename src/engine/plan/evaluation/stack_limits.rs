@@ -29,8 +29,19 @@ impl Evaluation<'_> {
     }
 
     /// The limits that the evaluations of the stack have exceeded.
-    pub(super) fn take_exceeded_limits(&self) -> ExceededLimits {
+    pub(crate) fn take_exceeded_limits(&self) -> ExceededLimits {
+        // No expression reports a refusal that follows the last one.
+        if let Some(limit) = self.budget().take_exceeded() {
+            self.report_stack_limit(limit);
+        }
         self.limits.exceeded.take()
+    }
+
+    /// Records a limit for which no single expression is to blame.
+    pub(crate) fn report_stack_limit(&self, limit: Limit) {
+        if let Some(location) = self.stack.location() {
+            self.report_limit(limit, InstanceId::ROOT, location);
+        }
     }
 
     /// Records that a limit makes the code at a location in a module instance unknown.

@@ -5,6 +5,7 @@
 
 use std::hash::Hasher;
 
+use gantrycd_base::limits::Limit;
 use gantrycd_identity::mention::is_ignored_start;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::OverlapType;
@@ -15,9 +16,6 @@ use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 use rustc_hash::FxHasher;
 
 use super::{BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated};
-
-/// The search gives up after this many expressions and instances. That also ends a cycle.
-const MAX_STEPS: usize = 128;
 
 /// The functions whose results have only whole texts of their arguments.
 const COPYING_FUNCTIONS: &str = "coalesce compact concat distinct element flatten jsonencode \
@@ -84,6 +82,7 @@ impl Evaluation<'_> {
             evaluation: self,
             found: ValueSources::default(),
             steps: 0,
+            active: Vec::new(),
         };
         let (name, rest) = path.split_once('.').unwrap_or((path, ""));
         let block = resource.block;
@@ -104,6 +103,13 @@ impl Evaluation<'_> {
                 };
                 is_complete &= result.is_some();
             }
+        }
+        if !Limit::SourceSteps.allows(search.steps) {
+            self.report_limit(
+                Limit::SourceSteps,
+                resource.module_instance,
+                block.base().header_location(),
+            );
         }
         search.found.has_other_source = !is_complete;
         search.found
@@ -134,6 +140,8 @@ struct SourceSearch<'a> {
     evaluation: &'a Evaluation<'a>,
     found: ValueSources,
     steps: usize,
+    /// The expressions on the way to the current one, each with its module instance.
+    active: Vec<(InstanceId, *const Expression)>,
 }
 
 impl SourceSearch<'_> {
@@ -147,7 +155,7 @@ impl SourceSearch<'_> {
 
     fn take_step(&mut self) -> Option<()> {
         self.steps += 1;
-        (self.steps <= MAX_STEPS).then_some(())
+        Limit::SourceSteps.allows(self.steps).then_some(())
     }
 
     fn add(
@@ -157,11 +165,19 @@ impl SourceSearch<'_> {
         path: &[InstanceKey],
     ) -> Option<()> {
         let value = self.evaluate(context, expression);
-        if !value.is_wholly_known() {
-            return self.follow(context, expression, path);
+        if value.is_wholly_known() {
+            self.found.known.push(value);
+            return Some(());
         }
-        self.found.known.push(value);
-        Some(())
+        let key = (context.module, std::ptr::from_ref(expression));
+        if self.active.contains(&key) {
+            // Terraform refuses a cycle, so it must not look like a limit.
+            return None;
+        }
+        self.active.push(key);
+        let result = self.follow(context, expression, path);
+        self.active.pop();
+        result
     }
 
     fn add_body(&mut self, context: SourceContext, body: &Body) -> Option<()> {
@@ -374,7 +390,7 @@ impl SourceSearch<'_> {
 
     /// The keys of the instances that a path selects, and the rest of the path.
     fn select_instances<'p>(
-        &self,
+        &mut self,
         module: InstanceId,
         block: &MergedBlock,
         path: &'p [InstanceKey],
@@ -388,12 +404,14 @@ impl SourceSearch<'_> {
         {
             return Some((vec![Some(key.clone())], rest));
         }
-        match self.evaluation.block_instances(module, block) {
-            BlockInstances::Known(known) if known.all.len() <= MAX_STEPS => {
-                Some((known.all.iter().map(|it| it.key().cloned()).collect(), path))
-            }
-            _ => None,
+        let BlockInstances::Known(known) = self.evaluation.block_instances(module, block) else {
+            return None;
+        };
+        if !Limit::SourceSteps.allows(known.all.len()) {
+            self.steps += known.all.len();
+            return None;
         }
+        Some((known.all.iter().map(|it| it.key().cloned()).collect(), path))
     }
 }
 

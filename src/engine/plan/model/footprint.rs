@@ -7,6 +7,7 @@ use std::sync::Arc;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
 use gantrycd_language::eval::Location;
+use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Footprint {
@@ -36,3 +37,10 @@ pub type DataFiles = BTreeMap<Arc<Path>, Source>;
 
 /// The first location at which a stack exceeds each limit.
 pub type ExceededLimits = BTreeMap<Limit, Location>;
+
+/// The result of a search in one stack. It is complete only if `limits` is empty.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Limited<T> {
+    pub found: T,
+    pub limits: ExceededLimits,
+}

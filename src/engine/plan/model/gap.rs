@@ -77,6 +77,8 @@ pub enum GapReason {
     LegacyProvider,
     /// No rule gives the type an identity or a key, or predicts the id of a new object.
     NoRule,
+    /// A plan or a search has ended at a limit.
+    Limit,
 }
 
 impl GapReason {
@@ -98,6 +100,7 @@ impl GapReason {
                 | Self::UnknownId
                 | Self::HiddenParent
                 | Self::DeletedStack
+                | Self::Limit
         )
     }
 
@@ -165,6 +168,7 @@ impl GapReason {
             Self::InvalidTag => "invalid-tag",
             Self::UnsupportedProvider | Self::LegacyProvider => "unsupported-provider",
             Self::NoRule => "no-rule",
+            Self::Limit => "analysis-limit",
         }
     }
 }

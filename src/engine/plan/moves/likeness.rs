@@ -1,5 +1,6 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
+use gantrycd_base::limits::Limit;
 use gantrycd_identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::replacement::ArgumentChange;
@@ -9,9 +10,6 @@ use ipnet::IpNet;
 
 use crate::evaluation::Evaluations;
 use crate::predict::{NameProof, compare_id};
-
-/// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
-const MAX_PAIRS: usize = 20_000;
 
 /// The signs that a new resource or module instance is an old one. A greater value fits better.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -150,11 +148,15 @@ pub(super) enum Pairing<'n, New> {
 
 /// Pairs each old item with a new one, if each of the two fits the other better than all others do.
 pub(super) fn pair<'n, Old, New>(
+    evaluations: &Evaluations,
     old: &[Old],
     new: &'n [New],
     compare: impl Fn(&Old, &New) -> Option<Likeness>,
 ) -> Vec<Pairing<'n, New>> {
-    if old.len().saturating_mul(new.len()) > MAX_PAIRS {
+    if !Limit::ResourcePairs.allows(old.len().saturating_mul(new.len())) {
+        evaluations
+            .with_defaults
+            .report_stack_limit(Limit::ResourcePairs);
         return old.iter().map(|_| Pairing::Unknown).collect();
     }
     let compare_all = |old| Vec::from_iter(new.iter().map(|new| compare(old, new)));

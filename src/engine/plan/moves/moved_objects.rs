@@ -12,8 +12,8 @@ use gantrycd_inputs::project::{NodeId, RowId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::evaluation::{Evaluations, Instance};
-use crate::model::{Action, Doubt, Stack};
-use crate::predict::{generates_new_values, with_evaluations};
+use crate::model::{Action, Doubt, Limited, Stack};
+use crate::predict::{generates_new_values, search_stack, with_evaluations};
 
 use super::moved_object::{Mismatch, MoveEvidence, MovedObject};
 use super::pasted_block::PastedBlock;
@@ -55,14 +55,19 @@ pub fn moved_objects(
     new: &Stack,
     pasted: &[PastedBlock],
     registry: &IdentityRegistry,
-) -> Vec<MovedObject> {
-    let objects = with_evaluations(new, |own| {
-        let find = |other: Option<&Evaluations>| {
+) -> Limited<Vec<MovedObject>> {
+    let find = |other: Option<&Evaluations>| {
+        let mut objects = search_stack(new, |own| {
             find_moved_objects(own, registry, new, old, other, pasted)
-        };
-        with_evaluations(old, |other| find(Some(other))).unwrap_or_else(|| find(None))
-    });
-    objects.unwrap_or_default()
+        });
+        if let Some(other) = other {
+            objects
+                .limits
+                .extend(other.with_defaults.take_exceeded_limits());
+        }
+        objects
+    };
+    with_evaluations(old, |other| find(Some(other))).unwrap_or_else(|| find(None))
 }
 
 /// The addresses of the resources that the next apply creates or imports.

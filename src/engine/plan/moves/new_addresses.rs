@@ -185,7 +185,7 @@ impl AddressSearch<'_> {
     /// Pairs the module instances that are gone with new ones. Their resources leave the search.
     fn take_renamed_calls(&mut self) -> NewAddresses {
         let (gone, new) = self.changed_modules();
-        let pairings = pair(&gone, &new, |(old, rows), new| {
+        let pairings = pair(self.evaluations, &gone, &new, |(old, rows), new| {
             self.compare_modules(old, rows, new)
         });
         let pairs = gone.iter().zip(pairings);
@@ -288,7 +288,7 @@ impl AddressSearch<'_> {
             by_type.entry(&new.resource_type).or_default().1.push(new);
         }
         for (rows, new) in by_type.values() {
-            let pairings = pair(rows, new, |row, new| {
+            let pairings = pair(self.evaluations, rows, new, |row, new| {
                 let (old, likeness) = (self.old_address(*row), self.compare_resources(*row, new)?);
                 let is_near = old.module == new.module || old.name == new.name;
                 (likeness.is_named || is_near).then_some(likeness)

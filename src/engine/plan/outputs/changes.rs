@@ -10,9 +10,9 @@ use gantrycd_language::eval::{Type, Value, ValueData};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluation, Evaluations};
-use crate::model::{Action, Stack, StackContext};
+use crate::model::{Action, ExceededLimits, Stack, StackContext};
 use crate::overlaps::StackConfiguration;
-use crate::predict::with_evaluations;
+use crate::predict::search_stack;
 
 /// The effect of a stack's next apply on its recorded outputs.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
@@ -22,6 +22,7 @@ pub struct OutputChanges {
     pub changed: BTreeMap<ArcStr, OutputChange>,
     /// The outputs with a known value that their recorded shape does not confirm. It may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
+    pub limits: ExceededLimits,
 }
 
 /// The outputs after the next apply. They can have secrets, so they are never stored or shown.
@@ -89,14 +90,13 @@ impl OutputPrediction {
         let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
             return Self::default();
         };
-        let predict =
-            || with_evaluations(stack, |it| Self::predict(stack, state, it)).unwrap_or_default();
+        let predicted = search_stack(stack, |it| Self::predict(stack, state, it));
         let mut prediction = match stack.saved_plan() {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
                 let mut prediction = Self::compare(stack, state, planned, |_| None);
                 // Only the shapes of a plan's outputs are kept, so the configuration gives the texts.
-                let Self { changes, planned } = predict();
+                let Self { changes, planned } = predicted.found;
                 for (name, value) in planned {
                     let is_known = value.is_wholly_known() && changes.known_values.contains(&name);
                     if plan.changed_outputs.contains_key(name.as_str())
@@ -108,8 +108,9 @@ impl OutputPrediction {
                 }
                 prediction
             }
-            None => predict(),
+            None => predicted.found,
         };
+        prediction.changes.limits = predicted.limits;
         prediction.add_documents(state);
         prediction.add_sensitive_outputs(stack, state);
         prediction
@@ -144,7 +145,7 @@ impl OutputPrediction {
         if names.is_empty() {
             return;
         }
-        with_evaluations(stack, |evaluations| {
+        let searched = search_stack(stack, |evaluations| {
             for name in names {
                 let evaluations = [
                     (evaluations.without_defaults, false),
@@ -179,6 +180,7 @@ impl OutputPrediction {
                 );
             }
         });
+        self.changes.limits.extend(searched.limits);
     }
 
     /// A default proves no other shape, because the user may override it. But if it gives the

@@ -12,7 +12,7 @@ use gantrycd_language::eval::{EvalResult, KeyLookup, Location, Value};
 use gantrycd_language::syntax::Expression;
 
 use crate::evaluation::InstanceId;
-use crate::model::{Doubt, PossibleRead, StackContext};
+use crate::model::{Doubt, ExceededLimits, PossibleRead, StackContext};
 use crate::predict::with_evaluations;
 
 use super::changes::find_reshaped_outputs;
@@ -47,7 +47,7 @@ pub(super) struct Failures {
     pub reshaped: BTreeSet<ArcStr>,
     /// The outputs that reach code which is unknown, or which selects by an unknown key.
     lost: OutputParts,
-    is_cut_by_limit: bool,
+    pub limits: ExceededLimits,
 }
 
 impl Failures {
@@ -58,7 +58,7 @@ impl Failures {
     }
 
     pub(crate) fn has_lost(&self, state: &StateAddress, name: &str) -> bool {
-        self.is_cut_by_limit
+        !self.limits.is_empty()
             || self
                 .lost
                 .iter()
@@ -118,7 +118,7 @@ pub(super) fn find_failures(
         if rehearsal.has_readers {
             failures.reshaped = find_reshaped_outputs(stack, &evaluation);
         }
-        failures.is_cut_by_limit = !evaluations.take_footprint().exceeded_limits.is_empty();
+        failures.limits = evaluation.take_exceeded_limits();
         Some(failures)
     });
     failures.flatten().unwrap_or_default()

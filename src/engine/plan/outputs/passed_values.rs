@@ -8,14 +8,14 @@ use gantrycd_inputs::project::{RowId, StackInput};
 use gantrycd_language::eval::{Location, Value};
 
 use crate::evaluation::Evaluations;
-use crate::model::{Action, Stack, StackContext};
-use crate::predict::with_evaluations;
+use crate::model::{Action, ExceededLimits, Limited, Stack, StackContext};
+use crate::predict::search_stack;
 
 use super::Rehearsal;
 use super::failures::{Defaults, FailureKind, find_failures};
 
 /// The certain values after the next apply. They can be secrets, so they are never stored or shown.
-pub struct PassedValues(pub BTreeMap<RowId, Value>);
+pub struct PassedValues(pub Limited<BTreeMap<RowId, Value>>);
 
 impl PassedValues {
     pub fn find(stack: &Stack) -> Self {
@@ -25,7 +25,7 @@ impl PassedValues {
             rows.filter_map(|(row, _)| Some((row, read_value(evaluations, stack, row)?)))
                 .collect()
         };
-        Self(with_evaluations(stack, find).unwrap_or_default())
+        Self(search_stack(stack, find))
     }
 }
 
@@ -54,7 +54,7 @@ fn read_value(evaluations: &Evaluations, stack: &Stack, row: RowId) -> Option<Va
 }
 
 /// The first argument that certainly fails because of the `read_values` of a stack.
-pub fn find_value_failure(reader: &StackInput) -> Option<Location> {
+pub fn find_value_failure(reader: &StackInput, limits: &mut ExceededLimits) -> Option<Location> {
     let rehearsal = Rehearsal {
         states: BTreeMap::new(),
         edited: Default::default(),
@@ -67,7 +67,9 @@ pub fn find_value_failure(reader: &StackInput) -> Option<Location> {
             Defaults::Unknown,
         )
     };
-    let mut after = run(reader.clone()).expressions;
+    let failures = run(reader.clone());
+    limits.extend(failures.limits);
+    let mut after = failures.expressions;
     after.retain(|_, failure| failure.doubt.is_none() && failure.kind == FailureKind::Error);
     if after.is_empty() {
         return None;

@@ -8,7 +8,7 @@ use gantrycd_inputs::project::{ReadableOutputs, StackId, StackInput, StateAddres
 use gantrycd_language::eval::{Location, Value, ValueEntry};
 use parking_lot::Mutex;
 
-use crate::model::{Answers, Doubt, Stack, StackContext};
+use crate::model::{Answers, Doubt, ExceededLimits, Stack, StackContext};
 
 use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, OutputPrediction, PlannedOutputs, ShapeChange};
@@ -51,6 +51,7 @@ pub struct ReadVerdicts {
     pub misfits: BTreeMap<StateAddress, ReadVerdict>,
     /// The reader's own outputs that get another shape because of the changes.
     pub reshaped: BTreeSet<ArcStr>,
+    pub limits: ExceededLimits,
 }
 
 impl ReadVerdicts {
@@ -183,6 +184,7 @@ impl Rehearsal {
             return verdicts;
         }
         let certain = find(Defaults::Unknown);
+        verdicts.limits.extend(certain.limits);
         let is_unrecorded = |(state, name): &(StateAddress, ArcStr)| {
             self.states[state].changed[name].0.shape == Some(ShapeChange::Unrecorded)
         };
@@ -227,6 +229,7 @@ impl Rehearsal {
             changes: self.judge_changes(&after, run),
             misfits: self.blame_states(&old, run),
             reshaped: after.reshaped,
+            limits: after.limits,
         }
     }
 

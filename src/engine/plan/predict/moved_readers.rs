@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_inputs::state::RecordedRow;
@@ -14,9 +15,6 @@ use crate::evaluation::Instance;
 use crate::model::ResolvedRow;
 
 use super::Planner;
-
-/// Each old data source is compared with at most this many new ones of its type.
-const MAX_CANDIDATES: usize = 64;
 
 impl Planner<'_> {
     /// `moved` has an element for each recorded row, or is empty if none moves.
@@ -51,10 +49,12 @@ impl Planner<'_> {
             old.retain(|(at, record)| {
                 let found = new
                     .iter()
-                    .take(MAX_CANDIDATES)
+                    .take(Limit::ReaderGuesses.maximum())
                     .position(|address| self.asks_for_recorded_object(record, address));
                 if let Some(position) = found {
                     moved[*at] = Some(new.remove(position));
+                } else if !Limit::ReaderGuesses.allows(new.len()) {
+                    self.evaluation.report_stack_limit(Limit::ReaderGuesses);
                 }
                 found.is_none()
             });

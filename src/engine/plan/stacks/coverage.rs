@@ -106,6 +106,9 @@ impl StackCoverage {
                 }
             }
         }
+        for limit in stack.exceeded_limits().keys() {
+            coverage.gap(GapReason::Limit).add_cause(&limit.to_string());
+        }
         let endpoints = &stack.key_gaps.missing_scopes;
         if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownEndpoint) {
             endpoints.iter().for_each(|key| gap.add_cause(key.as_str()));

@@ -58,6 +58,12 @@ fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> Stac
     plan.ended_names = find_ended_names(evaluations, &plan);
     let more = evaluations.take_footprint();
     plan.footprint.data_files.extend(more.data_files);
+    for (limit, location) in more.exceeded_limits {
+        plan.footprint
+            .exceeded_limits
+            .entry(limit)
+            .or_insert(location);
+    }
     plan
 }
 

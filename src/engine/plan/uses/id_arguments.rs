@@ -18,7 +18,7 @@ use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
-use crate::model::{Doubt, NewRead, Place, PlaceScope, Stack};
+use crate::model::{Doubt, ExceededLimits, NewRead, Place, PlaceScope, Stack};
 use crate::predict::with_evaluations;
 
 use super::backend_uses::find_backend_uses;
@@ -39,6 +39,7 @@ pub struct ArgumentIds {
     pub unknown: Vec<UnknownId>,
     /// Those that it gives to objects.
     pub declared: Arc<[DeclaredName]>,
+    pub limits: ExceededLimits,
 }
 
 impl ArgumentIds {
@@ -115,6 +116,7 @@ pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             known: search.known.into(),
             unknown: search.unknown,
             declared: search.declared.into(),
+            limits: evaluations.with_defaults.take_exceeded_limits(),
         }
     });
     found.unwrap_or_else(|| ArgumentIds {

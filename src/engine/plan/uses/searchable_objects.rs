@@ -14,7 +14,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ServingBlock,
 };
-use crate::model::{Action, ResolvedRow, Stack};
+use crate::model::{Action, ExceededLimits, ResolvedRow, Stack};
 use crate::predict::{successors_in_unread_modules, with_evaluations};
 
 use super::object_properties::{ObjectProperties, new_properties, properties_after_update};
@@ -42,6 +42,7 @@ pub struct SearchableObjects {
     pub all: Box<[SearchableObject]>,
     /// The rows whose object is removed or loses a property. Sorted.
     pub changed_rows: Arc<[RowId]>,
+    pub limits: ExceededLimits,
 }
 
 pub fn recorded_scope(row: &StateRow) -> SearchScope {
@@ -64,6 +65,7 @@ pub(super) fn find_searchable_objects(stack: &Stack) -> SearchableObjects {
         mut updated,
         changed_rows,
         new,
+        limits,
     } = changes;
     let kept = stack.records_enumerated().filter_map(|(id, record)| {
         let address = &record.row.address;
@@ -80,6 +82,7 @@ pub(super) fn find_searchable_objects(stack: &Stack) -> SearchableObjects {
     SearchableObjects {
         all: kept.chain(new).collect(),
         changed_rows: changed_rows.into(),
+        limits,
     }
 }
 
@@ -93,6 +96,7 @@ fn predict_changes(stack: &Stack) -> ObjectChanges {
         });
         let mut changes = ObjectChanges::new(stack, updated.collect());
         changes.new = new_searchable_objects(evaluations, stack, &changes.changed_rows);
+        changes.limits = evaluations.with_defaults.take_exceeded_limits();
         changes
     });
     changes.unwrap_or_default()
@@ -137,6 +141,7 @@ struct ObjectChanges {
     updated: FxHashMap<RowId, ObjectProperties>,
     changed_rows: Vec<RowId>,
     new: Vec<SearchableObject>,
+    limits: ExceededLimits,
 }
 
 impl ObjectChanges {
@@ -153,7 +158,7 @@ impl ObjectChanges {
         Self {
             changed_rows: changed.map(|(id, _)| id).collect(),
             updated,
-            new: Vec::new(),
+            ..Self::default()
         }
     }
 }

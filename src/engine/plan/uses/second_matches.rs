@@ -11,8 +11,8 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluations, Instance, PlannedObject};
-use crate::model::{Action, IdentityAfter, Stack};
-use crate::predict::with_evaluations;
+use crate::model::{Action, IdentityAfter, Limited, Stack};
+use crate::predict::search_stack;
 
 use super::declared_names::LinkedBlock;
 use super::object_properties::{ObjectProperties, new_properties};
@@ -65,14 +65,14 @@ impl ExactSearch {
     }
 }
 
-pub fn list_exact_searches(stack: &Stack) -> Vec<ExactSearch> {
+pub fn list_exact_searches(stack: &Stack) -> Limited<Vec<ExactSearch>> {
     let stack = &stack.temporary();
     let find = |evaluations: &Evaluations| {
         let rows = stack.records_enumerated();
         rows.filter_map(|(row, _)| read_exact_search(evaluations, stack, row))
             .collect()
     };
-    with_evaluations(stack, find).unwrap_or_default()
+    search_stack(stack, find)
 }
 
 fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Option<ExactSearch> {
@@ -128,7 +128,7 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
 }
 
 /// Only for a stack whose rows are all known. Otherwise each object would look new.
-pub fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
+pub fn list_gained_objects(stack: &Stack) -> Limited<Vec<GainedObject>> {
     let stack = &stack.temporary();
     // Few stacks need these objects again, so the stack does not keep them.
     let objects = find_searchable_objects(stack);
@@ -155,7 +155,9 @@ pub fn list_gained_objects(stack: &Stack) -> Vec<GainedObject> {
         }
         gained
     };
-    with_evaluations(stack, find).unwrap_or_default()
+    let mut gained = search_stack(stack, find);
+    gained.limits.extend(objects.limits);
+    gained
 }
 
 fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObject> {

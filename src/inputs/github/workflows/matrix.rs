@@ -8,7 +8,7 @@ use gantrycd_language::syntax::Expression;
 
 use super::text::{WorkflowText, evaluate};
 
-const MAX_RUNS: usize = Limit::MatrixRuns.maximum();
+const MAX_RUNS: usize = Limit::MatrixRuns.usual_maximum();
 
 /// The values of `matrix` in one run of a job. Names that it lacks are unknown.
 #[derive(Clone, Default, Debug)]

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, is_separator};
+use std::sync::Arc;
 
 use gantrycd_base::files::{self, Overlay};
-use ignore::{DirEntry, WalkBuilder, WalkState};
-use parking_lot::Mutex;
+use ignore::{DirEntry, WalkBuilder};
 use rayon::prelude::*;
 
 use crate::config::is_configuration;
@@ -258,40 +258,69 @@ impl Listing {
     }
 }
 
+/// Directories differ much in size, so each thread needs many to get an equal share.
+const WALKS_PER_THREAD: usize = 64;
+
 /// The entries of the directories that are neither skipped nor excluded, sorted by path.
 pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry, ignore::Error>> {
     let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
-    let mut builder = WalkBuilder::new(root);
-    builder
+    let is_wanted = move |entry: &DirEntry| {
+        let is_excluded = is_directory(entry) && walk_layout.is_excluded(&walk_root, entry.path());
+        let name = entry.file_name().to_string_lossy();
+        !is_excluded && !SKIPPED_DIRECTORIES.contains(&&*name) && !files::is_companion(entry.path())
+    };
+    // The root itself may be a link.
+    let only_root = WalkBuilder::new(root)
         .standard_filters(false)
-        .follow_links(false)
-        .threads(rayon::current_num_threads())
-        .filter_entry(move |entry| {
-            let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
-                && walk_layout.is_excluded(&walk_root, entry.path());
-            let name = entry.file_name().to_string_lossy();
-            let is_skipped =
-                SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
-            entry.depth() == 0 || !is_excluded && !is_skipped
-        });
-    let entries = Mutex::new(Vec::new());
-    builder.build_parallel().run(|| {
-        Box::new(|entry| {
-            entries.lock().push(entry);
-            WalkState::Continue
-        })
-    });
-    let mut entries = entries.into_inner();
+        .follow_links(true)
+        .max_depth(Some(0))
+        .build();
+    let mut entries = Vec::from_iter(only_root);
+    entries.extend(walk_below(
+        root,
+        &Arc::new(is_wanted),
+        WALKS_PER_THREAD * rayon::current_num_threads(),
+    ));
     // A set is built much faster from sorted paths.
     entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
-    remove_downloads(&mut entries);
+    remove_downloads(root, &mut entries);
     entries
 }
 
+/// Splits the work into about `parts` walks in the pool. The parallel walk of `ignore` starts its own
+/// threads, and hangs if the system refuses one.
+fn walk_below(
+    directory: &Path,
+    is_wanted: &Arc<impl Fn(&DirEntry) -> bool + Send + Sync + 'static>,
+    parts: usize,
+) -> Vec<Result<DirEntry, ignore::Error>> {
+    let (filter, is_split) = (is_wanted.clone(), parts > 1);
+    let walk = WalkBuilder::new(directory)
+        .standard_filters(false)
+        .max_depth(is_split.then_some(1))
+        .filter_entry(move |entry| entry.depth() == 0 || filter(entry))
+        .build();
+    let mut entries =
+        Vec::from_iter(walk.filter(|entry| !entry.as_ref().is_ok_and(|it| it.depth() == 0)));
+    if is_split {
+        let inner = Vec::from_iter(entries.iter().flatten().filter(|it| is_directory(it)));
+        let walk_inner =
+            |entry: &&DirEntry| walk_below(entry.path(), is_wanted, parts / inner.len());
+        let below: Vec<_> = inner.par_iter().flat_map_iter(walk_inner).collect();
+        entries.extend(below);
+    }
+    entries
+}
+
+fn is_directory(entry: &DirEntry) -> bool {
+    entry.file_type().is_some_and(|it| it.is_dir())
+}
+
 /// Removes the copies of modules that Terragrunt has made in a `download_dir`.
-fn remove_downloads(entries: &mut Vec<Result<DirEntry, ignore::Error>>) {
+fn remove_downloads(root: &Path, entries: &mut Vec<Result<DirEntry, ignore::Error>>) {
     let markers = entries.iter().flatten();
-    let markers = markers.filter(|it| it.depth() > 1 && it.file_name() == VERSION_FILE);
+    let markers =
+        markers.filter(|it| it.file_name() == VERSION_FILE && it.path().parent() != Some(root));
     let copies =
         BTreeSet::from_iter(markers.filter_map(|it| it.path().parent().map(Path::to_owned)));
     if !copies.is_empty() {

@@ -35,7 +35,9 @@ impl<'a> PatternMatcher<'a> {
             .chain(parts.is_none().then(String::new))
             .filter_map(|name| {
                 let path = resolve_pattern(directory, pattern, &name);
-                (path.starts_with(self.root) && self.overlay.is_file(&path)).then_some((name, path))
+                // A broken link counts as a file that cannot be read.
+                let is_file = || self.overlay.is_file(&path) || self.overlay.is_broken_link(&path);
+                (path.starts_with(self.root) && is_file()).then_some((name, path))
             })
     }
 

@@ -6,6 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::files::{is_companion, normalize, relative};
+use gantrycd_base::limits::Limit;
 use globset::GlobMatcher;
 use ignore::WalkBuilder;
 
@@ -15,9 +16,6 @@ use super::state_files::to_stack_state;
 use crate::project::discovery::discover::FoundStack;
 use crate::project::loading::disk::{check_entry, may_be_file};
 use crate::project::{StackOrigin, Workspace};
-
-/// The search for the files of one block stops after this number of files and directories.
-const MAX_VISITED: usize = gantrycd_base::limits::Limit::ExternalFiles.maximum();
 
 /// Directories that never contain states.
 const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];
@@ -132,7 +130,7 @@ impl Workspace {
                 })
                 .build();
             let mut is_unmatched = true;
-            for entry in walk.by_ref().take(MAX_VISITED) {
+            for entry in walk.by_ref().take(Limit::ExternalFiles.maximum()) {
                 let Some(entry) = check_entry(entry, &mut files.unreadable_directories) else {
                     continue;
                 };

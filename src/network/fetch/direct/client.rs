@@ -12,17 +12,17 @@ use std::time::Duration;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
-use tokio::runtime::{self, Runtime};
+use tokio::runtime::Runtime;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 use ureq::http::{Method, Request, Response, StatusCode, Uri, request};
 use ureq::tls::{PemItem, RootCerts, parse_pem};
 use ureq::{Agent, Body};
 
-use crate::fetch::CancelToken;
 use crate::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use crate::fetch::https::{client_config, is_confidential};
 use crate::fetch::pull::FailureKind;
+use crate::fetch::{CancelToken, start_runtime};
 
 use super::proxy::{bypasses_proxy, find_proxy};
 use super::response::{ServiceResponse, no_response};
@@ -331,10 +331,10 @@ pub(super) fn query(fields: &[(&str, &str)]) -> String {
 pub(super) async fn run_detached<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> DirectResult<T> {
-    static POOL: LazyLock<Option<Runtime>> =
-        LazyLock::new(|| runtime::Builder::new_current_thread().build().ok());
+    static POOL: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| start_runtime(1, 1));
     let stopped = || DirectError::failed(FailureKind::Failed, "the request could not be run");
-    let task = POOL.as_ref().ok_or_else(stopped)?.spawn_blocking(work);
+    let refused = |error| DirectError::failed(FailureKind::Failed, format!("{error}"));
+    let task = POOL.as_ref().map_err(refused)?.spawn_blocking(work);
     task.await.map_err(|_| stopped())
 }
 

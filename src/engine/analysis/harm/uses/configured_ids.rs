@@ -13,6 +13,7 @@ use gantrycd_plan::uses::{ArgumentIds, find_argument_ids};
 use rayon::prelude::*;
 
 use crate::harm::stack_moves::has_state_file;
+use crate::snapshot::overview::get_or_compute;
 use crate::{MAX_ACTIVE_STACKS, Snapshot};
 
 /// Up to this number of losses, each is checked again after any edit.
@@ -23,14 +24,11 @@ const QUERY: &str = "argument ids";
 
 /// The first call waits for other threads, so the caller must hold no lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
-    let known = &snapshot.overview.configured_uses;
-    if let Some(uses) = known.get() {
-        return uses;
-    }
-    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
-    let uses = ConfiguredUses::new(found.collect::<Vec<_>>());
-    known.get_or_init(|| uses)
+    get_or_compute(&snapshot.overview.configured_uses, || {
+        let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
+        let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
+        ConfiguredUses::new(found.collect::<Vec<_>>())
+    })
 }
 
 /// Call this before you search some keys side by side. Otherwise each thread would list all uses.

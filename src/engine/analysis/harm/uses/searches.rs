@@ -11,11 +11,11 @@ use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Vict
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_inputs::project::{RowId, StackId};
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::{
     Criterion, ObjectProperties, SearchScope, SearchableObject, find_search, recorded_scope,
     searchable_objects,
 };
+use gantrycd_plan::{LazyStack, Limited};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
@@ -33,17 +33,29 @@ struct SearchQuestion {
 /// the keys of their findings.
 pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
     let stacks = snapshot.claims.unexamined_searched_stacks().into_par_iter();
-    let rows = stacks.map(|stack| (stack, find_rows_leaving_searches(snapshot, stack)));
+    let rows = stacks.map(|stack| {
+        let leaving = find_rows_leaving_searches(snapshot, stack);
+        (stack, leaving.found.clone())
+    });
     snapshot.claims.examine_searched_stacks(rows.collect())
 }
 
 /// Plans a cached stack only if the cache lacks the result.
-fn find_rows_leaving_searches(snapshot: &Snapshot, stack: StackId) -> Arc<[RowId]> {
+pub(crate) fn find_rows_leaving_searches(
+    snapshot: &Snapshot,
+    stack: StackId,
+) -> &Limited<Arc<[RowId]>> {
     let stack = snapshot.stacks.lazy(stack);
-    snapshot.query("searched resources", stack, || {
+    let find = || {
         let objects = searchable_objects(stack.force());
-        objects.changed_rows.clone()
-    })
+        Limited {
+            found: objects.changed_rows.clone(),
+            limits: objects.limits.clone(),
+        }
+    };
+    stack
+        .answers
+        .get_or_init(|| snapshot.query("searched resources", stack, find))
 }
 
 /// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.

@@ -12,31 +12,36 @@ use gantrycd_plan::uses::{
 };
 use rayon::prelude::*;
 
-use crate::Snapshot;
+use crate::{CutSearches, Snapshot};
 
 use super::searches::{differs_in_scope, has_blocks_of_type};
 
 /// One link from each such search to each object that starts to meet it. Sorted by that object.
-pub fn find_second_matches(snapshot: &Snapshot) -> Vec<Link> {
+pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<Link> {
     let (readers, types): (BTreeSet<_>, BTreeSet<_>) = snapshot.claims.single_searches().unzip();
-    let gained = list_gains(snapshot, &types);
+    let gained = list_gains(snapshot, &types, cuts);
     // Most runs end here, before any search is evaluated.
     if gained.is_empty() {
         return Vec::new();
     }
-    let by_reader = readers.into_par_iter().flat_map_iter(|reader| {
+    let by_reader = readers.into_par_iter().map(|reader| {
         let stack = snapshot.stacks.lazy(reader);
         let find = || {
             snapshot.query("exact searches", stack, || {
                 list_exact_searches(stack.force())
             })
         };
-        let searches: &Vec<ExactSearch> = stack.answers.get_or_init(find);
-        searches
-            .iter()
-            .flat_map(|search| link_search(snapshot, stack.id, search, &gained))
+        (reader, stack.answers.get_or_init(find))
     });
-    let mut links: Vec<Link> = by_reader.collect();
+    let by_reader: Vec<_> = by_reader.collect();
+    for (reader, searches) in &by_reader {
+        cuts.add(*reader, &searches.limits);
+    }
+    let links = by_reader.par_iter().flat_map_iter(|(reader, searches)| {
+        let searches = searches.found.iter();
+        searches.flat_map(|search| link_search(snapshot, *reader, search, &gained))
+    });
+    let mut links: Vec<Link> = links.collect();
     links.sort_by(|a, b| (&a.owner, &a.user).cmp(&(&b.owner, &b.user)));
     links
 }
@@ -44,26 +49,27 @@ pub fn find_second_matches(snapshot: &Snapshot) -> Vec<Link> {
 fn list_gains<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
+    cuts: &mut CutSearches,
 ) -> Vec<(StackId, &'a GainedObject)> {
     let may_gain = |stack: &&LazyStack| {
         types.iter().any(|it| has_blocks_of_type(stack, it)) && snapshot.knows_all_rows(stack.id)
     };
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let gained = stacks
-        .map(|stack| &**stack)
-        .filter(may_gain)
-        .flat_map_iter(|stack| {
-            let find = || {
-                snapshot.query("gained objects", stack, || {
-                    list_gained_objects(stack.force())
-                })
-            };
-            let objects: &Vec<GainedObject> = stack.answers.get_or_init(find);
-            objects.iter().map(|object| (stack.id, object))
-        });
+    let by_stack = stacks.map(|stack| &**stack).filter(may_gain).map(|stack| {
+        let find = || {
+            snapshot.query("gained objects", stack, || {
+                list_gained_objects(stack.force())
+            })
+        };
+        (stack.id, stack.answers.get_or_init(find))
+    });
+    let mut gained = Vec::new();
+    for (stack, objects) in by_stack.collect::<Vec<_>>() {
+        cuts.add(stack, &objects.limits);
+        gained.extend(objects.found.iter().map(|object| (stack, object)));
+    }
+    gained.retain(|(_, object)| types.contains(&*object.object_type));
     gained
-        .filter(|(_, object)| types.contains(&*object.object_type))
-        .collect()
 }
 
 fn link_search(

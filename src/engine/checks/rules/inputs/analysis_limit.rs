@@ -7,6 +7,10 @@
 //! Make the marked value smaller, split the stack, or
 //! [check its real plan](../guide/next-apply.md#check-a-real-plan).
 //!
+//! The search for moved resources has limits too. If it ends early for a stack that destroys data,
+//! the finding is a warning, because it may stand for an [`unfinished-move`](unfinished-move.md).
+//! Split the change into smaller ones.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -31,10 +35,14 @@
 //! ```
 
 use gantrycd_analysis::Snapshot;
+use std::collections::{BTreeMap, BTreeSet};
+
 use gantrycd_base::limits::Limit;
+use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::GapReason;
 
 use crate::allow::allow_fix;
 use crate::{Check, CheckScope, Finding, Severity, StackFindings};
@@ -43,18 +51,117 @@ pub(crate) const CHECK: Check = Check {
     code: "analysis-limit",
     page: include_str!("../../../../../docs/checks/analysis-limit.md"),
     severity: Severity::Information,
-    scope: CheckScope::StackOrFile(check, check_workflow),
-    fixes: |snapshot, finding| Vec::from_iter(allow_fix(snapshot, finding)),
+    scope: CheckScope::Several(&[
+        CheckScope::StackOrFile(check, check_workflow),
+        CheckScope::Workspace(check_searches),
+    ]),
+    fixes: |snapshot, finding| {
+        // At the backend, the comment would also hide the limits of each later change.
+        Vec::from_iter(allow_fix(snapshot, finding).filter(|_| !finding.lacks_block(snapshot)))
+    },
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
-    for (limit, mut location) in stack.exceeded_limits() {
-        if let Some(source) = snapshot.source(&location.path) {
-            location.span = source.first_line(location.span);
+    for (limit, location) in stack.exceeded_limits() {
+        if limit.hides_values() {
+            findings.report(limit_finding(
+                cut_to_first_line(snapshot, location),
+                &stack.name,
+                limit,
+            ));
         }
-        findings.report(limit_finding(location, &stack.name, limit));
     }
+}
+
+/// Gives one finding for all stacks in which a search ends at the same limit and expression.
+fn check_searches(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut groups = BTreeMap::<_, BTreeSet<StackId>>::new();
+    for cut in snapshot
+        .cut_searches()
+        .0
+        .iter()
+        .filter(|cut| cut.limit.hides_values())
+    {
+        let of_plan = snapshot
+            .stacks
+            .lazy(cut.stack)
+            .outline
+            .coverage
+            .gaps
+            .get(&GapReason::Limit);
+        let is_reported = of_plan.is_some_and(|gap| gap.causes.contains(&*cut.limit.to_string()));
+        if cut.is_for_move || !is_reported {
+            let location = cut.location.clone().map(|it| snapshot.written_location(it));
+            groups
+                .entry((cut.limit, location, cut.is_for_move))
+                .or_default()
+                .insert(cut.stack);
+        }
+    }
+    let mut findings = Vec::new();
+    for ((limit, location, is_for_move), stacks) in groups {
+        let of_stack = || stacks.iter().find_map(|id| snapshot.target_location(*id));
+        let Some(location) = location.or_else(of_stack) else {
+            // The gap still names the limit.
+            continue;
+        };
+        let location = cut_to_first_line(snapshot, location);
+        let mut finding = if is_for_move {
+            move_finding(snapshot, location, &stacks, limit)
+        } else {
+            search_finding(location, &stacks, limit)
+        };
+        finding.parties = stacks.into_iter().map(Into::into).collect();
+        findings.push(finding);
+    }
+    findings
+}
+
+fn search_finding(location: Location, stacks: &BTreeSet<StackId>, limit: Limit) -> Finding {
+    let names = join_briefly(stacks.len(), stacks);
+    CHECK
+        .finding(
+            location,
+            format!("The search for harm in {names} is incomplete"),
+        )
+        .with_label(format!("it exceeds the limit of {limit}"))
+        .with_note("an apply may break another stack without a finding")
+        .with_help("check by hand which stacks need the objects and outputs that change")
+}
+
+fn move_finding(
+    snapshot: &Snapshot,
+    location: Location,
+    stacks: &BTreeSet<StackId>,
+    limit: Limit,
+) -> Finding {
+    let names = join_briefly(stacks.len(), stacks);
+    let finding = CHECK
+        .finding(location, "The search for moved resources is incomplete")
+        .with_label(format!("it exceeds the limit of {limit}"))
+        .with_note(format!(
+            "other stacks may create the objects again that leave {names}"
+        ))
+        .with_help("split the change into smaller ones");
+    // A common type alone is too little evidence of a move to fail the check.
+    if limit != Limit::StackPairs
+        && stacks
+            .iter()
+            .any(|id| snapshot.stacks.lazy(*id).outline.destroys_data)
+    {
+        return finding
+            .with_severity(Severity::Warning)
+            .with_note("the next apply destroys data that may be meant to move");
+    }
+    finding
+}
+
+fn cut_to_first_line(snapshot: &Snapshot, mut location: Location) -> Location {
+    if let Some(source) = snapshot.source(&location.path) {
+        location.span = source.first_line(location.span);
+    }
+    location
 }
 
 /// Reports a limit that a workflow exceeds, but only if the workflow applies a stack.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
+use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::RowId;
 
@@ -11,9 +12,6 @@ use crate::moves::pasted_block::block_labels;
 
 use super::MoveSearch;
 use super::loss::find_loss;
-
-/// Without a key to go by, an object is compared with at most this many instances.
-const MAX_GUESSES: usize = 16;
 
 impl MoveSearch<'_, '_, '_> {
     /// `targets` has each row with an address of its new block. Returns the rows for which `compare`
@@ -75,11 +73,16 @@ impl MoveSearch<'_, '_, '_> {
             // Within one kind of repetition, another key stands for another object.
             let old = self.old.rows[row].planned_address();
             let free = instances.iter().filter(|it| self.free.contains_key(it));
-            let candidates = free.filter(|new| !have_same_kinds_of_keys(old, new));
+            let mut candidates = free.filter(|new| !have_same_kinds_of_keys(old, new));
             let found = candidates
-                .take(MAX_GUESSES)
+                .by_ref()
+                .take(Limit::InstanceGuesses.maximum())
                 .find_map(|it| compare(self, row, it));
             let Some(mut object) = found else {
+                if candidates.next().is_some() {
+                    let evaluation = self.new_evaluations.with_defaults;
+                    evaluation.report_stack_limit(Limit::InstanceGuesses);
+                }
                 continue;
             };
             if is_ambiguous {

@@ -129,7 +129,7 @@ impl MoveSearch<'_, '_, '_> {
         }
         let mut pairs = Vec::new();
         for (rows, free) in by_type.values() {
-            let pairings = pair(rows, free, |row, address| {
+            let pairings = pair(self.new_evaluations, rows, free, |row, address| {
                 let recorded = &self.old.record(*row)?.row;
                 let likeness = compare_arguments(self.new_evaluations, recorded, address);
                 likeness.filter(|it| is_enough(it) && self.compare(*row, address, None).is_some())

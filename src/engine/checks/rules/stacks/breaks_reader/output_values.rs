@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use gantrycd_analysis::{OutputLoss, Snapshot, find_output_losses};
+use gantrycd_analysis::{OutputLoss, Snapshot};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, Victim};
 
@@ -13,7 +13,7 @@ use crate::{Finding, Severity};
 use super::CHECK;
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let losses = find_output_losses(snapshot);
+    let losses = &snapshot.output_losses().found;
     let by_output = losses.chunk_by(|a, b| a.output == b.output);
     by_output
         .filter_map(|losses| finding(snapshot, losses))

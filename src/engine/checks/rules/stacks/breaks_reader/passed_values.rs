@@ -1,6 +1,6 @@
 //! With the next value of a parameter, another stack fails, or destroys an object.
 
-use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm, find_value_harms};
+use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Victim};
 
@@ -9,7 +9,7 @@ use crate::{Finding, Severity};
 use super::CHECK;
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let harms = find_value_harms(snapshot);
+    let harms = &snapshot.value_harms().found;
     let is_alike = |a: &ValueHarm, b: &ValueHarm| {
         a.owner == b.owner && std::mem::discriminant(&a.effect) == std::mem::discriminant(&b.effect)
     };

@@ -1,6 +1,6 @@
 //! The next apply gives a second result to a search of another stack that needs exactly one.
 
-use gantrycd_analysis::{Snapshot, find_second_matches};
+use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, name_stacks};
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
@@ -10,7 +10,7 @@ use super::CHECK;
 use super::searches::describe_search;
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let links = find_second_matches(snapshot);
+    let links = &snapshot.second_matches().found;
     let by_object = links.chunk_by(|a, b| a.owner == b.owner);
     by_object
         .filter_map(|links| finding(snapshot, links))
