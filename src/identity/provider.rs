@@ -185,6 +185,7 @@ mod tests {
     use gantrycd_language::eval::Value;
 
     use super::*;
+    use crate::Mode;
     use crate::{PlacementPart, ResourceType};
 
     #[test]

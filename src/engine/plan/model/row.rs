@@ -132,7 +132,7 @@ impl ResolvedRow {
 
     /// Whether the row exists only for the slots, lists or parents of a new resource, or for
     /// the identity that its ignore comment hides.
-    pub(crate) fn has_only_keys(&self) -> bool {
+    pub fn has_only_keys(&self) -> bool {
         self.change.reason() == Some(PlanReason::OnlyKeys)
     }
 

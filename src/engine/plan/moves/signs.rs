@@ -117,7 +117,7 @@ impl MoveSigns {
 impl Stack {
     /// The rows whose object the next apply destroys or forgets for good. A stack without a
     /// configuration may be deleted, and then gives up all.
-    pub(crate) fn leaving_rows(&self) -> impl Iterator<Item = RowId> {
+    pub fn leaving_rows(&self) -> impl Iterator<Item = RowId> {
         let has_only_state = self.has_only_state();
         let leaving = self.records_enumerated().filter(move |(id, record)| {
             let change = &self.rows[*id].change;

@@ -24,7 +24,7 @@ use realm_advice::RealmAdvice;
 use wording::{DuplicateWording, NamedRows, find_owners};
 
 /// The words in which the checks for duplicates differ.
-pub(super) struct DuplicateTexts {
+pub struct DuplicateTexts {
     /// Stands between the addresses of the claims.
     pub(super) relation: &'static str,
     pub consequence: &'static str,
