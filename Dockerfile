@@ -11,7 +11,10 @@ COPY Cargo.toml Cargo.lock README.md ./
 COPY src src
 # the binary includes the help pages of the checks
 COPY docs/checks docs/checks
+# cargo reads the manifests of all crates, and looks for their targets
 COPY benches benches
+COPY tests/fixture/Cargo.toml tests/fixture/
+COPY tests/unit/Cargo.toml tests/unit/
 RUN cargo build --profile dist --locked --bin gantrycd-ls
 
 FROM alpine:3

@@ -1,10 +1,16 @@
 //! The folders of `src/` are layers: each may use those before it in the list, and none after it.
+//!
+//! Cargo enforces the order of the crates. These tests add that of the folders inside of them.
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use serde_json::Value as Json;
+
+use crate::support::tools;
 
 const LAYERS: &[&str] = &[
     "base/limits",
@@ -86,7 +92,8 @@ impl SourceFile {
     fn product_code(&self) -> String {
         // Clippy refuses items after a module of tests.
         static TESTS: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"(?m)^#\[cfg\((all\()?test\b.*\]\r?\nmod tests \{").unwrap()
+            Regex::new(r"(?m)^(#\[cfg\((all\()?test\b.*\]\r?\nmod tests|pub mod internals) \{")
+                .unwrap()
         });
         if self.module.split('/').any(|name| name == "tests") {
             return String::new();
@@ -96,10 +103,11 @@ impl SourceFile {
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    /// The items of this crate that the product code names, such as `base/text/Span`.
+    /// The items of all layers that the product code names, such as `base/text/Span`.
     fn used_items(&self) -> Vec<String> {
-        static PATH: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\b(crate|super)(::\w+)*(::\{[^;]*)?").unwrap());
+        static PATH: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\b(crate|super|gantrycd_\w+)(::\w+)*(::\{[^;]*)?").unwrap()
+        });
         let code = self.product_code();
         let mut items = Vec::new();
         for found in PATH.find_iter(&code) {
@@ -109,7 +117,8 @@ impl SourceFile {
                 for name in part.split([':', '{', ',', '}']).map(str::trim) {
                     match name {
                         "" => {}
-                        "crate" => path.clear(),
+                        "crate" => path.truncate(if self.is_in("engine") { 2 } else { 1 }),
+                        name if name.starts_with("gantrycd_") => path = crate_folder(name),
                         "super" => _ = path.pop(),
                         name => path.push(name.split(' ').next().unwrap()),
                     }
@@ -142,6 +151,16 @@ impl SourceFile {
     }
 }
 
+/// `["engine", "plan"]` for `gantrycd_plan`.
+fn crate_folder(name: &str) -> Vec<&str> {
+    let name = name.trim_start_matches("gantrycd_");
+    if LAYERS.contains(&&*format!("engine/{name}")) {
+        vec!["engine", name]
+    } else {
+        vec![name]
+    }
+}
+
 fn is_in(path: &str, folder: &str) -> bool {
     Path::new(path).starts_with(folder)
 }
@@ -154,7 +173,7 @@ fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// The files of `src/`, except the roots of the crates and the fixture of unit tests.
+/// The files of `src/`, except those of the binary.
 fn source_files() -> Vec<SourceFile> {
     let root = repository().join("src");
     let paths = ignore::Walk::new(&root).map(|entry| entry.unwrap().into_path());
@@ -163,15 +182,14 @@ fn source_files() -> Vec<SourceFile> {
         let module = path.strip_prefix(&root).unwrap().with_extension("");
         let module = module.to_str().unwrap().replace('\\', "/");
         SourceFile {
-            module: module.trim_end_matches("/mod").to_owned(),
+            module: module
+                .trim_end_matches("/mod")
+                .trim_end_matches("/lib")
+                .to_owned(),
             text: fs::read_to_string(&path).unwrap(),
         }
     });
-    let is_outside = |file: &SourceFile| {
-        ["lib", "main", "build", "fixture"]
-            .iter()
-            .any(|it| file.is_in(it))
-    };
+    let is_outside = |file: &SourceFile| ["main", "build"].iter().any(|it| file.is_in(it));
     files.filter(|file| !is_outside(file)).collect()
 }
 
@@ -224,21 +242,22 @@ fn each_form_of_a_forbidden_use_is_found() {
         SourceFile { module, text }.forbidden_layers()
     };
     for text in [
-        "use crate::inputs::config::Module;",
-        "fn read() { crate::inputs::config::read(a, b) }",
-        "use crate::inputs::config as modules;",
-        "use crate::{\n    base::{files, text},\n    inputs::{state, config as modules},\n};",
+        "use crate::config::Module;",
+        "fn read() { crate::config::read(a, b) }",
+        "use crate::config as modules;",
+        "use crate::{\n    state::{json, rows},\n    config::{self as modules},\n};",
         "use super::super::config::Module;",
-        "#[cfg(test)]\nmod tests;\n\nuse crate::inputs::config::Module;",
+        "#[cfg(test)]\nmod tests;\n\nuse crate::config::Module;",
     ] {
         assert_eq!(forbidden(text), ["inputs/config"], "{text}");
     }
-    assert_eq!(forbidden("use crate::language::eval;"), ["language/eval"]);
+    assert_eq!(forbidden("use gantrycd_language::eval;"), ["language/eval"]);
+    assert_eq!(forbidden("use gantrycd_plan::Stack;"), ["engine/plan"]);
     for text in [
-        "use crate::{base::text, identity};",
+        "use gantrycd_base::{files, text};",
         "use super::config::Module;",
-        "/// See [`crate::cli`].",
-        "#[cfg(test)]\nmod tests {\n    use crate::cli;\n}",
+        "/// See [`crate::config`].",
+        "#[cfg(test)]\nmod tests {\n    use crate::config;\n}",
     ] {
         assert!(forbidden(text).is_empty(), "{text}");
     }
@@ -321,10 +340,41 @@ fn each_file_and_folder_of_tests_is_part_of_a_program() {
         let has_root = ["mod.rs", "main.rs"]
             .iter()
             .any(|it| path.join(it).exists());
+        if path.ends_with("unit") {
+            // It is a package of its own.
+            continue;
+        }
         if has_root || path.extension().is_some_and(|it| it == "rs") {
             let name = path.file_stem().unwrap().display();
             let forms = [format!("mod {name};"), format!("\"tests/{name}.rs\"")];
             assert!(forms.iter().any(|it| declarations.contains(it)), "{path:?}");
+        }
+    }
+}
+
+/// `cargo test` would skip the tests of any other crate without a word.
+#[test]
+fn each_crate_is_a_default_member() {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--frozen", "--format-version=1"]);
+    let metadata: Json = tools::run(cargo.current_dir(repository())).parse().unwrap();
+    let count = |key: &str| metadata[key].as_array().unwrap().len();
+    assert_eq!(
+        count("workspace_default_members"),
+        count("workspace_members")
+    );
+}
+
+/// These crates have `test = false`, so that they compile only once.
+#[test]
+fn the_tests_of_the_engine_and_the_views_are_in_tests_unit() {
+    for file in source_files() {
+        if file.is_in("engine") || file.is_in("views") {
+            assert!(
+                !file.text.contains("#[test]"),
+                "{} has a test that never runs",
+                file.module
+            );
         }
     }
 }

@@ -187,8 +187,8 @@ mod tests {
     #[test]
     fn the_page_has_the_same_table() {
         let page = std::fs::read_to_string(concat!(
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../.."),
-            "/docs/reference/limits.md"
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../docs/reference/limits.md"
         ))
         .unwrap();
         let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));

@@ -74,17 +74,24 @@ fn the_dockerfile_copies_all_included_files() {
     }
 }
 
+/// The image and the action build from such a copy.
 #[test]
-fn the_crate_has_all_included_files() {
+fn cargo_accepts_a_copy_of_only_the_inputs_of_a_build() {
+    let copy = tempfile::tempdir().unwrap();
+    let listed = read(".dockerignore");
+    for path in listed.lines().filter_map(|it| it.strip_prefix('!')) {
+        assert!(read("Dockerfile").contains(&format!(" {path} ")), "{path}");
+        let target = copy.path().join(path);
+        fs::create_dir_all(target.parent().unwrap()).unwrap();
+        tools::run(
+            Command::new("cp")
+                .arg("-R")
+                .args([in_repository(path), target]),
+        );
+    }
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["package", "--list", "--allow-dirty", "--offline"]);
-    let listed = tools::run(cargo.current_dir(in_repository("")));
-    let listed: BTreeSet<_> = listed.lines().map(PathBuf::from).collect();
-    let mut wanted = BTreeSet::from(["Cargo.lock", "LICENSE-MIT"].map(PathBuf::from));
-    find_included(&in_repository("src"), &mut wanted);
-    // only unit tests include these
-    wanted.retain(|path| !path.starts_with("tests"));
-    assert_eq!(wanted.difference(&listed).next(), None);
+    cargo.args(["tree", "--frozen", "--package=gantrycd-ls"]);
+    assert!(tools::run(cargo.current_dir(&copy)).contains("gantrycd-checks"));
 }
 
 #[test]

@@ -21,7 +21,7 @@ from documentation import Documentation
 from plugin import PLACEMENTS, Provider, Schema
 from trials import DoubtError, Knowledge, TypeTrials
 
-REPOSITORY = Path(__file__).parents[2]
+REPOSITORY = Path(__file__).parents[3]
 HINTS = json.loads((Path(__file__).parent / "hints.json").read_text("utf-8"))
 # The providers mostly wait, so they need no core of their own.
 PROCESSES = 5

@@ -21,7 +21,7 @@ HINTS = json.loads((Path(__file__).parent / "hints.json").read_text("utf-8"))
 
 # `src/identity/mention/keys.rs` reads keys with the same words.
 KEYS = json.loads(
-    (Path(__file__).parents[2] / "src/identity/mention/keys.json").read_text("utf-8")
+    (Path(__file__).parents[3] / "src/identity/mention/keys.json").read_text("utf-8")
 )
 FILLERS, VAGUE_NOUNS = set(KEYS["fillers"]), set(KEYS["vague_nouns"])
 ADDRESS_WORDS = {*KEYS["address_words"], "domain", "host"}

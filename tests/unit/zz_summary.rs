@@ -1,8 +1,8 @@
 //! Lists the tests that `cargo test` skipped, because they are slow or lack a tool.
 //!
-//! Cargo runs test binaries in alphabetical order, so this one comes last.
+//! Cargo runs the packages and their test programs in alphabetical order, so this one comes last.
 
-#[path = "support/tools.rs"]
+#[path = "../support/tools.rs"]
 #[allow(dead_code)]
 mod tools;
 

@@ -124,7 +124,7 @@ pub struct TypeHints {
 
 impl Hints {
     pub fn read() -> Result<Self> {
-        let path = crate::in_repository("tests/provider_probe/hints.json");
+        let path = crate::in_repository("tests/generators/provider_probe/hints.json");
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 

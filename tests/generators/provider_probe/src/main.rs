@@ -86,6 +86,6 @@ fn write_table(path: &Path, text: &str) -> Result<()> {
 
 fn in_repository(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
+        .join("../../..")
         .join(path)
 }

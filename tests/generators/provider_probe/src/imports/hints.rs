@@ -56,7 +56,7 @@ pub struct Since {
 
 impl ImportHints {
     pub fn read() -> Result<Self> {
-        let path = crate::in_repository("tests/provider_probe/import_hints.json");
+        let path = crate::in_repository("tests/generators/provider_probe/import_hints.json");
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 
