@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use gantrycd_base::pool::require_threads;
 use gantrycd_inputs::project::normalize;
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
@@ -279,6 +280,8 @@ impl DirectoryWatcher {
                 session.file_events.add_watcher_event(changes);
             }
         };
+        // The library ignores a refused thread, and panics at the first watch.
+        require_threads(1).map_err(|refused| notify::Error::generic(&refused.to_string()))?;
         notify::recommended_watcher(on_event)
     }
 }

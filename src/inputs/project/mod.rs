@@ -51,7 +51,7 @@ pub use loading::pending_changes::PendingChanges;
 pub use loading::progress::{Phase, Progress};
 pub use loading::schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
-    locked_providers,
+    TagSupportEntry, locked_providers,
 };
 pub use loading::state_cache::cache_inventory;
 pub use loading::unread::{UnreadContent, UnreadPath};

@@ -186,7 +186,12 @@ function M.config()
         require('gantrycd.harm').attach(buffer)
       end
     end,
-    on_exit = function() M.status = nil end,
+    ---@param client_id integer
+    on_exit = function(_, _, client_id)
+      M.status = nil
+      -- Neovim 0.12 clears only the open files, so the others would show each finding twice after a restart.
+      vim.schedule(function() vim.diagnostic.reset(vim.lsp.diagnostic.get_namespace(client_id)) end)
+    end,
   }
 end
 

@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::sync::OnceLock;
 
 use gantrycd_identity::{CLOUDS, IdSource, Mode, ResourceType, TagScheme};
-use gantrycd_inputs::project::{ProviderSchema, TagSupport};
+use gantrycd_inputs::project::{ProviderSchema, TagSupport, TagSupportEntry};
 use gantrycd_inputs::state::RecordedRow;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
@@ -44,14 +44,6 @@ struct TagSupportTable {
     /// Data sources that find an object by its id and record its tags.
     #[serde(default)]
     data_sources_with_tags: HashSet<String>,
-}
-
-#[derive(Deserialize)]
-struct TagSupportEntry {
-    tags: TagSupport,
-    /// Only the table of AWS has it.
-    #[serde(rename = "arn")]
-    has_arn: Option<bool>,
 }
 
 /// The source of a fact about a resource type.
@@ -115,10 +107,9 @@ pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) ->
                     .any(|record| record.row.attributes.terraform_identity.is_some())
         }
         IdSource::Attributes(names) if names.is_empty() || known.has_foreign_id() => false,
-        IdSource::Attributes(names) => match entry.and_then(|entry| entry.has_arn) {
-            Some(has_arn) => has_arn || names[0] != "arn",
-            None => known.has_id_form(),
-        },
+        IdSource::Attributes(names) => entry
+            .and_then(|entry| entry.has_id_attribute(names[0]))
+            .unwrap_or_else(|| known.has_id_form()),
     }
 }
 

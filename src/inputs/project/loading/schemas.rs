@@ -14,6 +14,23 @@ use crate::config::ConfigFile;
 
 use super::disk::Listing;
 
+/// The line of a type in the `tags.json` of its provider.
+#[derive(Deserialize)]
+pub struct TagSupportEntry {
+    pub tags: TagSupport,
+    /// Only the table of AWS has it.
+    #[serde(rename = "arn")]
+    has_arn: Option<bool>,
+}
+
+impl TagSupportEntry {
+    /// Whether the type has the attribute that its row names for the id. `None` if the table does not say.
+    pub fn has_id_attribute(&self, name: &str) -> Option<bool> {
+        // All rows of AWS inherit `arn`. Any other name was chosen for this type.
+        Some(self.has_arn? || name != "arn")
+    }
+}
+
 /// How a resource type takes tags.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

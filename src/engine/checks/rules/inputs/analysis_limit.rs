@@ -8,7 +8,7 @@
 //! [check its real plan](../guide/next-apply.md#check-a-real-plan).
 //!
 //! The search for moved resources has limits too. If it ends early for a stack that destroys data,
-//! the finding is a warning, because it may stand for an [`unfinished-move`](unfinished-move.md).
+//! the finding is a warning, because it may stand for an `unfinished-move`.
 //! Split the change into smaller ones.
 //!
 //! # Example

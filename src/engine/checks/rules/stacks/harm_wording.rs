@@ -17,8 +17,10 @@ pub(super) fn is_one_of_instances(snapshot: &Snapshot, row: RowRef) -> bool {
 
 /// `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has several.
 pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
-    if is_one_of_instances(snapshot, row) {
-        format!("the {noun} {}", snapshot.address(row))
+    let address = snapshot.address(row).to_string();
+    // An address without a key says no more than the block does.
+    if address.contains('[') && is_one_of_instances(snapshot, row) {
+        format!("the {noun} {address}")
     } else {
         format!("this {noun}")
     }

@@ -12,6 +12,7 @@ use gantrycd_plan::Tag;
 
 use crate::{Finding, FixData, StackFindings};
 
+use super::templates::find_module;
 use super::{MalformedRealm, RealmUse, finding};
 
 /// The parts that can become the value of an expression. Without a choice, it is the expression itself.
@@ -46,6 +47,10 @@ pub(super) fn check_branch(
         return None;
     }
     let value = constant(branch, &file.path);
+    // An empty text often stands for "no realm", and another condition then leaves the tag out.
+    if value.as_text() == Some("") {
+        return None;
+    }
     let origin = value.origin.as_ref().filter(|_| !value.is_sensitive())?;
     let realm = MalformedRealm::find(snapshot, scheme, value.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
@@ -80,11 +85,33 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
     let branches = list_branches(&found.entry().value);
     match branches[..] {
         [only] if only.literal().is_some() => None,
-        [_] => find_at_origin(snapshot, origin?, scheme),
+        [only] => {
+            // A choice with an unknown condition has no origin.
+            let origin = origin
+                .cloned()
+                .or_else(|| locate_local(snapshot, file, only))?;
+            find_at_origin(snapshot, &origin, scheme)
+        }
         _ => Some(Vec::from_iter(branches.iter().filter_map(|branch| {
             check_branch(snapshot, file, scheme, branch)
         }))),
     }
+}
+
+/// The value of the local that an expression refers to.
+fn locate_local(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    expression: &Expression,
+) -> Option<Location> {
+    let ExpressionKind::Attribute(source, name) = &expression.kind else {
+        return None;
+    };
+    if !matches!(&source.kind, ExpressionKind::Variable(root) if root == "local") {
+        return None;
+    }
+    let local = find_module(snapshot, file)?.local(&name.text)?;
+    Some(Location::new(&local.file.path, local.value.span))
 }
 
 /// Checks the choice in a local or an input that passes its value on to the tag.
@@ -103,9 +130,7 @@ fn find_at_origin(
             .into_iter()
             .find(|part| part.span.contains(origin.span))?;
     }
-    let mut branches = list_branches(choice);
-    // An empty text often stands for "no realm", and a later condition then leaves the tag out.
-    branches.retain(|branch| !matches!(branch.literal(), Some(("", _))));
+    let branches = list_branches(choice);
     let findings = branches
         .into_iter()
         .filter_map(|branch| check_branch(snapshot, file, scheme, branch));

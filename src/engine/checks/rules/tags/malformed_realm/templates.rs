@@ -5,7 +5,7 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_identity::TagScheme;
-use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart, parse_expression};
 
@@ -121,11 +121,7 @@ impl Search<'_> {
     }
 
     fn visit_local(&mut self, file: &ConfigFile, name: &str) {
-        let snapshot = self.snapshot;
-        let node = snapshot.nodes_of_file(file).first();
-        // The locals of Terragrunt are not those of the module beside it.
-        let node = node.filter(|_| !snapshot.is_terragrunt_file(&file.path));
-        let local = node.and_then(|at| snapshot.module_node(*at).module.local(name));
+        let local = find_module(self.snapshot, file).and_then(|module| module.local(name));
         if let Some(local) = local.filter(|_| self.followed_locals < MAX_FOLLOWED_LOCALS) {
             self.followed_locals += 1;
             self.visit(local.file, &local.value);
@@ -184,4 +180,14 @@ fn correct(scheme: &TagScheme, character: char) -> char {
     candidates
         .find(|it| !is_refused(scheme, *it))
         .unwrap_or('-')
+}
+
+/// The module that has the locals of a file.
+pub(super) fn find_module<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Module> {
+    // The locals of Terragrunt are not those of the module beside it.
+    if snapshot.is_terragrunt_file(&file.path) {
+        return None;
+    }
+    let node = snapshot.nodes_of_file(file).first()?;
+    Some(&snapshot.module_node(*node).module)
 }
