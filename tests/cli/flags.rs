@@ -245,7 +245,7 @@ fn only_terminals_get_colours_by_default() {
 #[test]
 fn quiet_prints_only_the_summary() {
     let done = check(&["--quiet"]);
-    let format_finding = "3 errors, 1 warning, 2 notes in 8 stacks. Compared 45 of 50 resources.\n";
+    let format_finding = "3 errors, 1 warning, 1 note in 8 stacks. Compared 45 of 50 resources.\n";
     assert_eq!((done.code, done.out.as_str()), (Some(1), format_finding));
     let clean = check(&["-q", "--only", "syntax"]);
     assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));

@@ -467,7 +467,7 @@ fn github_gets_a_command_for_each_finding() {
     assert_eq!(
         commands,
         [
-            "::notice", "::error", "::notice", "::error", "::error", "::error", "::error"
+            "::error", "::notice", "::error", "::error", "::error", "::error"
         ]
     );
 }
@@ -537,15 +537,17 @@ fn a_junit_case_fails_if_its_finding_fails_the_run() {
     let failures = |fail_on: &str| {
         let done = run_in_repository(&[&arguments[..], &[fail_on]].concat());
         let report = report(&done.out);
-        assert_eq!(report.tests, 7);
+        assert_eq!(report.tests, 6);
         (done.code, report.failures)
     };
-    assert_eq!(failures("information"), (Some(1), 7));
+    assert_eq!(failures("information"), (Some(1), 6));
     assert_eq!(failures("warning"), (Some(1), 5));
     // with `--fail-on never`, the job succeeds and the report lists the findings
     assert_eq!(failures("never"), (Some(0), 5));
     let text = run_in_repository(&["check", "tests/example", "--format", "junit"]).out;
-    assert!(text.contains("<system-out>tests/example/emulators/alice/main.tf:6:1: information: "));
+    assert!(
+        text.contains("<system-out>tests/example/emulators/alice/workers.tf:7:1: information: ")
+    );
 }
 
 #[test]
@@ -586,7 +588,11 @@ fn all_formats_have_the_same_messages() {
                 && finding["path"].as_str() > finding["related"][0]["path"].as_str();
             let written = match format {
                 "text" if is_second => continue,
-                "sarif" => json!(message).to_string().trim_end_matches('"').to_owned(),
+                "sarif" => json!(message)
+                    .to_string()
+                    .trim_end_matches('"')
+                    .replace('{', "{{")
+                    .replace('}', "}}"),
                 "junit" => message.replace('\'', "&apos;").replace('"', "&quot;"),
                 _ => {
                     for part in message

@@ -141,7 +141,6 @@ fn check_prints_findings_as_json() {
     assert_eq!(
         formatted_findings(&checked),
         [
-            "information declaration-does-not-reach emulators/alice/main.tf 5:0-5:30",
             "error duplicate-identity emulators/alice/main.tf 5:0-5:30",
             "information declaration-does-not-reach emulators/alice/workers.tf 6:0-6:42",
             "error duplicate-identity emulators/bob/main.tf 5:0-5:30",

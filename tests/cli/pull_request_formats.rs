@@ -153,12 +153,12 @@ fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
 fn concise_has_one_line_for_each_finding_and_the_summary() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
     let lines: Vec<_> = checked.out.lines().collect();
-    assert_eq!((checked.code, lines.len()), (Some(1), 11), "{checked:?}");
+    assert_eq!((checked.code, lines.len()), (Some(1), 10), "{checked:?}");
     assert_eq!(
-        lines[4],
+        lines[3],
         r#"emulators/bob/providers.tf:22:45: error[malformed-realm]: The realm "localstack/bob" is malformed"#
     );
-    assert!(lines[7].starts_with("3 errors, 0 warnings, 2 notes in 8 stacks"));
+    assert!(lines[6].starts_with("3 errors, 0 warnings, 1 note in 8 stacks"));
 }
 
 #[test]

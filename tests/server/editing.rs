@@ -9,8 +9,6 @@ use serde_json::{Value, json};
 /// All diagnostics of the example by file, each with its related locations.
 const EXAMPLE: &str = "\
 emulators/alice/main.tf
-  information declaration-does-not-reach 5:0-5:30
-    emulators/alice/providers.tf 21:44-21:60
   error duplicate-identity 5:0-5:30
     emulators/bob/main.tf 5:0-5:30
 emulators/alice/workers.tf
@@ -263,9 +261,7 @@ fn diagnostics_of_an_open_document_have_its_version() {
     client.edit(MAIN, 7, &[([0, 0, 0, 0], "\n")]);
     let pushed = client.receive_diagnostics(MAIN);
     assert_eq!(pushed.version, Some(7));
-    let moved = "  information declaration-does-not-reach 6:0-6:30
-    emulators/alice/providers.tf 21:44-21:60
-  error duplicate-identity 6:0-6:30
+    let moved = "  error duplicate-identity 6:0-6:30
     emulators/bob/main.tf 5:0-5:30
 ";
     assert_eq!(pushed.to_string(), moved);
@@ -316,10 +312,6 @@ fn a_syntax_error_hides_no_findings_in_other_blocks() {
         let pushed = client.receive_diagnostics(MAIN);
         assert_eq!(pushed.version, Some(version));
         let text = pushed.to_string();
-        assert!(
-            text.contains("declaration-does-not-reach 6:0-6:30"),
-            "{line}{text}"
-        );
         assert!(text.contains("duplicate-identity 6:0-6:30"), "{line}{text}");
         client.receive_diagnostics("emulators/bob/main.tf");
 
@@ -345,7 +337,7 @@ fn unsaved_changes_are_analysed_until_the_file_is_closed() {
         expected_diagnostics(REALM)
     );
 
-    // "localstack/bob" becomes "localstack-bob", a valid realm that two resources do not get
+    // "localstack/bob" becomes "localstack-bob", a valid realm that a group of workers does not get
     client.edit(REALM, 2, &[([21, 54, 21, 55], "-")]);
     let pushed = client.receive_diagnostics(REALM);
     assert_eq!(
@@ -356,10 +348,6 @@ fn unsaved_changes_are_analysed_until_the_file_is_closed() {
         .receive_diagnostics("emulators/bob/workers.tf")
         .to_string();
     assert!(missed.starts_with("  information declaration-does-not-reach 6:0-6:42\n"));
-    let missed = client
-        .receive_diagnostics("emulators/bob/main.tf")
-        .to_string();
-    assert!(missed.starts_with("  information declaration-does-not-reach 5:0-5:30\n"));
     assert_eq!(example.read(REALM), on_disk);
 
     client.close(REALM);
@@ -374,10 +362,6 @@ fn unsaved_changes_are_analysed_until_the_file_is_closed() {
             .to_string(),
         ""
     );
-    let main = client
-        .receive_diagnostics("emulators/bob/main.tf")
-        .to_string();
-    assert_eq!(main, expected_diagnostics("emulators/bob/main.tf"));
     client.finish();
 }
 
@@ -426,6 +410,8 @@ fn edit_after_wide_characters(capabilities: Value, comment: u32) {
     assert_eq!(client.receive_diagnostics(WORKERS).to_string(), "");
     let main = client.receive_diagnostics(MAIN).to_string();
     assert!(main.starts_with("  error duplicate-identity"), "{main}");
+    // the help of the duplicate depends on the realms, so it changes on both sides
+    client.receive_diagnostics("emulators/bob/main.tf");
     client.finish();
 }
 

@@ -75,7 +75,7 @@ await runScenario(async () => {
     await statusBar.click();
     const problems = page.locator('.markers-panel .monaco-list-row');
     await problems.filter({ hasText: 'duplicate-identity' }).first().waitFor();
-    await page.locator('.panel .action-item', { hasText: 'Problems' }).locator('.badge-content', { hasText: '7' }).waitFor();
+    await page.locator('.panel .action-item', { hasText: 'Problems' }).locator('.badge-content', { hasText: '6' }).waitFor();
     await screenshot(page, 'problems');
     await showHover(page, statusBar, 'oldest state');
     await screenshot(page, 'status');

@@ -31,7 +31,7 @@ fn an_ignore_comment_hides_no_removal_in_another_stack() {
     );
     for before in [TOPIC, &ignored] {
         let repository = Repository::new(&[("a", &ignored), ("b", before)]);
-        repository.write("b/main.tf", &format!("{before}{OUTPUT}"));
+        repository.write("b/main.tf", format!("{before}{OUTPUT}"));
         assert_eq!(repository.new_findings(), NOTHING);
         for after in ["", &before.replace("= \"sales\"", "= \"orders\"")] {
             repository.write("b/main.tf", after);

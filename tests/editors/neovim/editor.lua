@@ -51,7 +51,6 @@ end
 --- The diagnostics of the example.
 M.example = {
   'emulators/alice/main.tf 5:0-5:30 error duplicate-identity',
-  'emulators/alice/main.tf 5:0-5:30 information declaration-does-not-reach',
   'emulators/alice/workers.tf 6:0-6:42 information declaration-does-not-reach',
   'emulators/bob/main.tf 5:0-5:30 error duplicate-identity',
   'emulators/bob/providers.tf 21:44-21:58 error malformed-realm',

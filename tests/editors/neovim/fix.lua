@@ -37,7 +37,6 @@ editor.run(function()
   editor.type('i    <Esc>')
   local indented = editor.example_but('alice/main.tf', {
     'emulators/alice/main.tf 5:4-5:34 error duplicate-identity',
-    'emulators/alice/main.tf 5:4-5:34 information declaration-does-not-reach',
   })
   editor.becomes(editor.diagnostics, indented, 'the diagnostics of the indented block')
   editor.go(5, 33)

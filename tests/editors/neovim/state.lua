@@ -32,5 +32,6 @@ editor.run(function()
   vim.lsp.enable('gantrycd', false)
   editor.becomes(function() return #vim.lsp.get_clients() end, 0, 'servers')
   editor.becomes(editor.processes, {}, 'processes')
-  editor.becomes(editor.diagnostics, {}, 'the diagnostics without a server')
+  -- Without the plugin, Neovim 0.12 keeps the diagnostics of files that were never open.
+  editor.becomes(function() return vim.diagnostic.get(0) end, {}, 'the diagnostics without a server')
 end)

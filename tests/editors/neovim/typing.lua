@@ -7,7 +7,6 @@ editor.run(function()
 
   local moved = editor.example_but('alice/main.tf', {
     'emulators/alice/main.tf 6:0-6:30 error duplicate-identity',
-    'emulators/alice/main.tf 6:0-6:30 information declaration-does-not-reach',
   })
   local function split()
     local others, syntax = {}, {}
@@ -42,7 +41,6 @@ editor.run(function()
   editor.type('f/;;r-')
   editor.equal(vim.api.nvim_get_current_line(), [[      /* é😀 */ "gantrycd:resource-identity-realm" = "localstack-bob"]], 'the text')
   editor.becomes(editor.diagnostics, editor.example_but('malformed', {
-    'emulators/bob/main.tf 5:0-5:30 information declaration-does-not-reach',
     'emulators/bob/workers.tf 6:0-6:42 information declaration-does-not-reach',
   }), 'the diagnostics after the realm was corrected')
   vim.cmd('bdelete!')

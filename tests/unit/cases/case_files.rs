@@ -16,15 +16,20 @@ const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
 
 const GAPS_HEADING: &str = "\n#- GAPS";
 
+/// A line of the description, for a case that destroys data but is about something else.
+const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
+
 /// The parts of a case file after its description.
 struct Case<'a> {
     fixture: &'a str,
     /// `None` if the case does not compare the gaps.
     gaps: Option<&'a str>,
+    counts_data_loss: bool,
 }
 
 impl<'a> Case<'a> {
     fn parse(text: &'a str) -> Self {
+        let counts_data_loss = !text.contains(WITHOUT_DATA_LOSS);
         let lines = text.split_inclusive('\n');
         let description = lines.take_while(|line| !line.starts_with("#- "));
         let text = &text[description.map(str::len).sum()..];
@@ -33,16 +38,20 @@ impl<'a> Case<'a> {
             Some(at) => Self {
                 fixture: &text[..=at],
                 gaps: Some(&text[at + GAPS_HEADING.len()..]),
+                counts_data_loss,
             },
             None => Self {
                 fixture: text,
                 gaps: None,
+                counts_data_loss,
             },
         }
     }
 
     fn check(&self, fixture: &Fixture) {
-        let snapshot = assert_findings(fixture, &Settings::default(), |_| true);
+        let snapshot = assert_findings(fixture, &Settings::default(), |finding| {
+            self.counts_data_loss || finding.code != "data-loss"
+        });
         if let Some(expected) = self.gaps {
             assert_gaps(&snapshot, expected);
         }

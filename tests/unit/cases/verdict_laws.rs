@@ -65,6 +65,8 @@ fn describe_verdict(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Vec<St
             format!("{file}@{start} {severity} {}", finding.title)
         }));
     }
+    // A state file beside a remote backend is a leftover, but a stored state is current.
+    lines.retain(|line| !line.starts_with("old-state"));
     lines.sort();
     lines
 }

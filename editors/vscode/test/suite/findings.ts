@@ -94,10 +94,9 @@ export const findings: Test[] = [
   [
     'a command ignores all resources of a file that default_tags do not reach, one or several',
     async () => {
-      const both = ['Error duplicate-identity 6:1-6:31', 'Information declaration-does-not-reach 6:1-6:31'];
       for (const [file, before] of [
         [WORKERS, ['Information declaration-does-not-reach 7:1-7:43']],
-        ['emulators/alice/main.tf', both],
+        ['emulators/alice/main.tf', ['Error duplicate-identity 6:1-6:31']],
       ] as const) {
         const { document } = await open(file);
         await expectDiagnostics(file, [...before]);
@@ -109,7 +108,7 @@ export const findings: Test[] = [
           await vscode.commands.executeCommand('gantrycd.ignoreUnreached');
           assert.ok(document.getText().includes(COMMENT), document.getText());
         });
-        await waitUntil('the resource is ignored', () => !diagnostics(file).some(it => it.includes('does-not-reach')));
+        await waitUntil('the resource is ignored', () => !diagnostics(file).some(it => /does-not-reach|duplicate/.test(it)));
         await vscode.commands.executeCommand('workbench.action.files.revert');
       }
     },

@@ -83,8 +83,11 @@ fn each_call_names_the_other_stack() {
 #[test]
 fn no_action_opts_out_a_correct_caller() {
     let (_, actions) = show(&two_callers(LOCAL));
-    let ignore = "b/main.tf: Ignore aws_sns_topic.t in gantrycd in all 2 stacks that use it";
-    assert!(actions.iter().any(|title| title == ignore), "{actions:#?}");
+    let ignore = "b/main.tf: Ignore aws_sns_topic.t in gantrycd in all";
+    assert!(
+        actions.iter().any(|title| title.starts_with(ignore)),
+        "{actions:#?}"
+    );
 
     let (_, actions) = show(&(two_callers(LOCAL) + &caller("c", LOCAL, "sport")));
     assert!(actions.is_empty(), "{actions:#?}");

@@ -5,7 +5,7 @@
 //! it matters and what to do. `# Example` has a fixture with findings. `# Fixed` has the files that
 //! must change so that nothing is found. The page shows both directly after the first sentence.
 //!
-//! `GANTRYCD_REGENERATE=1 cargo test --lib help_pages` writes the pages and the tables of codes.
+//! `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` writes the pages and the tables of codes.
 //! Before a new check compiles, create its page: `touch docs/checks/CODE.md`.
 
 use std::collections::BTreeSet;
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_checks::{ALL, Check, Finding};
 use gantrycd_fixture as fixture;
-use gantrycd_fixture::{Fixture, REPOSITORY};
+use gantrycd_fixture::{Fixture, REPOSITORY, check_without_data_loss};
 
 /// The folders of the checks, and their titles in the manual.
 const GROUPS: [(&str, &str); 4] = [
@@ -298,7 +298,13 @@ fn examples_match_their_marks() {
         let findings = gantrycd_checks::run(&Fixture::new(&before).snapshot(), &Default::default());
         let codes: BTreeSet<_> = findings.iter().map(|it| it.code).collect();
         assert!(codes.contains(check.code), "{codes:?}");
-        fixture::check(&before);
-        fixture::check(&after);
+        // Some examples destroy a bucket, but a page shows only the findings of its own check.
+        let check_page = if check.code == "data-loss" {
+            gantrycd_fixture::check
+        } else {
+            check_without_data_loss
+        };
+        check_page(&before);
+        check_page(&after);
     }
 }

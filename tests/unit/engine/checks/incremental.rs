@@ -301,6 +301,11 @@ fn is_cross_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
 }
 
+/// A duplicate replaces the first kind, and the searches between stacks add to the second.
+fn waits_for_all_stacks(finding: &Finding) -> bool {
+    ["declaration-does-not-reach", "analysis-limit"].contains(&finding.code)
+}
+
 /// The files whose findings differ, and the edited files with findings.
 fn changed_files(
     before: &FindingsByFile,
@@ -346,16 +351,15 @@ fn incremental_findings_equal_a_full_run() {
         previous = after.clone();
 
         findings.update_single_stack(&after, &change, &edited.editor);
-        let own = findings.by_file().all().filter(|it| !is_cross_stack(it));
-        assert!(
-            own.eq(all.iter().filter(|it| !is_cross_stack(it))),
-            "single stack, step {step}"
-        );
+        let is_final = |it: &&Finding| !is_cross_stack(it) && !waits_for_all_stacks(it);
+        let own = Vec::from_iter(findings.by_file().all().filter(is_final));
+        let expected = Vec::from_iter(all.iter().filter(is_final));
+        assert_eq!(own, expected, "single stack, step {step}");
         for path in &change.files {
             let unproven = findings
                 .by_file()
                 .in_file(path)
-                .find(|it| !all.contains(it));
+                .find(|it| !all.contains(it) && !waits_for_all_stacks(it));
             assert!(unproven.is_none(), "step {step}: {unproven:#?}");
         }
 

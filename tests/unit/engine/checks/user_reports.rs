@@ -1,6 +1,6 @@
 //! Tests for problems that users reported for similar tools, one fixture for each.
 
-use gantrycd_fixture::{actions, check, check_action};
+use gantrycd_fixture::{actions, check, check_action, check_without_data_loss};
 
 /// Two stacks that manage one bucket. `block` is the configuration of the first.
 fn duplicate_buckets(block: &str) -> String {
@@ -77,7 +77,7 @@ fn ignore_text_outside_of_valid_comments() {
             "      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore\n  }\n",
         ),
     ] {
-        check(&duplicate_buckets(&format!(
+        check_without_data_loss(&duplicate_buckets(&format!(
             "{before}{header}\n{mark}\n{body}{mark_below}}}\n"
         )));
     }

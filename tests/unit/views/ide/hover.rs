@@ -85,10 +85,10 @@ fn a_list_for_many_instances() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
         "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  \
-         after the next apply: `arn:aws:s3:::x` in realm `live`\n\
+         after the next apply: `arn:aws:s3:::x` in realm `live`  \n  \
+         Until the next apply: also managed by [`aws_s3_bucket.b` of `web`](web/main.tf:3)\n\
          - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  \
-         after the next apply: `arn:aws:s3:::y` in realm `live`\n\n\
-         Until the next apply: also managed by [`aws_s3_bucket.b` of `web`](web/main.tf:3)"
+         after the next apply: `arn:aws:s3:::y` in realm `live`"
     );
 }
 
@@ -228,7 +228,7 @@ fn who_will_read_a_resource() {
 }
 
 #[test]
-fn the_list_has_the_next_apply_only_for_a_change_and_names_another_stack_once() {
+fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key() {
     let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
     let block = "resource \"aws_s3_bucket\" $0\"b\" {\n  count = 1\n}";
     let text = format!(
@@ -236,9 +236,9 @@ fn the_list_has_the_next_apply_only_for_a_change_and_names_another_stack_once() 
     );
     assert_eq!(
         gantrycd_fixture::hover(&text).unwrap(),
-        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`\n\
+        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`  \n  Also managed by `aws_s3_bucket.b[0]` of `b`\n\
          - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  \
-         after the next apply: not in the state\n\n\
-         Also managed by `aws_s3_bucket.b[0]`, `aws_s3_bucket.b[1]` of `b`"
+         after the next apply: not in the state  \n  \
+         Also managed by `aws_s3_bucket.b[1]` of `b`"
     );
 }

@@ -1,5 +1,5 @@
 use gantrycd_analysis::{Analyzer, count_coverage};
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_fixture::{Fixture, check_without_data_loss};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::{Action, ResolvedRow};
@@ -377,7 +377,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
 
 #[test]
 fn the_finding_is_a_warning_at_the_argument() {
-    check(&format!(
+    check_without_data_loss(&format!(
         r#"
 #- a/main.tf
 resource "aws_security_group" "g" {{
@@ -403,7 +403,7 @@ data.aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name
 #[test]
 fn a_data_source_reads_the_database_in_its_arn_attribute() {
     let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
-    check(&format!(
+    check_without_data_loss(&format!(
         r#"
 #- a/main.tf
 resource "aws_db_instance" "d" {{

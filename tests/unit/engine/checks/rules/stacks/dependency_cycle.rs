@@ -1,6 +1,6 @@
 mod unused_reads;
 
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_fixture::{Fixture, check, check_without_data_loss};
 
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
@@ -63,7 +63,7 @@ fn only_stacks_on_the_cycle_are_reported() {
 
 #[test]
 fn every_instance_and_module_once() {
-    check(&format!(
+    check_without_data_loss(&format!(
         r#"
 #- a/main.tf
 module "m" {{

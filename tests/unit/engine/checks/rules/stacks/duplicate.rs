@@ -8,7 +8,9 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::Finding;
 use gantrycd_claims::RowRef;
-use gantrycd_fixture::{Fixture, actions, check, check_action, run_without_data_loss};
+use gantrycd_fixture::{
+    Fixture, actions, check, check_action, check_without_data_loss, run_without_data_loss,
+};
 use serde_json::json;
 
 /// A stack that manages a bucket, a queue, a role and a parameter.
@@ -58,7 +60,7 @@ fn consequences(main: &str, rows: &str) -> String {
 
 #[test]
 fn a_deleted_block_is_reported_in_all_stacks() {
-    check(
+    check_without_data_loss(
         r#"
 #- a/main.tf
 terraform {
@@ -136,7 +138,7 @@ fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
 
 #[test]
 fn in_one_stack_only_the_other_address_has_a_finding() {
-    check(
+    check_without_data_loss(
         r#"
 #- main.tf
 locals {}

@@ -1,4 +1,7 @@
-use gantrycd_fixture::{Fixture, check, check_action, check_no_action, check_with_syntax_errors};
+use gantrycd_fixture::{
+    Fixture, check, check_action, check_no_action, check_with_syntax_errors,
+    check_without_data_loss,
+};
 
 #[test]
 fn says_if_a_module_is_not_installed() {
@@ -429,11 +432,11 @@ fn disabled_resource_has_only_a_recorded_claim() {
         );
         let locals = "locals {\n  on = true\n}\nvariable \"on\" {\n  default = false\n}\n";
         let bucket = "resource \"aws_s3_bucket\" \"x\" {\n";
-        check(&format!(
+        check_without_data_loss(&format!(
             "#- a/main.tf\n{bucket}{}\n{lifecycle}}}\n{locals}#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
             found(what)
         ));
-        check(&format!(
+        check_without_data_loss(&format!(
             "#- a/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n{lifecycle}}}\n{locals}#- m/main.tf\n{bucket}{}\n}}\n\
              #- a/terraform.tfstate\nmodule.m.aws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
             found(what)
@@ -478,7 +481,7 @@ aws_vpc.vpc id=net/main
 
 #[test]
 fn instance_without_a_key_has_only_a_recorded_claim() {
-    check(&format!(
+    check_without_data_loss(&format!(
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {{
@@ -575,7 +578,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
         ("locals {}", "a destroys"),
         (&realm, "the next apply resolves this"),
     ] {
-        check(&installed("~> 1.0", module, found));
+        check_without_data_loss(&installed("~> 1.0", module, found));
         check(&installed(
             "~> 2.0",
             module,

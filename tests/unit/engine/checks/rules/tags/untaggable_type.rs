@@ -212,7 +212,9 @@ output "tags" {{
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.tags\n}\n",
         "#- b/provider.tf\nprovider \"aws\" {\n  default_tags {\n    tags = module.m.tags\n  }\n}\n",
     ] {
-        check(&module("", other_use));
+        let header = "resource \"aws_kms_alias\" \"a\" {\n";
+        let note = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach\n";
+        check(&module("", other_use).replace(header, &[header, note].concat()));
     }
 }
 

@@ -175,12 +175,12 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
 }
 
 #[test]
-fn an_ignore_comment_is_advised_only_for_emulators_with_different_realms() {
+fn an_ignore_comment_is_advised_only_for_different_realms() {
     let (emulator, cloud) = ("000000000000", "111122223333");
     for (account, realm, advice) in [
         (emulator, "two", "add an ignore comment"),
         (emulator, "one", "`removed` block"),
-        (cloud, "two", "`removed` block"),
+        (cloud, "two", "add an ignore comment"),
     ] {
         let stack = |name: &str, realm: &str| {
             format!(
@@ -191,7 +191,6 @@ provider "aws" {{
   }}
 }}
 resource "aws_kms_alias" "app" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {advice}
 #- {name}/terraform.tfstate
 aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
