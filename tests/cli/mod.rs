@@ -149,7 +149,7 @@ fn check_prints_findings_as_json() {
             "error duplicate-identity live/legacy/main.tf 3:0-3:43",
         ]
     );
-    let uploads = &findings[5];
+    let uploads = &findings[4];
     assert_eq!(uploads["stack"], "live/account");
     assert_eq!(uploads["address"], "aws_s3_bucket.uploads");
     assert_eq!(uploads["related"][0]["path"], "live/legacy/main.tf");
