@@ -180,6 +180,12 @@ fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
     for (file, text, realm, expected) in [
         ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
         (
+            "terragrunt.hcl",
+            "inputs = { realm = \"a/b!\", word = \"Winter2024\" }\n",
+            "var.realm",
+            "in `inputs`",
+        ),
+        (
             "terraform.tfvars",
             "word = \"Winter2024\\q\"\n",
             "null",

@@ -39,9 +39,15 @@ impl Excerpt {
     }
 }
 
-/// Whether a file has code. A pipeline can write secrets into the others: variable files, backend files,
-/// and the files that functions read.
-pub(super) fn may_quote(snapshot: &Snapshot, path: &Path) -> bool {
+/// Whether a location is in code. Values can be secrets: those in variable files, backend files, the
+/// `inputs` of Terragrunt, and the files that functions read.
+pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
+    let path = &*location.path;
+    if snapshot.is_terragrunt_file(path)
+        && find_variable_name(snapshot, location).as_deref() == Some("inputs")
+    {
+        return false;
+    }
     let has_values = |path: &Path| {
         is_variables_file(file_name(path)) || snapshot.stacks_passed(path).next().is_some()
     };

@@ -255,7 +255,7 @@ fn snippet<'a>(
                 .chain(label)
                 .collect()
         }
-        Some(source) if !may_quote(snapshot, &location.path) => {
+        Some(source) if !may_quote(snapshot, location) => {
             let start = source.position(location.span.start, Encoding::Utf32);
             let origin = Origin::path(path)
                 .line(start.line as usize + 1)
