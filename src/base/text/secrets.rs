@@ -94,9 +94,11 @@ pub fn is_switch(value: &str) -> bool {
 /// Whether a text has a private key, a URL with a password, or a setting with a secret's name.
 pub fn contains_secret(text: &str) -> bool {
     /// If a pattern has a group, that name decides.
-    static PATTERNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
+    static PATTERNS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
         [
             r"PRIVATE KEY(?: BLOCK)?-----|://[^/:@ \n]*:[^/@ \n]+@|Bearer [!-~]",
+            // The address of a MySQL server in Go.
+            r":[^@ \n]+@(?:tcp\(|unix\(|/)",
             // The option of a command.
             r"--([A-Za-z0-9_-]+) ",
             // `a=b`, `a: b` and `"a":"b"`, but not the `a:b` of an ARN.

@@ -43,17 +43,23 @@ impl Excerpt {
 /// `inputs` of Terragrunt, and the files that functions read.
 pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
     let path = &*location.path;
+    let Some(file) = snapshot.file(path) else {
+        return false;
+    };
+    // After a syntax error, any line can belong to the inputs.
+    let is_broken = !file.syntax_errors().is_empty();
     if snapshot.is_terragrunt_file(path)
-        && find_variable_name(snapshot, location).as_deref() == Some("inputs")
+        && (is_broken && file.source().text().contains("inputs")
+            || find_variable_name(snapshot, location).as_deref() == Some("inputs"))
     {
         return false;
     }
     let has_values = |path: &Path| {
-        is_variables_file(file_name(path)) || snapshot.stacks_passed(path).next().is_some()
+        is_variables_file(file_name(path))
+            || file_name(path).ends_with(".tfbackend")
+            || snapshot.stacks_passed(path).next().is_some()
     };
-    snapshot.file(path).is_some()
-        && !has_values(path)
-        && !snapshot.links_to(path).any(|link| has_values(link))
+    !has_values(path) && !snapshot.links_to(path).any(|link| has_values(link))
 }
 
 /// The variable or the backend argument that a file sets at a location.

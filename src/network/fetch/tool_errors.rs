@@ -158,6 +158,8 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
                 "***",
             ),
             (r"-----BEGIN [A-Z ]*-----.*", "***"),
+            // the tool quotes the lines of a file, in which a misspelt name can have a secret
+            (r"(\bon \S+ line \d+[^:]*: \d+: [\w-]+ *=? *).*", "${1}***"),
         ];
         all.map(|(pattern, with)| (regex(pattern), with)).into()
     });
@@ -171,7 +173,14 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
         text = text.replace(secret, MASK);
     }
     for (pattern, with) in &*PATTERNS {
-        text = pattern.replace_all(&text, *with).into_owned();
+        let mask = |found: &Captures| {
+            // In `ExpiredToken: The provided token has expired`, a sentence follows the name.
+            let is_sentence = found.get(2).is_some_and(|value| value.as_str() == "The");
+            let mut masked = String::new();
+            found.expand(if is_sentence { "$0" } else { with }, &mut masked);
+            masked
+        };
+        text = pattern.replace_all(&text, mask).into_owned();
     }
     let mask_random = |found: &Captures| {
         let word = &found[0];
