@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, join_with};
 use gantrycd_claims::RowRef;
+use gantrycd_identity::InstanceKey;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::is_editable;
@@ -159,8 +160,18 @@ pub(super) fn describe_ending(
                 row.stack
             );
         }
+        // Terraform would replace each later instance with the object of its successor.
+        let address = snapshot.address(row);
+        let module_keys = address.module.steps().iter().map(|(_, key)| key);
+        let mut keys = module_keys.chain([&address.key]).flatten();
+        let is_counted = keys.any(|key| matches!(key, InstanceKey::Index(_)));
+        let indexes = if is_counted {
+            ". If that shifts the indexes of other instances, add a `moved` block for each"
+        } else {
+            ""
+        };
         return format!(
-            "to give it up in {}, run `{}` there, and then turn off only that resource, because a plain deletion would destroy the object",
+            "to give it up in {}, run `{}` there, and then turn off only that resource, because a plain deletion would destroy the object{indexes}",
             row.stack,
             forget_command(snapshot, row)
         );
