@@ -8,6 +8,7 @@ mod states;
 mod variables;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Bound::{Included, Unbounded};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -97,7 +98,9 @@ pub fn find_root(directory: &Path) -> PathBuf {
     root.unwrap_or(directory).to_path_buf()
 }
 
-/// The files of one workspace. The text of open documents replaces the text on disk.
+/// The files of one workspace. The text of open documents replaces the text on disk. A clone
+/// shares the parsed files and the states.
+#[derive(Clone)]
 pub struct Workspace {
     pub root: Arc<Path>,
     pub registry: Arc<IdentityRegistry>,
@@ -137,7 +140,7 @@ pub struct Workspace {
 }
 
 /// A configuration file, on disk, in an editor, or both.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct TrackedConfigFile {
     /// `None` if the file is only in an editor.
     stamp: Option<FileStamp>,
@@ -148,6 +151,7 @@ pub struct TrackedConfigFile {
     is_encrypted: bool,
 }
 
+#[derive(Clone)]
 struct StateFile {
     stamp: Option<FileStamp>,
     loaded: LoadedState,
@@ -259,6 +263,15 @@ impl Workspace {
             let found = following.next_if(|(next, _)| *next == path);
             (path, found.map(|(_, file)| file))
         })
+    }
+
+    /// Whether a directory has a file of a module.
+    pub(crate) fn has_module_in(&self, directory: &Path) -> bool {
+        let following = self
+            .config_files
+            .range::<Path, _>((Included(directory), Unbounded));
+        let mut below = following.take_while(|(path, _)| path.starts_with(directory));
+        below.any(|(path, _)| path.parent() == Some(directory) && is_module_file(path))
     }
 
     pub fn has_unsaved_edit(&self, path: &Path) -> bool {

@@ -159,7 +159,11 @@ fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str
 /// Whether an edited argument can replace the object, and no state shows that it does not.
 fn may_replace(stack: &Stack, address: &Address, row: Option<RowId>, edited: &[Box<str>]) -> bool {
     let recorded = row.filter(|row| stack.assumed.is_none() && stack.record(*row).is_some());
-    if recorded.is_some_and(|row| stack.rows[row].extras.replacement_doubt.is_none()) {
+    let has_no_doubt = |row: RowId| {
+        let extras = &stack.rows[row].extras;
+        extras.doubt.is_none() && extras.replacement_doubt.is_none()
+    };
+    if recorded.is_some_and(has_no_doubt) {
         return false;
     }
     stack.list_compared_arguments(address).any(|it| {

@@ -273,7 +273,7 @@ fn has_other_facts_with_other_value(
 /// depends on the variable, and all those agree with the default.
 fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) -> bool {
     let inputs = &evaluations.stack.input_variables;
-    if inputs.input(variable).is_some() {
+    if !inputs.needs_confirmation(variable) {
         return false;
     }
     let inputs = inputs.with_unknown(variable);

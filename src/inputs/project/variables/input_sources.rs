@@ -61,6 +61,12 @@ impl InputSources {
         }
     }
 
+    /// Whether a new or deleted file of a module changes who may pass the variable files beside it.
+    pub fn has_other_owner(&self, workspace: &Workspace, path: &Path) -> bool {
+        let directory = path.parent();
+        directory.is_some_and(|it| self.variable_files.has_other_owner(workspace, it))
+    }
+
     /// Whether a file is a backend file, or one of the `var_files`.
     pub fn is_passed(&self, path: &Path) -> bool {
         self.passed_files.contains_key(path)

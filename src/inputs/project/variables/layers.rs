@@ -161,6 +161,13 @@ impl InputVariables {
     /// Records that the user passes no other values for some variables than those known here.
     pub(crate) fn confirm_defaults(&mut self, names: &BTreeSet<Box<str>>) {
         self.used_defaults.clone_from(names);
+        let is_confirmed = |name: &str| names.contains(name) && self.values.contains_key(name);
+        self.overridable.retain(|name| !is_confirmed(name));
+    }
+
+    /// Whether a variable takes its default, or a value that another file may override.
+    pub fn needs_confirmation(&self, name: &str) -> bool {
+        self.input(name).is_none() || self.is_complete && self.overridable.contains(name)
     }
 
     /// The same with an unknown value for one variable.

@@ -22,8 +22,10 @@ pub(super) struct VariableFiles {
     unreadable_directories: HashSet<Arc<Path>>,
     /// Files that count only if the user passes them with `-var-file`.
     manual: OrdMap<Arc<Path>, Arc<ConfigFile>>,
-    /// The variables that these files set, and how often.
-    manual_names: HashMap<Box<str>, usize>,
+    /// The directories with such a file, and whether each has its own configuration.
+    manual_directories: HashMap<Arc<Path>, bool>,
+    /// The variables that these files set, and how often, by the configuration beside them.
+    manual_names: HashMap<Option<Arc<Path>>, HashMap<Box<str>, usize>>,
     /// Such files that cannot be read, or that git-crypt has locked.
     unread: Vec<Arc<Path>>,
 }
@@ -42,7 +44,11 @@ impl VariableFiles {
                     automatic.push(file.clone());
                 }
                 (Some(_), None) => _ = files.unreadable_directories.insert(directory.into()),
-                (None, Some(file)) => _ = files.insert_manual(file),
+                (None, Some(file)) => {
+                    let known = files.manual_directories.entry(directory.into());
+                    known.or_insert_with(|| workspace.has_module_in(directory));
+                    files.insert_manual(file);
+                }
                 (None, None) if tracked.is_encrypted || tracked.problem.is_some() => {
                     files.unread.push(path.clone())
                 }
@@ -70,21 +76,30 @@ impl VariableFiles {
     }
 
     fn insert_manual(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
+        let directory = file.path.parent();
+        let owner = directory.filter(|it| self.manual_directories.get(*it) == Some(&true));
+        let counts = self.manual_names.entry(owner.map(Arc::from)).or_default();
         let mut changed = Vec::new();
         for name in variable_names(file) {
-            let count = self.manual_names.entry(name.clone()).or_default();
+            let count = counts.entry(name.clone()).or_default();
             *count += 1;
             changed.extend((*count == 1).then_some(name));
         }
         let old = self.manual.insert(file.path.clone(), file.clone());
         for name in old.iter().flat_map(|old| variable_names(old)) {
-            self.manual_names[&name] -= 1;
-            if self.manual_names[&name] == 0 {
-                self.manual_names.remove(&name);
+            counts[&name] -= 1;
+            if counts[&name] == 0 {
+                counts.remove(&name);
                 changed.push(name);
             }
         }
         changed
+    }
+
+    /// Whether a directory with files for `-var-file` has got or lost its configuration.
+    pub(super) fn has_other_owner(&self, workspace: &Workspace, directory: &Path) -> bool {
+        let had_module = self.manual_directories.get(directory);
+        had_module.is_some_and(|had| *had != workspace.has_module_in(directory))
     }
 
     pub(crate) fn find(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
@@ -128,11 +143,16 @@ impl VariableFiles {
     }
 
     /// The layers for a stack without `var_files`. The user probably passes files below its
-    /// directory, and may pass any other.
+    /// directory, and may pass any other, except those beside the configuration of another stack.
     pub(super) fn manual_layers(&self, directory: &Path, root: &Module) -> Vec<VariableLayer> {
         let below = self.manual_below(directory);
         let names = root.variables.names();
-        let elsewhere = names.filter(|name| self.manual_names.contains_key(*name));
+        let owners = directory
+            .ancestors()
+            .map(|it| Some(it.into()))
+            .chain([None]);
+        let counts = Vec::from_iter(owners.filter_map(|owner| self.manual_names.get(&owner)));
+        let elsewhere = names.filter(|name| counts.iter().any(|it| it.contains_key(*name)));
         let mut layers = vec![
             VariableLayer::Unknown(below.flat_map(|it| variable_names(it)).collect()),
             VariableLayer::MayOverride(elsewhere.map(Box::from).collect()),

@@ -59,12 +59,9 @@ impl AnalysisCache {
     ) -> InputChanges {
         let snapshot = &mut self.snapshot;
         if !(self.is_new || changes.github || changes.editor_variables || changes.layout) {
-            let paths = Vec::from_iter(
-                changes
-                    .files
-                    .iter()
-                    .filter(|path| has_inputs(workspace, path)),
-            );
+            let paths = Vec::from_iter(changes.files.iter().filter(|path| {
+                has_inputs(workspace, path) || snapshot.sources.has_other_owner(workspace, path)
+            }));
             if paths.is_empty() {
                 return InputChanges::None;
             }
