@@ -141,6 +141,14 @@ fn written(json: &Value) -> String {
 /// What the extension contributes: what an editor can set, and what concerns its own client alone.
 fn configuration() -> Value {
     let mut properties = json!({
+        "gantrycd.server.extraEnv": {
+            "type": "object",
+            "additionalProperties": { "type": "string" },
+            "default": {},
+            "scope": "machine",
+            "markdownDescription": "Environment variables for the server and its fetches, such as \
+                `{ \"AWS_PROFILE\": \"dev\" }`. Only your user settings count.",
+        },
         "gantrycd.server.path": {
             "type": "string",
             "default": "",
@@ -171,7 +179,7 @@ fn configuration() -> Value {
             continue;
         }
         let mut schema = schema(keys, key, key.about);
-        schema["default"] = json!({});
+        schema["default"] = if is_flag(key) { json!("") } else { json!({}) };
         properties[format!("gantrycd.{name}")] = schema;
     }
     for (name, property) in properties.as_object_mut().expect("it is one") {

@@ -11,9 +11,8 @@ use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::count_noun;
-use gantrycd_checks::{self as checks, Finding, Severity};
+use gantrycd_checks::{self as checks, Baseline, Finding, Severity};
 
-use super::baseline::Baseline;
 use super::index::lookup::{IndexLookup, is_checked};
 use super::index::requirements::{require_known_stack, require_published_serials};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};

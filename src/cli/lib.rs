@@ -2,13 +2,11 @@
 
 mod affected;
 mod apply;
-mod baseline;
 mod check;
 mod completions;
 mod explain;
 mod export;
 mod finish_move;
-mod git;
 mod github;
 mod graph;
 mod index;

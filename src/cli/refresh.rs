@@ -220,6 +220,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         super::print_message(format!("note: {}", proposal.recommendation()));
     }
     let refresh = FetchRun {
+        is_unattended: false,
         snapshot,
         targets,
         settings,

@@ -11,15 +11,15 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use super::session::Session;
+use super::state_fetch::fetch_command;
+use super::state_hints::{FETCH_TITLE, describe_states, may_change_with_fetch};
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
 use super::workspace_edit::{can_apply, workspace_edit};
+use super::workspace_view::MAX_SEARCHED_STATES;
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
-
-/// A large duplicate has hundreds of stacks, and the user waits for the actions.
-const MAX_SEARCHED_STATES: usize = 16;
 
 /// The data that the client sends back to request the edit of an action.
 #[derive(Serialize, Deserialize)]
@@ -39,7 +39,14 @@ pub(super) fn code_actions(
     context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionResponse> {
     let span = file.span(range);
-    let named = named_spans(file, &context.diagnostics);
+    let mut named = named_spans(file, &context.diagnostics);
+    // A finding can be shown at an edited line of its block.
+    for shown in file.workspace.shown_findings(&file.path) {
+        let is_at_cursor = touch(shown.span, span) || named.contains(&shown.span);
+        if is_at_cursor && shown.span != shown.finding.location.span {
+            named.push(shown.finding.location.span);
+        }
+    }
     let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
@@ -68,8 +75,12 @@ pub(super) fn code_actions(
             ..Default::default()
         }))
     };
-    let links = link_action(file, span, &named, context);
-    Some(actions.filter_map(to_action).chain(links).collect())
+    let commands = command_actions(file, span, &named, context);
+    Some(actions.filter_map(to_action).chain(commands).collect())
+}
+
+fn touch(a: Span, b: Span) -> bool {
+    a.start <= b.end && b.start <= a.end
 }
 
 /// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
@@ -83,31 +94,47 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
     ours.map(|diagnostic| file.span(diagnostic.range)).collect()
 }
 
-/// Opens the other repository of the first finding at the cursor that has one.
-fn link_action(
+/// The actions that edit nothing: they open the other repository of a finding, or fetch the states.
+fn command_actions(
     file: &OpenFile,
     span: Span,
     named: &[Span],
     context: &lsp::CodeActionContext,
-) -> Option<lsp::CodeActionOrCommand> {
+) -> Vec<lsp::CodeActionOrCommand> {
     let (only, kind) = (context.only.as_ref(), CodeActionKind::QUICKFIX);
-    let is_requested = only.is_none_or(|only| only.iter().any(|it| includes_kind(it, &kind)));
-    if !is_requested || !file.session.capabilities().shows_documents {
-        return None;
+    if only.is_some_and(|only| !only.iter().any(|it| includes_kind(it, &kind))) {
+        return Vec::new();
     }
-    let findings = file.workspace.findings.with_relocated(&file.path);
-    let touches = |other: Span| other.start <= span.end && span.start <= other.end;
-    let (finding, url) = findings
-        .filter(|it| touches(it.location.span) || named.contains(&it.location.span))
-        .find_map(|finding| Some((finding, finding.link_elsewhere()?)))?;
-    let title = "Open the other stack in the browser".to_owned();
-    Some(lsp::CodeActionOrCommand::CodeAction(lsp::CodeAction {
-        command: Some(open_command(title.clone(), &url)),
-        title,
-        kind: Some(kind),
-        diagnostics: matching_diagnostics(file, finding, &context.diagnostics),
-        ..Default::default()
-    }))
+    let sets = file.workspace.current_sets();
+    let findings = sets.flat_map(|(_, findings)| findings.with_relocated(&file.path));
+    let is_at_cursor =
+        |it: &&Finding| touch(it.location.span, span) || named.contains(&it.location.span);
+    let findings = Vec::from_iter(findings.filter(is_at_cursor));
+
+    let mut commands = Vec::new();
+    if file.session.capabilities().shows_documents
+        && let Some((finding, url)) = findings
+            .iter()
+            .find_map(|it| Some((it, it.link_elsewhere()?)))
+    {
+        let title = "Open the other stack in the browser".to_owned();
+        commands.push((open_command(title, &url), Some(finding)));
+    }
+    let finding = findings.iter().find(|it| may_change_with_fetch(file, it));
+    if finding.is_some() || describe_states(file, span).is_some() {
+        commands.push((fetch_command(FETCH_TITLE), finding));
+    }
+    let actions = commands
+        .into_iter()
+        .map(|(command, finding)| lsp::CodeAction {
+            title: command.title.clone(),
+            command: Some(command),
+            kind: Some(kind.clone()),
+            diagnostics: finding
+                .and_then(|it| matching_diagnostics(file, it, &context.diagnostics)),
+            ..Default::default()
+        });
+    actions.map(lsp::CodeActionOrCommand::CodeAction).collect()
 }
 
 /// Adds the edit of an action. `None` if the file changed or the problem is solved.
@@ -140,9 +167,18 @@ fn offered_actions<'a>(
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
-    let findings = || file.workspace.findings.with_relocated(&file.path);
-    let actions = ide::actions(file.snapshot, findings(), &file.path, span, named).into_iter();
-    let actions = actions.map(|action| match action.finding {
+    let mut actions: Vec<OfferedFix> = Vec::new();
+    for (snapshot, findings) in file.workspace.current_sets() {
+        let findings = findings.with_relocated(&file.path);
+        let mut found = ide::actions(snapshot, findings, &file.path, span, named);
+        found.retain(|new| {
+            // An assumed row is no reason to offer an opt-out.
+            (new.finding.is_some() || snapshot.revision.is_none())
+                && !actions.iter().any(|it| it.fix.title == new.fix.title)
+        });
+        actions.append(&mut found);
+    }
+    let actions = actions.into_iter().map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
         None => (CodeActionKind::REFACTOR_REWRITE, action),
     });
@@ -150,7 +186,8 @@ fn offered_actions<'a>(
         .filter(|(kind, _)| only.is_none() || is_requested(kind))
         .collect();
     if is_requested(&FIX_ALL) {
-        let fix = ide::fix_all(file.snapshot, findings(), &file.path);
+        let findings = file.workspace.findings.with_relocated(&file.path);
+        let fix = ide::fix_all(file.snapshot, findings, &file.path);
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
     offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
@@ -167,9 +204,9 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
     let mut stacks = finding
         .source_stacks()
         .take(MAX_SEARCHED_STATES)
-        .map(|id| snapshot.stacks.lazy(id));
+        .filter_map(|id| snapshot.stacks.get_lazy(id));
     if let Some(cause) = stacks.find_map(|it| describe_old_state(snapshot, it, &settings)) {
-        action.fix.title += &format!(" (refresh first: {cause})");
+        action.fix.title += &format!(" (fetch the states first: {cause})");
     }
     action
 }

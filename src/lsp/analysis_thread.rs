@@ -66,7 +66,11 @@ impl AnalysisThread {
 
 /// Runs one step. After a panic, all workspaces are loaded again with the next change, because an
 /// immediate retry would fail again.
-fn run_or_reset(session: &Session, workspaces: &mut OpenWorkspaces, event: Event) -> StepResult {
+fn run_or_reset(
+    session: &Arc<Session>,
+    workspaces: &mut OpenWorkspaces,
+    event: Event,
+) -> StepResult {
     let result = catch_unwind(AssertUnwindSafe(|| run_step(session, workspaces, event)));
     result.map_err(|panic| {
         workspaces.reset();
@@ -74,7 +78,11 @@ fn run_or_reset(session: &Session, workspaces: &mut OpenWorkspaces, event: Event
     })
 }
 
-fn run_step(session: &Session, workspaces: &mut OpenWorkspaces, event: Event) -> AnalysisResult {
+fn run_step(
+    session: &Arc<Session>,
+    workspaces: &mut OpenWorkspaces,
+    event: Event,
+) -> AnalysisResult {
     let result = LostRows::catch(|| match event {
         Event::Changed(changes) => workspaces.update(session, changes),
         Event::Loading => workspaces.update(session, SessionChanges::default()),

@@ -41,6 +41,10 @@ pub(super) struct ClientCapabilities {
     pub(super) shows_headlines: bool,
     /// The client saves the files of `gantrycd/saveFiles`.
     pub(super) saves_files: bool,
+    /// The client can lose the answer to `codeLens/resolve`, so each lens has its text at once.
+    pub(super) needs_resolved_lenses: bool,
+    /// The client shows a message with buttons.
+    pub(super) shows_buttons: bool,
 }
 
 impl ClientCapabilities {
@@ -102,6 +106,8 @@ impl ClientCapabilities {
             shows_status: has("/experimental/gantrycd/status"),
             shows_headlines: has("/experimental/gantrycd/headlines"),
             saves_files: has("/experimental/gantrycd/saveFiles"),
+            needs_resolved_lenses: has("/experimental/gantrycd/resolvedLenses"),
+            shows_buttons: declares("/window/showMessage"),
         }
     }
 }

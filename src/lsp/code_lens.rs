@@ -1,7 +1,6 @@
 //! Code lenses above blocks, and inlay hints with the identity of each resource.
 
 use gantrycd_base::text::{Span, escape_control_characters};
-use gantrycd_checks::Finding;
 use gantrycd_views::ide;
 use gantrycd_views::report::RowRelation;
 use serde::{Deserialize, Serialize};
@@ -12,6 +11,7 @@ use super::actions::text_hash;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
+use super::workspace_view::ShownFinding;
 
 /// A command of the client that lists locations. Its arguments are a URI, a position and locations.
 const SHOW_REFERENCES: &str = "gantrycd.showReferences";
@@ -42,17 +42,29 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         })),
     };
     let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
-    let findings = file.workspace.shown_findings(&file.path);
-    let harm = findings
-        .filter(|_| !file.session.capabilities().shows_headlines)
-        .filter_map(|finding| harm_lens(file, &finding));
-    Some(harm.chain(spans.map(to_lens)).collect())
+    let (capabilities, mut lenses) = (file.session.capabilities(), Vec::new());
+    if !capabilities.shows_headlines {
+        let findings = file.workspace.shown_findings(&file.path);
+        lenses.extend(findings.iter().filter_map(|it| harm_lens(file, it)));
+    }
+    if capabilities.needs_resolved_lenses {
+        lenses.extend(spans.filter_map(|(span, relation)| {
+            Some(lsp::CodeLens {
+                command: Some(find_command(file, span.start, relation)?),
+                ..to_lens((span, relation))
+            })
+        }));
+    } else {
+        lenses.extend(spans.map(to_lens));
+    }
+    Some(lenses)
 }
 
 /// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
-fn harm_lens(file: &OpenFile, finding: &Finding) -> Option<lsp::CodeLens> {
+fn harm_lens(file: &OpenFile, shown: &ShownFinding) -> Option<lsp::CodeLens> {
+    let finding = &shown.finding;
     let (title, link) = (finding.headline()?, finding.link_elsewhere());
-    let range = file.range(finding.location.span);
+    let range = file.range(shown.span);
     let related = finding.related.iter();
     let locations = Vec::from_iter(related.filter_map(|it| file.location(&it.location)));
     Some(lsp::CodeLens {
@@ -89,14 +101,23 @@ pub(super) fn resolve_lens(
     if text_hash(file.source) != data.text_hash {
         return None;
     }
-    let content = ide::lens(file.snapshot, &file.path, data.start, data.relation)?;
+    lens.command = Some(find_command(&file, data.start, data.relation)?);
+    Some(lens)
+}
+
+fn find_command(file: &OpenFile, start: u32, relation: RowRelation) -> Option<lsp::Command> {
+    let content = ide::lens(file.snapshot, &file.path, start, relation)?;
     let targets = content.targets.iter();
     let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
     let position = file.range(content.span).start;
     let link = content.link.filter(|_| locations.is_empty());
-    let command = lens_command(&file, &content.title, link, position, &locations);
-    lens.command = Some(command);
-    Some(lens)
+    Some(lens_command(
+        file,
+        &content.title,
+        link,
+        position,
+        &locations,
+    ))
 }
 
 pub(super) fn inlay_hints(file: &OpenFile, range: lsp::Range) -> Option<Vec<lsp::InlayHint>> {

@@ -19,6 +19,8 @@ pub(super) enum CommandError {
     InvalidStacks,
     #[error("`workspaces` must be \"all\" or a list of names")]
     InvalidWorkspaces,
+    #[error("`answer` must be \"keep\", \"once\" or \"never\"")]
+    InvalidAnswer,
     #[error("there is no cache directory")]
     NoCacheDirectory,
     #[error("{0} could not be written: {1}")]

@@ -2,14 +2,16 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{self, Encoding, Source, Span, escape_control_characters};
-use gantrycd_checks::{Finding, Severity};
+use gantrycd_checks::Severity;
 use gantrycd_language::eval::Location;
 use gantrycd_views::ide::{self, Completion, CompletionKind};
 use tower_lsp::ls_types as lsp;
 
 use super::help_pages;
 use super::session::Session;
+use super::state_hints::{describe_states, name_fetch_action};
 use super::view::OpenFile;
+use super::workspace_view::ShownFinding;
 
 pub(super) fn range(source: &Source, span: Span, encoding: Encoding) -> lsp::Range {
     let position = |offset| {
@@ -35,15 +37,18 @@ pub(super) fn location(
     })
 }
 
-/// A finding as a diagnostic. In a state or an unreadable file, it is at the start.
+/// A finding in a file with this text. In a state or an unreadable file, it is at the start.
 pub(super) fn diagnostic(
     session: &Session,
-    snapshot: &Snapshot,
-    finding: &Finding,
+    ShownFinding {
+        snapshot,
+        finding,
+        span,
+    }: &ShownFinding,
+    source: Option<&Source>,
 ) -> lsp::Diagnostic {
     let capabilities = session.capabilities();
-    let source = snapshot.source(&finding.location.path);
-    let range = source.map(|source| range(source, finding.location.span, capabilities.encoding));
+    let range = source.map(|source| range(source, *span, capabilities.encoding));
     let related = finding.related.iter().filter_map(|related| {
         Some(lsp::DiagnosticRelatedInformation {
             location: location(session, snapshot, &related.location)?,
@@ -57,7 +62,8 @@ pub(super) fn diagnostic(
     let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
     let lines = finding
         .editor_lines()
-        .map(|line| escape_control_characters(&snapshot.stacks.hide_sensitive_ids(line)));
+        .map(|line| name_fetch_action(&snapshot.stacks.hide_sensitive_ids(line)))
+        .map(|line| escape_control_characters(&line));
     lsp::Diagnostic {
         range: range.unwrap_or_default(),
         severity: Some(match finding.severity_in_editor() {
@@ -90,7 +96,10 @@ pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
     };
     let settings = &file.view.editor_settings;
     let hover = ide::hover(file.snapshot, settings, &file.path, offset, &link)?;
-    let text = file.snapshot.stacks.hide_sensitive_ids(hover.markdown);
+    let mut text = name_fetch_action(&file.snapshot.stacks.hide_sensitive_ids(hover.markdown));
+    if let Some(states) = describe_states(file, Span::empty_at(offset as usize)) {
+        text += &format!("\n\n{states}");
+    }
     Some(lsp::Hover {
         contents: lsp::HoverContents::Markup(markdown(text)),
         range: Some(file.range(hover.span)),

@@ -95,9 +95,10 @@ impl Session {
         if settings.is_null() {
             settings.clone_from(&received.initial);
         }
+        let was_trusted = self.state_fetcher.is_trusted();
         self.state_fetcher.take_trust(&mut settings);
         self.index.take_server(&mut settings);
-        if received.current == settings {
+        if received.current == settings && self.state_fetcher.is_trusted() == was_trusted {
             return;
         }
         let (editor_settings, mistakes) = match &settings {

@@ -18,7 +18,8 @@ use super::notice::notice_text;
 use super::run_blocking;
 use super::session::Session;
 use super::uri::uri_of;
-use super::view::{AnalysisView, OpenFile, WorkspaceView};
+use super::view::{AnalysisView, OpenFile};
+use super::workspace_view::WorkspaceView;
 
 pub(super) const COMMAND: &str = "gantrycd.explain";
 

@@ -38,7 +38,7 @@ impl FindingTotals {
                 has_new_harm: !self.harms.is_empty(),
                 ..Self::default()
             };
-            for (path, _) in view.workspaces.iter().flat_map(|it| it.findings.files()) {
+            for path in view.files_with_findings() {
                 self.update_file(view, path);
             }
         } else {
@@ -55,15 +55,24 @@ impl FindingTotals {
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
         let mut new = FindingCounts::default();
         for workspace in &view.workspaces {
-            let findings = workspace.shown_findings(path);
-            for severity in findings.map(|it| it.severity_in_editor()) {
+            for shown in workspace.shown_findings(path) {
+                let severity = shown.finding.severity_in_editor();
                 new.errors += usize::from(severity == Severity::Error);
                 new.warnings += usize::from(severity == Severity::Warning);
             }
         }
-        let workspaces = view.workspaces.iter();
-        let harms = workspaces.flat_map(|it| joined_harms(&it.snapshot, &it.findings, path));
-        let harms = Vec::from_iter(harms.filter_map(|it| Some((it.harm()?, it.title.clone()))));
+        let (mut harms, mut locations) = (Vec::new(), Vec::new());
+        for (snapshot, findings) in view.workspaces.iter().flat_map(|it| it.finding_sets()) {
+            let mut joined = joined_harms(snapshot, findings, path);
+            // The comparison can know further victims of the same edit.
+            joined.retain(|it| !locations.contains(&it.location.span));
+            locations.extend(joined.iter().map(|it| it.location.span));
+            harms.extend(
+                joined
+                    .iter()
+                    .filter_map(|it| Some((it.harm()?, it.title.clone()))),
+            );
+        }
         self.has_new_harm |= self.harms.remove(path).unwrap_or_default() != harms;
         if !harms.is_empty() {
             self.harms.insert(path.clone(), harms);

@@ -18,6 +18,7 @@ mod code_lens;
 mod codec;
 mod command_error;
 mod commands;
+mod comparison;
 mod convert;
 mod decorations;
 mod document;
@@ -44,6 +45,7 @@ mod replay;
 mod session;
 mod session_log;
 mod state_fetch;
+mod state_hints;
 mod status;
 mod symbols;
 mod transport;
@@ -53,6 +55,7 @@ mod uri;
 mod view;
 mod web_links;
 mod workspace_edit;
+mod workspace_view;
 
 use std::io::Write as _;
 use std::panic::resume_unwind;
@@ -143,6 +146,7 @@ impl LspHandler {
         at: lsp::TextDocumentPositionParams,
         answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
     ) -> Result<Option<T>> {
+        self.session.state_fetcher.note_activity();
         let answer = move |file: &OpenFile| answer(file, file.offset(at.position));
         self.respond_in(at.text_document, answer).await
     }
@@ -182,6 +186,8 @@ impl LanguageServer for LspHandler {
         tokio::spawn(file_watcher::deliver_file_events(self.session.clone()));
         tokio::spawn(loading::report_progress(self.session.clone()));
         tokio::spawn(state_fetch::run_periodic_fetch(self.session.clone()));
+        tokio::spawn(state_fetch::keep_current(self.session.clone()));
+        tokio::spawn(comparison::follow_branches(self.session.clone()));
         tokio::spawn(organization_index::run(self.session.clone()));
         tokio::spawn(analysis_loop::run(self.session.clone()));
     }
@@ -354,7 +360,7 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::WorkspaceDiagnosticParams,
     ) -> Result<lsp::WorkspaceDiagnosticReportResult> {
-        let view = self.session.view().await;
+        let view = self.session.compared_view().await;
         Ok(pull_diagnostics::workspace_report(
             &self.session,
             &view,
@@ -366,6 +372,13 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::CodeActionParams,
     ) -> Result<Option<lsp::CodeActionResponse>> {
+        self.session.state_fetcher.note_activity();
+        // A fix needs a finding with today's offsets.
+        let path = uri::path_of(&params.text_document.uri).unwrap_or_default();
+        let view = self.session.view().await;
+        if view.workspaces.iter().any(|it| it.awaits_comparison(&path)) {
+            self.session.compared_view().await;
+        }
         let answer =
             move |file: &OpenFile| actions::code_actions(file, params.range, &params.context);
         self.respond_in(params.text_document, answer).await
@@ -375,6 +388,7 @@ impl LanguageServer for LspHandler {
         if action.edit.is_some() || action.command.is_some() {
             return Ok(action);
         }
+        self.session.compared_view().await;
         let resolved =
             self.respond(move |session, view| actions::resolve_action(session, view, action));
         resolved.await?.ok_or_else(content_modified)

@@ -31,8 +31,13 @@ pub(super) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
-    let findings = file.workspace.findings.with_relocated(&file.path);
-    targets.extend(ide::victims_at(file.snapshot, findings, offset));
+    for (snapshot, findings) in file.workspace.current_sets() {
+        targets.extend(ide::victims_at(
+            snapshot,
+            findings.with_relocated(&file.path),
+            offset,
+        ));
+    }
     targets.sort();
     targets.dedup();
     let locations = Vec::from_iter(targets.iter().filter_map(|it| file.location(&it.location)));

@@ -10,18 +10,20 @@ use gantrycd_analysis::{Analyzer, Snapshot, SnapshotDiff};
 use gantrycd_base::cache::Cache;
 use gantrycd_checks::{FindingCache, Findings};
 use gantrycd_identity::IdentityRegistry;
-use gantrycd_inputs::project::{Workspace, find_root, is_same_arc};
+use gantrycd_inputs::project::{Workspace, find_root, is_editable, is_same_arc};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::elsewhere::IndexFacts;
 use tokio::time::Instant;
 use tower_lsp::ls_types::MessageType;
 
+use super::comparison::{BaseStatus, Comparison};
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
 use super::document::Document;
 use super::file_watcher::FileChanges;
 use super::help_pages;
 use super::session::{Session, SessionChanges};
-use super::view::{AnalysisView, WorkspaceView};
+use super::view::AnalysisView;
+use super::workspace_view::WorkspaceView;
 
 /// How many states are loaded before newer changes are handled.
 const STATES_PER_RUN: usize = 64;
@@ -34,6 +36,8 @@ pub(super) struct AnalysisResult {
     pub(super) changed_files: BTreeSet<Arc<Path>>,
     /// The findings of all files may have changed.
     pub(super) all_files_changed: bool,
+    /// Some files have changed on disk.
+    pub(super) has_file_changes: bool,
     /// Documents that the client opened, edited or closed.
     pub(super) edited_documents: BTreeSet<Arc<Path>>,
     /// The client has requested diagnostics and got a preview.
@@ -70,11 +74,16 @@ struct OpenWorkspace {
     view: Option<Arc<WorkspaceView>>,
     unsent_changes: UnsentChanges,
     sent_headlines: SentHeadlines,
+    comparison: Comparison,
 }
 
 impl OpenWorkspaces {
     /// Applies changes, loads some more states, and analyses what changed.
-    pub(super) fn update(&mut self, session: &Session, changes: SessionChanges) -> AnalysisResult {
+    pub(super) fn update(
+        &mut self,
+        session: &Arc<Session>,
+        changes: SessionChanges,
+    ) -> AnalysisResult {
         // first, so that a panic is not repeated with the same changes
         self.view.revision = self.view.revision.max(changes.revision);
         let mut result = AnalysisResult::default();
@@ -93,6 +102,10 @@ impl OpenWorkspaces {
         }
         let folders_changed = self.update_folders(session, &changes);
         let mut directories_changed = self.reload_files(&changes.files) || folders_changed;
+        for workspace in &mut self.workspaces {
+            let status = find_base_status(session, &changes, &workspace.workspace);
+            workspace.comparison.note_change_on_disk(status);
+        }
         result.changed_files = &changes.documents | &changes.compared_documents;
         for path in &result.changed_files {
             let document = session.documents.get(path).map(|document| document.clone());
@@ -107,7 +120,15 @@ impl OpenWorkspaces {
             // An unsaved edit of gantrycd.hcl can add directories.
             directories_changed |= workspace.workspace.pending_changes.layout;
             workspace.update_index_facts(session);
+            workspace.update_comparison(session, &self.view.editor_settings);
+            if changes.editor_settings.is_some() {
+                workspace.comparison.note_new_snapshot();
+            }
+            let is_loading = workspace.findings.is_none();
             workspace.update(&mut self.view, &mut self.deferred_since, &mut result);
+            if is_loading {
+                workspace.update_comparison(session, &self.view.editor_settings);
+            }
         }
         result.deferred_since = self.deferred_since;
         let workspaces = self.workspaces.iter().map(|it| &it.workspace);
@@ -116,15 +137,15 @@ impl OpenWorkspaces {
             let directories = directories.map(Into::into).collect();
             result.watch_targets = Some((directories, self.folders.clone()));
         }
-        let has_file_changes = changes.files != FileChanges::None;
-        if !self.view.is_partial && (result.all_files_changed || has_file_changes) {
+        result.has_file_changes = changes.files != FileChanges::None;
+        if !self.view.is_partial && (result.all_files_changed || result.has_file_changes) {
             result.warnings = Some(workspaces.flat_map(Workspace::warnings).collect());
         }
         self.finish(session, result)
     }
 
     /// Runs the checks that compare stacks.
-    pub(super) fn run_cross_stack_checks(&mut self, session: &Session) -> AnalysisResult {
+    pub(super) fn run_cross_stack_checks(&mut self, session: &Arc<Session>) -> AnalysisResult {
         let mut result = AnalysisResult::default();
         self.deferred_since = None;
         for open_workspace in &mut self.workspaces {
@@ -140,14 +161,18 @@ impl OpenWorkspaces {
                 headlines.add_changed_files(&changed);
                 result.stale_decorations.lenses |= headlines.update(findings.by_file());
                 result.changed_files.append(&mut changed);
-                open_workspace.view = Some(Arc::new(WorkspaceView::new(&view.snapshot, findings)));
+                open_workspace.view = Some(Arc::new(view.updated(&view.snapshot, findings)));
             }
         }
         self.finish(session, result)
     }
 
-    /// Adds the view of all workspaces to a result.
-    fn finish(&mut self, session: &Session, result: AnalysisResult) -> AnalysisResult {
+    /// Continues the comparisons, and adds the view of all workspaces to a result.
+    fn finish(&mut self, session: &Arc<Session>, mut result: AnalysisResult) -> AnalysisResult {
+        let is_typing = self.deferred_since.is_some();
+        for workspace in &mut self.workspaces {
+            workspace.compare(session, &self.view.editor_settings, is_typing, &mut result);
+        }
         if session.capabilities().code_descriptions {
             help_pages::write();
         }
@@ -274,6 +299,7 @@ impl OpenWorkspace {
             view: None,
             unsent_changes: UnsentChanges::default(),
             sent_headlines: SentHeadlines::default(),
+            comparison: Comparison::default(),
         }
     }
 
@@ -284,6 +310,29 @@ impl OpenWorkspace {
             applied.apply(&mut self.workspace, &mut self.analyzer);
             self.index_facts = facts;
         }
+    }
+
+    fn update_comparison(&mut self, session: &Session, editor: &Settings) {
+        // The base comes after the first findings.
+        if self.findings.is_some() {
+            (self.comparison).update(session, editor, &mut self.workspace, &mut self.analyzer);
+        }
+    }
+
+    /// Starts the next job of the comparison, and shows the result of the last one.
+    fn compare(
+        &mut self,
+        session: &Arc<Session>,
+        editor: &Arc<Settings>,
+        is_typing: bool,
+        result: &mut AnalysisResult,
+    ) {
+        let (Some(findings), Some(view)) = (&self.findings, &mut self.view) else {
+            return;
+        };
+        let (comparison, findings) = (&mut self.comparison, (!is_typing).then_some(findings));
+        comparison.start_next(session, editor, (&self.workspace, &self.analyzer), findings);
+        Arc::make_mut(view).show_comparison(comparison, result);
     }
 
     fn update(
@@ -314,6 +363,7 @@ impl OpenWorkspace {
             findings.update_single_stack(&snapshot, &diff, settings);
             if diff != SnapshotDiff::default() {
                 deferred_since.get_or_insert_with(Instant::now);
+                self.comparison.note_new_snapshot();
                 if let Some(before) = &self.view {
                     self.unsent_changes.add(&before.snapshot, &diff);
                 }
@@ -332,7 +382,36 @@ impl OpenWorkspace {
             self.sent_headlines.update(findings.by_file());
         }
         result.changed_files.append(&mut changed);
-        self.view = Some(Arc::new(WorkspaceView::new(&snapshot, findings)));
+        self.view = Some(Arc::new(match &self.view {
+            Some(view) => view.updated(&snapshot, findings),
+            None => WorkspaceView::new(&snapshot, findings),
+        }));
+    }
+}
+
+/// The effect of some changes on the answer of git. The workspace has reloaded their files.
+fn find_base_status(
+    session: &Session,
+    changes: &SessionChanges,
+    workspace: &Workspace,
+) -> BaseStatus {
+    let paths = match &changes.files {
+        _ if changes.has_moved_branch => return BaseStatus::Outdated,
+        FileChanges::All => return BaseStatus::Outdated,
+        FileChanges::None => return BaseStatus::Current,
+        FileChanges::Paths(paths) => paths,
+    };
+    let is_open = |path: &PathBuf| session.documents.contains_key(&**path);
+    let is_stored = |path: &PathBuf| {
+        path.iter()
+            .any(|name| name == ".git" || name == ".gantrycd")
+    };
+    if !workspace.pending_changes.files.is_empty() || paths.iter().any(is_open) {
+        BaseStatus::Outdated
+    } else if paths.iter().all(|it| is_stored(it) || !is_editable(it)) {
+        BaseStatus::Current
+    } else {
+        BaseStatus::Doubtful
     }
 }
 

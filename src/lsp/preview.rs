@@ -4,13 +4,14 @@ use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
 use gantrycd_analysis::{build_preview, is_widely_shared};
-use gantrycd_checks::{join_findings, preview_findings};
+use gantrycd_checks::preview_findings;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
 
 use super::convert;
 use super::document::Document;
 use super::session::Session;
+use super::workspace_view::ShownFinding;
 
 /// In the common pool, a preview would wait for that analysis.
 static POOL: LazyLock<Option<ThreadPool>> =
@@ -33,15 +34,18 @@ pub(super) async fn diagnostics(
         let is_undone = *view.document_versions.get(path)? != document.version;
         return is_undone.then(|| view.diagnostics(session, path));
     }
-    let (workspace, path, source) = (workspace.clone(), path.clone(), source.clone());
+    let workspace = workspace.clone();
+    let (before, edited_path, text) = (workspace.clone(), path.clone(), source.clone());
     let check = move || {
-        let preview = build_preview(&workspace.snapshot, &path, &source)?;
-        let findings = preview_findings(&preview, &workspace.findings, &view.editor_settings);
+        let preview = build_preview(&before.snapshot, &edited_path, &text)?;
+        let findings = preview_findings(&preview, &before.findings, &view.editor_settings);
         Some((preview.snapshot, findings))
     };
     let task = tokio::task::spawn_blocking(|| POOL.as_ref()?.install(check));
     let (snapshot, findings) = task.await.ok()??;
-    let findings = join_findings(&snapshot, &findings);
-    let diagnostics = findings.map(|it| convert::diagnostic(session, &snapshot, &it));
+    let shown = workspace.complete(ShownFinding::join(&snapshot, &findings), path, Some(source));
+    let diagnostics = shown
+        .iter()
+        .map(|it| convert::diagnostic(session, it, Some(source)));
     Some(diagnostics.collect())
 }

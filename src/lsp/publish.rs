@@ -58,10 +58,7 @@ impl Publisher {
         let (view, capabilities) = (&result.view, session.capabilities());
         let mut files = result.changed_files.clone();
         if result.all_files_changed {
-            let with_findings = view.workspaces.iter().flat_map(|it| it.findings.files());
-            let paths = with_findings
-                .map(|(path, _)| path)
-                .chain(self.published.keys());
+            let paths = view.files_with_findings().chain(self.published.keys());
             files.append(&mut paths.cloned().collect());
         }
         if !capabilities.pull_diagnostics {

@@ -49,7 +49,7 @@ pub(super) fn workspace_report(
 ) -> lsp::WorkspaceDiagnosticReportResult {
     // The key is the path, because the client may spell a URI in another way.
     let mut files: BTreeMap<PathBuf, (Uri, Option<&String>)> = BTreeMap::new();
-    for (path, _) in view.workspaces.iter().flat_map(|it| it.findings.files()) {
+    for path in view.files_with_findings() {
         if let Some(uri) = session.uri_of(path) {
             files.insert(path.to_path_buf(), (uri, None));
         }

@@ -74,6 +74,8 @@ pub(super) struct SessionChanges {
     pub(super) editor_settings: Option<Arc<Settings>>,
     /// A request for diagnostics got a preview, so the client must ask again.
     pub(super) has_sent_preview: bool,
+    /// Git may have moved the base.
+    pub(super) has_moved_branch: bool,
     /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
     pub(super) has_lost_rows: bool,
 }
@@ -159,6 +161,7 @@ impl Session {
     }
 
     fn set_document(&self, path: Arc<Path>, document: Document) {
+        self.state_fetcher.note_activity();
         self.desynced_documents.remove(&path);
         // The entry stays locked, so that this comparison cannot replace a newer one.
         self.documents
@@ -318,6 +321,17 @@ impl Session {
             .wait_for(|view| view.revision >= revision && !view.is_partial)
             .await;
         complete.map_or_else(|_| Arc::default(), |view| view.clone())
+    }
+
+    /// Like [`Self::view`], but also waits for the comparison with the base, up to [`LOADING_TIMEOUT`].
+    pub(super) async fn compared_view(&self) -> Arc<AnalysisView> {
+        let view = self.view().await;
+        let mut views = self.view.subscribe();
+        let compared = views.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
+        match timeout(adjustable("LOADING", LOADING_TIMEOUT), compared).await {
+            Ok(Ok(compared)) => compared.clone(),
+            _ => view,
+        }
     }
 
     /// Returns whether this is the first `initialized` notification.

@@ -1,9 +1,14 @@
-//! Fetches states and modules for the editor: by command, after a save, or regularly.
+//! Fetches states and modules for the editor: by command, after a save, regularly, or to keep them
+//! current.
 //!
 //! Only one fetch runs at a time. If the editor does not trust the workspace, no program runs in
 //! it. All programs end with the server.
 
+mod consent;
+mod failures;
+mod keep_current;
 mod request;
+mod settings;
 mod summary;
 
 use std::collections::BTreeSet;
@@ -12,25 +17,32 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
 
+use gantrycd_inputs::project::StackId;
 use gantrycd_network::fetch::{
     CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
-    StackFilter, find_package_requests, stack_states_json,
+    stack_states_json,
 };
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
-use tower_lsp::ls_types::{MessageType, ProgressToken};
+use tower_lsp::ls_types::{Command, MessageType, ProgressToken, ShowDocumentParams};
 
 use super::command_error::CommandError;
 use super::file_watcher::FileChanges;
-use super::notice::show_notice;
+use super::help_pages::{cache_directory, write_file};
+use super::notice::{ask, show_notice};
 use super::session::Session;
+use super::uri::uri_of;
+use consent::{Answer, Consent};
+use failures::Failures;
+pub(super) use keep_current::keep_current;
 use request::{FetchRequest, WorkspaceTargets};
+pub(super) use settings::run_periodic_fetch;
 use summary::RefreshSummary;
 
 /// Fetches states and modules. Its argument is `{ "stacks": [NAME…] | "all" | "changed", "workspaces": [NAME…]
-/// | "all", "force": true }`. All members are optional.
+/// | "all", "force": true, "answer": "keep" | "once" | "never" }`. All members are optional.
 pub(super) const REFRESH_COMMAND: &str = "gantrycd.refresh";
 
 /// Returns the state file of each stack, and its age.
@@ -38,8 +50,17 @@ pub(super) const STATUS_COMMAND: &str = "gantrycd.status";
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How often the server checks whether a regular fetch is due.
-const POLL_INTERVAL: Duration = Duration::from_secs(5);
+const RETRY: &str = "Retry";
+const SHOW_LOG: &str = "Show Log";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FetchMode {
+    Usual,
+    /// It may replace a stored state that is newer, or has another lineage.
+    Forced,
+    /// It starts no tool, and shows no progress.
+    Unattended,
+}
 
 type RunningFetches = Vec<(ProgressToken, CancelToken)>;
 
@@ -54,6 +75,9 @@ pub(super) struct StateFetcher {
     is_untrusted: AtomicBool,
     /// Cancels all fetches when the server ends.
     shutdown: CancelToken,
+    pub(super) failures: Failures,
+    /// The time of the last edit or request, or else of the first question for it.
+    last_activity: Mutex<Option<Instant>>,
 }
 
 impl StateFetcher {
@@ -67,7 +91,18 @@ impl StateFetcher {
         }
     }
 
-    fn is_trusted(&self) -> bool {
+    pub(super) fn note_activity(&self) {
+        *self.last_activity.lock() = Some(Instant::now());
+    }
+
+    fn idle_time(&self) -> Duration {
+        self.last_activity
+            .lock()
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+    }
+
+    pub(super) fn is_trusted(&self) -> bool {
         !self.is_untrusted.load(Ordering::SeqCst)
     }
 
@@ -118,7 +153,36 @@ pub(super) async fn execute_refresh(
     argument: Value,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    let request = FetchRequest::from_argument(&argument)?;
+    fetch_for_user(session, FetchRequest::from_argument(&argument)?, token).await
+}
+
+/// The command that fetches everything.
+pub(super) fn fetch_command(title: &str) -> Command {
+    let arguments = vec![json!({ "workspaces": "all" })];
+    Command::new(
+        title.to_owned(),
+        REFRESH_COMMAND.to_owned(),
+        Some(arguments),
+    )
+}
+
+/// A button has no caller that could show an error.
+async fn fetch_for_button(session: Arc<Session>, request: FetchRequest) {
+    if let Err(error) = fetch_for_user(session.clone(), request, None).await {
+        show_notice(
+            &session.client,
+            MessageType::WARNING,
+            &format!("gantrycd: {error}"),
+        )
+        .await;
+    }
+}
+
+async fn fetch_for_user(
+    session: Arc<Session>,
+    request: FetchRequest,
+    token: Option<ProgressToken>,
+) -> Result<Value, CommandError> {
     if !session.state_fetcher.is_trusted() {
         return Err(CommandError::NotTrusted);
     }
@@ -127,12 +191,82 @@ pub(super) async fn execute_refresh(
     let _guard = cancel.clone().drop_guard();
     let task = tokio::spawn(async move {
         let _lock = session.state_fetcher.fetch_lock.lock().await;
-        let targets = request.targets(&*session.view().await)?;
-        let summary = fetch(&session, targets, request.force, &cancel, token).await;
-        session.show_summary(&summary).await;
+        let targets = request.targets(&*session.complete_view().await)?;
+        let is_refused = request.answer == Some(Answer::Never);
+        for workspace in &targets {
+            let accepted = if is_refused {
+                &[]
+            } else {
+                &workspace.states[..]
+            };
+            // Without an answer, the record only spares the user a later offer.
+            if let Err(error) = Consent::record(&workspace.snapshot.root, request.answer, accepted)
+                && request.answer.is_some()
+            {
+                let message =
+                    format!("gantrycd cannot store your answer, so it will ask again: {error}");
+                show_notice(&session.client, MessageType::WARNING, &message).await;
+            }
+        }
+        if is_refused {
+            return Ok(Value::Null);
+        }
+        let mode = if request.force {
+            FetchMode::Forced
+        } else {
+            FetchMode::Usual
+        };
+        let summary = fetch(&session, targets, mode, &cancel, token).await;
+        session.log_failures(&summary);
+        if summary.failures().next().is_some() {
+            report_failure(&session, request, &summary);
+        } else {
+            show_notice(
+                &session.client,
+                MessageType::INFO,
+                &format!("gantrycd: {summary}"),
+            )
+            .await;
+        }
         Ok(summary.to_json())
     });
     task.await?
+}
+
+/// Says what to do about the failures of a fetch, without waiting for the user.
+fn report_failure(session: &Arc<Session>, request: FetchRequest, summary: &RefreshSummary) {
+    let (message, log) = (summary.describe_failure(), summary.log());
+    let session = session.clone();
+    tokio::spawn(async move {
+        let count = 1 + usize::from(session.capabilities().shows_documents);
+        match ask(
+            &session,
+            MessageType::WARNING,
+            &message,
+            &[RETRY, SHOW_LOG][..count],
+        )
+        .await
+        {
+            Some(RETRY) => fetch_for_button(session, request).await,
+            Some(_) => show_log(&session, &log.unwrap_or_default()).await,
+            None => {}
+        }
+    });
+}
+
+/// The protocol cannot open the client's own log.
+async fn show_log(session: &Session, text: &str) {
+    let path = cache_directory().and_then(|it| write_file(&it, "fetch.log", text).ok());
+    let Some(uri) = path.as_deref().and_then(uri_of) else {
+        return show_notice(&session.client, MessageType::WARNING, text).await;
+    };
+    let params = ShowDocumentParams {
+        uri,
+        external: Some(false),
+        take_focus: Some(true),
+        selection: None,
+    };
+    _ = session.client.show_document(params).await;
 }
 
 /// Executes `gantrycd.status`.
@@ -150,7 +284,7 @@ pub(super) async fn execute_status(session: Arc<Session>) -> Value {
 async fn fetch(
     session: &Arc<Session>,
     workspace_targets: Vec<WorkspaceTargets>,
-    force: bool,
+    mode: FetchMode,
     cancel: &CancelToken,
     client_token: Option<ProgressToken>,
 ) -> RefreshSummary {
@@ -158,9 +292,10 @@ async fn fetch(
     let token = client_token.unwrap_or_else(next_token);
     let _running = RunningFetch::new(&session.state_fetcher, token.clone(), cancel);
     let counts = watch::Sender::new((0, 0));
+    let (force, is_unattended) = (mode == FetchMode::Forced, mode == FetchMode::Unattended);
     let progress = show_progress(session.clone(), token, is_own_token, counts.subscribe());
-    let progress_task = tokio::spawn(progress);
-    let (mut results, mut modules) = (Vec::new(), PackageSummary::default());
+    let progress_task = (!is_unattended).then(|| tokio::spawn(progress));
+    let (mut results, mut modules, mut advice) = (Vec::new(), PackageSummary::default(), None);
     for workspace in workspace_targets {
         let (done, total) = *counts.borrow();
         let run = FetchRun {
@@ -169,6 +304,7 @@ async fn fetch(
             settings: workspace.settings.clone(),
             force,
             always_init: false,
+            is_unattended,
             cancel: cancel.clone(),
         };
         let report = |progress: FetchProgress| {
@@ -176,7 +312,11 @@ async fn fetch(
                 counts.send_replace((done + progress.done, total + progress.total));
             }
         };
-        results.extend(run.run(report).await.results);
+        let (fetched, failures) = (run.run(report).await, &session.state_fetcher.failures);
+        failures.record(&workspace.snapshot.root, &fetched);
+        let has_failed = |id: StackId| fetched.failures().any(|(name, _)| name == id.name());
+        advice = advice.or_else(|| failures.describe(&workspace.snapshot, has_failed));
+        results.extend(fetched.results);
         let run = PackageRun {
             snapshot: workspace.snapshot,
             requests: workspace.modules,
@@ -195,10 +335,13 @@ async fn fetch(
         written.extend_from_slice(&result.changed_files);
     }
     session.add_file_changes(FileChanges::from_paths(written));
-    _ = progress_task.await;
+    if let Some(task) = progress_task {
+        _ = task.await;
+    }
     RefreshSummary {
         states: FetchSummary { results },
         modules,
+        advice,
     }
 }
 
@@ -244,139 +387,16 @@ async fn show_progress(
 }
 
 impl Session {
-    /// Shows the summary and the first failure of a fetch, and logs all failures.
-    async fn show_summary(&self, summary: &RefreshSummary) {
-        self.log_failures(summary);
-        let mut failures = summary.failures();
-        let (kind, first) = match failures.next() {
-            Some((stack, failure)) => (MessageType::WARNING, format!(": {stack}: {failure}")),
-            None => (MessageType::INFO, String::new()),
-        };
-        let more = failures
-            .next()
-            .map_or("", |_| " (the others are in the log)");
-        let message = format!("gantrycd: {summary}{first}{more}");
-        show_notice(&self.client, kind, &message).await;
-    }
-
     fn log_failures(&self, summary: &RefreshSummary) {
-        let failures = summary
-            .failures()
-            .map(|(stack, failure)| format!("\n{stack}: {failure}"));
-        let notes = summary.states.results.iter().filter_map(|result| {
-            let note = result.note.as_ref()?;
-            Some(format!("\n{}: {note}", result.name))
-        });
-        let lines: String = failures.chain(notes).collect();
-        if !lines.is_empty() {
-            self.log_to_client(MessageType::WARNING, format!("refresh: {summary}{lines}"));
+        if let Some(log) = summary.log() {
+            self.log_to_client(MessageType::WARNING, log);
         }
-    }
-
-    /// Fetches the states and modules of the stacks that use a saved file, if the user has enabled that.
-    pub(super) fn fetch_after_save(self: &Arc<Self>, path: &Path) {
-        let is_enabled = self.view.borrow().editor_settings.states.refresh_on_save;
-        if !is_enabled || !self.state_fetcher.is_trusted() {
-            return;
-        }
-        self.state_fetcher.saved_files.lock().insert(path.into());
-        tokio::spawn(self.clone().fetch_saved());
-    }
-
-    async fn fetch_saved(self: Arc<Self>) {
-        let _lock = self.state_fetcher.fetch_lock.lock().await;
-        let saved_files = std::mem::take(&mut *self.state_fetcher.saved_files.lock());
-        if saved_files.is_empty() {
-            return;
-        }
-        let view = self.view().await;
-        let Ok(mut workspace_targets) = FetchRequest::all().targets(&view) else {
-            return;
-        };
-        for workspace in &mut workspace_targets {
-            let snapshot = &workspace.snapshot;
-            let files = saved_files.iter().filter_map(|path| snapshot.file(path));
-            let stacks = files.flat_map(|file| snapshot.stacks_of(file));
-            let directories: BTreeSet<_> = stacks
-                .map(|index| snapshot.stacks.lazy(index).directory.clone())
-                .collect();
-            (workspace.states).retain(|target| directories.contains(&target.directory));
-            let names = directories.iter().map(|it| it.to_string_lossy().into());
-            let stacks = StackFilter::Named(names.collect());
-            workspace.modules = find_package_requests(snapshot, &workspace.settings, &stacks);
-        }
-        self.fetch_in_background(workspace_targets).await;
-    }
-
-    /// Fetches states without a message for the user. Failures are only logged.
-    async fn fetch_in_background(self: &Arc<Self>, workspace_targets: Vec<WorkspaceTargets>) {
-        let has_work = |it: &WorkspaceTargets| !it.states.is_empty() || !it.modules.is_empty();
-        if workspace_targets.iter().any(has_work) {
-            let cancel = self.state_fetcher.shutdown.child_token();
-            let summary = fetch(self, workspace_targets, false, &cancel, None).await;
-            self.log_failures(&summary);
-        }
-    }
-}
-
-/// Fetches all states at the interval that the user has set, until the process ends.
-pub(super) async fn run_periodic_fetch(session: Arc<Session>) {
-    let mut timer = FetchTimer(Instant::now());
-    loop {
-        sleep(POLL_INTERVAL).await;
-        let interval = session
-            .view
-            .borrow()
-            .editor_settings
-            .states
-            .refresh_interval();
-        if !timer.is_due(interval, Instant::now()) || !session.state_fetcher.is_trusted() {
-            continue;
-        }
-        let _lock = session.state_fetcher.fetch_lock.lock().await;
-        let view = session.view().await;
-        if let Ok(workspace_targets) = FetchRequest::all().targets(&view) {
-            session.fetch_in_background(workspace_targets).await;
-        }
-    }
-}
-
-/// When the last regular fetch started, or when the user enabled regular fetches.
-struct FetchTimer(Instant);
-
-impl FetchTimer {
-    /// Returns whether a fetch is due, and starts the next interval then.
-    fn is_due(&mut self, interval: Option<Duration>, now: Instant) -> bool {
-        let is_due = interval.is_some_and(|interval| now.duration_since(self.0) >= interval);
-        if is_due || interval.is_none() {
-            self.0 = now;
-        }
-        is_due
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn fetches_at_the_set_interval() {
-        let start = Instant::now();
-        let mut timer = FetchTimer(start);
-        let mut fetch_count = |from: u64, to: u64, minutes: Option<u64>| {
-            let interval = minutes.map(|it| Duration::from_secs(60 * it));
-            let polls = (from..to).map(|minute| start + Duration::from_secs(60 * minute));
-            polls.filter(|it| timer.is_due(interval, *it)).count()
-        };
-        assert_eq!(fetch_count(0, 60, None), 0);
-        assert_eq!(
-            fetch_count(60, 69, Some(10)),
-            0,
-            "the interval starts when the user enables it"
-        );
-        assert_eq!(fetch_count(69, 120, Some(10)), 6);
-        assert_eq!(fetch_count(120, 180, None), 0);
-    }
 
     #[test]
     fn trust_is_not_a_setting() {

@@ -11,6 +11,7 @@ use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::organization_index::IndexStatus;
 use super::session::Session;
+use super::state_hints::name_fetch_action;
 use super::view::AnalysisView;
 
 /// Sent to clients with the capability `experimental: {gantrycd: {status: true}}`.
@@ -30,6 +31,9 @@ struct WorkspaceStatus {
     /// Why the last analysis failed. The other fields then describe an earlier one, or none.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<String>,
+    /// Why the last fetch of a state has failed, and what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fetch_failure: Option<String>,
     stacks: usize,
     coverage: CoverageStatus,
     duplicates: usize,
@@ -84,6 +88,8 @@ impl StatusReporter {
             coverage: self.coverage.1.clone(),
             harm: totals.harm_summary(),
             failure: result.failure.clone(),
+            fetch_failure: (result.view.snapshots())
+                .find_map(|it| session.state_fetcher.failures.describe(it, |_| true)),
             errors: totals.counts.errors,
             warnings: totals.counts.warnings,
             index: session.index.status(),
@@ -115,7 +121,12 @@ impl StatusReporter {
             sum.compared += report.compared;
             sum.total += report.total;
             sum.stacks_without_state += report.stacks_without_state();
-            sum.gaps.extend(report.summary_lines());
+            sum.gaps.extend(
+                report
+                    .summary_lines()
+                    .iter()
+                    .map(|it| name_fetch_action(it)),
+            );
         }
         self.coverage = (all, sum);
     }

@@ -14,7 +14,9 @@ use tower_lsp::jsonrpc::{Error, Result};
 
 use super::convert::location;
 use super::session::Session;
-use super::view::{AnalysisView, WorkspaceView};
+use super::state_hints::name_fetch_action;
+use super::view::AnalysisView;
+use super::workspace_view::WorkspaceView;
 
 pub(super) const METHOD: &str = "gantrycd/tree";
 
@@ -84,8 +86,8 @@ fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>)
                 "hasChildren": line.node.is_some(),
                 "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
                 "label": escape_control_characters(&line.label),
-                "description": escape_control_characters(&line.description),
-                "tooltip": line.tooltip,
+                "description": escape_control_characters(&name_fetch_action(&line.description)),
+                "tooltip": name_fetch_action(&line.tooltip),
                 "kind": line.kind,
                 "isOpen": line.is_open,
             });

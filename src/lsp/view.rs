@@ -1,13 +1,11 @@
 //! The result of the latest analysis, from which requests are answered.
 
-use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{Position, Source, Span, TextChange};
-use gantrycd_checks::{Check, Finding, Findings, FindingsByFile, join_findings};
+use gantrycd_base::text::{Position, Source, Span};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use tower_lsp::ls_types::{self as lsp, Uri};
@@ -15,6 +13,7 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 use super::convert;
 use super::session::Session;
 use super::uri::path_of;
+use super::workspace_view::WorkspaceView;
 
 /// The immutable result of one analysis of all open workspaces.
 #[derive(Clone, Default)]
@@ -31,41 +30,6 @@ pub(super) struct AnalysisView {
     pub(super) outdated_documents: HashSet<Arc<Path>>,
 }
 
-pub(super) struct WorkspaceView {
-    pub(super) snapshot: Snapshot,
-    pub(super) findings: FindingsByFile,
-}
-
-impl WorkspaceView {
-    pub(super) fn new(snapshot: &Snapshot, findings: &Findings) -> Self {
-        Self {
-            snapshot: snapshot.clone(),
-            findings: findings.by_file().clone(),
-        }
-    }
-
-    /// The findings of a file. Findings that the same edit causes are joined.
-    pub(super) fn shown_findings<'a>(
-        &'a self,
-        path: &'a Path,
-    ) -> impl Iterator<Item = Cow<'a, Finding>> {
-        join_findings(&self.snapshot, self.findings.with_relocated(path))
-    }
-
-    /// The view while some states are not loaded. Leaves out the findings that those states could
-    /// change.
-    pub(super) fn partial(snapshot: &Snapshot, findings: &Findings) -> Self {
-        let is_final = |finding: &Finding| {
-            !Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
-                && snapshot.file(&finding.location.path).is_some()
-        };
-        Self {
-            snapshot: snapshot.clone(),
-            findings: findings.by_file().filtered(is_final),
-        }
-    }
-}
-
 impl AnalysisView {
     pub(super) fn snapshots(&self) -> impl Iterator<Item = &Snapshot> {
         self.workspaces.iter().map(|workspace| &workspace.snapshot)
@@ -77,35 +41,26 @@ impl AnalysisView {
         let outdated = shown.filter(|_| self.outdated_documents.contains(path));
         let mut diagnostics = Vec::new();
         for workspace in &self.workspaces {
-            let start = diagnostics.len();
-            let findings = workspace.shown_findings(path);
-            diagnostics
-                .extend(findings.map(|it| convert::diagnostic(session, &workspace.snapshot, &it)));
-            if let Some((shown, saved)) = outdated.as_ref().zip(workspace.snapshot.source(path)) {
-                move_ranges(session, &mut diagnostics[start..], [saved, shown]);
+            let saved = outdated.as_ref().and(workspace.snapshot.source(path));
+            let source = saved
+                .and(outdated.as_ref())
+                .or(workspace.snapshot.source(path));
+            for mut shown in workspace.shown_findings(path) {
+                // The findings of an outdated document come from the disk, but a client knows only its
+                // own text.
+                if let Some((saved, outdated)) = saved.zip(outdated.as_ref()) {
+                    shown.move_between(saved, outdated);
+                }
+                diagnostics.push(convert::diagnostic(session, &shown, source));
             }
         }
         diagnostics
     }
-}
 
-/// The findings of an outdated document come from the disk, but a client knows only its own text.
-/// A range that this text lacks goes to the first line that differs.
-fn move_ranges(
-    session: &Session,
-    diagnostics: &mut [lsp::Diagnostic],
-    [saved, shown]: [&Source; 2],
-) {
-    let encoding = session.capabilities().encoding;
-    let change = TextChange::new(saved.text(), shown.text());
-    let offset =
-        |lsp::Position { line, character }| saved.offset(Position { line, character }, encoding);
-    for diagnostic in diagnostics {
-        let span = (offset(diagnostic.range.start)..offset(diagnostic.range.end)).into();
-        let moved = change
-            .move_span(span)
-            .unwrap_or_else(|| Span::empty_at(shown.line_start(change.new.start) as usize));
-        diagnostic.range = convert::range(shown, moved, encoding);
+    /// The files that have findings. A file can come twice.
+    pub(super) fn files_with_findings(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let sets = self.workspaces.iter().flat_map(|it| it.finding_sets());
+        sets.flat_map(|(_, findings)| findings.files().map(|(path, _)| path))
     }
 }
 

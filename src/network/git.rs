@@ -2,15 +2,23 @@
 //!
 //! Commands that must start no program use [`gantrycd_base::files::GitDirectory`].
 
+mod base;
+mod change;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::fetch::{REPOSITORY_VARIABLES, helper_command};
 
+pub use base::Base;
+pub use change::{GitChange, GitError};
+
 /// The repository around a directory.
 pub struct Git {
     directory: PathBuf,
+    /// Each call gets these, as `NAME=VALUE`.
+    settings: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -28,7 +36,28 @@ impl Git {
     pub fn new(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
+            // The monitor is a program that the repository can name, and it keeps running.
+            settings: vec!["core.fsmonitor=false".to_owned()],
         }
+    }
+
+    /// For a call that compares files with the index. Git would pass a file through its filter, which is
+    /// a program that the repository can name.
+    fn without_filters(&self) -> Result<Self, GitFailure> {
+        let query = ["config", "-z", "--name-only", "--get-regexp", r"^filter\."];
+        // The call fails if no name matches.
+        let names = self.read_text(&query).unwrap_or_default();
+        let mut git = Self::new(&self.directory);
+        for name in names.split_terminator('\0') {
+            if name.contains(['=', char::REPLACEMENT_CHARACTER]) {
+                return Err(GitFailure::Failed {
+                    command: "config".to_owned(),
+                    message: "the name of a filter is too unusual to turn it off".to_owned(),
+                });
+            }
+            git.settings.push(format!("{name}="));
+        }
+        Ok(git)
     }
 
     pub fn directory(&self) -> &Path {
@@ -38,8 +67,10 @@ impl Git {
     /// A call that has not started yet, for a caller that needs its pipes.
     pub fn command(&self, arguments: &[&str]) -> Result<Command, GitFailure> {
         let mut command = helper_command(&self.directory, "git").ok_or(GitFailure::NotInstalled)?;
-        // The monitor is a program that the repository can name, and it keeps running.
-        command.args(["-c", "core.fsmonitor=false"]).args(arguments);
+        for setting in &self.settings {
+            command.args(["-c", setting]);
+        }
+        command.args(arguments);
         for name in REPOSITORY_VARIABLES {
             command.env_remove(name);
         }

@@ -3,6 +3,7 @@
 mod assumed_states;
 mod edited_reads;
 mod edited_users;
+mod editor;
 mod git;
 mod limits;
 mod moved_stacks;
@@ -108,6 +109,7 @@ provider "aws" {{
             json!({
                 "mode": if parts.len() == 3 { "data" } else { "managed" },
                 "type": parts[1], "name": parts[0], "instances": [instance],
+                "module": address.strip_prefix("module.m.").map(|_| "module.m"),
                 "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
             })
         });
@@ -119,8 +121,17 @@ provider "aws" {{
         self.remove("imported.tfstate");
     }
 
+    /// Each change that a test checks is also a case for the editor.
     fn run(&self, arguments: &str) -> Run {
-        run(self.root(), &Vec::from_iter(arguments.split(' ')))
+        let arguments = Vec::from_iter(arguments.split(' '));
+        let result = run(self.root(), &arguments);
+        let revision = arguments.iter().find_map(|it| it.strip_prefix("--since="));
+        if let Some(revision) =
+            revision.filter(|_| arguments[0] == "check" && result.code != Some(2))
+        {
+            editor::assert_same_problems(self, revision);
+        }
+        result
     }
 
     /// The severity, code and stack of each finding of `check`.

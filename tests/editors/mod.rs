@@ -15,6 +15,7 @@ mod session;
 mod vim;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod vscode;
+mod working_day;
 
 use std::ffi::OsString;
 use std::fs::{self, File};

@@ -25,7 +25,7 @@ pub(super) fn neovims() -> impl Iterator<Item = PathBuf> {
 }
 
 /// A test with a slow setup runs only this version.
-fn newest_neovim() -> Option<PathBuf> {
+pub(super) fn newest_neovim() -> Option<PathBuf> {
     let can_test =
         tools::can_run_slow("Neovim") && programs::can_test("the newest Neovim", &["nvim"]);
     can_test.then(|| programs::directory("nvim").join("bin/nvim"))

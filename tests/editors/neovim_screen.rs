@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::editors::neovim::neovims;
+use crate::editors::neovim::{neovims, newest_neovim};
+use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
 use crate::editors::{path_with_server, with_reader_and_user};
 use crate::support::{example::Example, terminal::Terminal, tools};
 
@@ -15,9 +16,8 @@ fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
     }
 }
 
-fn check_harm_on_screen(neovim: &Path) {
-    let (workspace, home) = (with_reader_and_user(), Example::empty());
-    workspace.write("gantrycd.hcl", "");
+/// `options` is a command that runs before the plugin is loaded.
+fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
         env!("CARGO_MANIFEST_DIR")
@@ -32,10 +32,19 @@ fn check_harm_on_screen(neovim: &Path) {
             "-n",
             "--cmd",
             &setup,
-            "live/legacy/main.tf",
+            "--cmd",
+            options,
+            file,
         ],
     );
     editor.set_columns(100);
+    editor
+}
+
+fn check_harm_on_screen(neovim: &Path) {
+    let (workspace, home) = (with_reader_and_user(), Example::empty());
+    workspace.write("gantrycd.hcl", "");
+    let editor = start(neovim, [&workspace, &home], "", "live/legacy/main.tf");
     editor.wait_for("also managed by live/account");
     editor.press(&[":echo 'columns:' &columns", "Enter"]);
     editor.wait_for("columns: 100");
@@ -93,4 +102,49 @@ fn find_the_user(editor: &Terminal) {
     editor.wait_for(user);
     editor.press(&[":cclose", "Enter"]);
     editor.wait_until("the list is closed", |screen| !screen.contains(user));
+}
+
+#[test]
+fn the_screen_is_right_all_day() {
+    if tools::can_test("the screen of Neovim", &["tmux"])
+        && let Some(neovim) = newest_neovim()
+        && let Some(day) = WorkingDay::new()
+    {
+        let (home, variables) = (Example::empty(), day.variables());
+        let options = format!("let g:gantrycd = {{ 'cmd_env': {variables} }}");
+        day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
+    }
+}
+
+impl Screen for Terminal {
+    fn open(&mut self, file: &str) {
+        self.press(&[&format!(":edit {file}"), "Enter"]);
+    }
+
+    fn delete_first_lines(&mut self, count: usize) {
+        self.press(&[&format!(":1,{count}delete"), "Enter"]);
+    }
+
+    fn undo(&mut self) {
+        self.press(&["u"]);
+    }
+
+    fn choose(&mut self, _: &str, command: &str) {
+        self.press(&[command, "Enter"]);
+    }
+
+    /// No message may take the keyboard.
+    fn wait_for(&mut self, text: &str) {
+        self.wait_until(text, |screen| {
+            screen.contains(text) && !screen.contains("Press ENTER")
+        });
+    }
+
+    fn wait_until_gone(&mut self, text: &str) {
+        self.wait_until(&format!("gone: {text}"), |screen| !screen.contains(text));
+    }
+
+    fn restart(&mut self) {
+        self.press(&[":GantrycdRestart", "Enter"]);
+    }
 }

@@ -3,6 +3,8 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,6 +15,7 @@ use serde_json::{Value, json};
 
 use crate::editors::applied::with_applied_stacks;
 use crate::editors::with_stack_to_split;
+use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
 use crate::support::client::PATIENCE;
 use crate::support::example::Example;
 use crate::support::organization::{Index, Repository};
@@ -308,6 +311,80 @@ fn accidents_are_reported_before_the_apply() {
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
     if let Some(editor) = editor() {
         editor.run("harm", &crate::editors::with_reader_and_user(), &[]);
+    }
+}
+
+#[test]
+fn the_screen_is_right_all_day() {
+    let Some((editor, day)) = editor().and_then(|it| Some((it, WorkingDay::new()?))) else {
+        return;
+    };
+    // A repository cannot give the consent.
+    let own =
+        json!({ "gantrycd.states": { "refresh_on_save": true, "refresh_interval_minutes": 1 } });
+    day.own.write(".vscode/settings.json", own.to_string());
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let setup = json!({ "port": address.port(), "file": FIRST_FILE, "variables": day.variables() });
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            day.play(&mut RemoteScreen(BufReader::new(
+                listener.accept().unwrap().0,
+            )))
+        });
+        let run = || {
+            editor.run(
+                "screen",
+                &day.own,
+                &[("GANTRYCD_SETUP", &setup.to_string())],
+            )
+        };
+        let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(run));
+        // If the editor has not started, the other thread still waits for it.
+        _ = TcpStream::connect(address);
+        result.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    });
+}
+
+/// The connection to `editors/vscode/test/screen.mjs`.
+struct RemoteScreen(BufReader<TcpStream>);
+
+impl RemoteScreen {
+    fn call(&mut self, step: &str, argument: impl Into<Value>) {
+        let (call, mut answer) = (json!([step, argument.into()]), String::new());
+        writeln!(self.0.get_mut(), "{call}").unwrap();
+        self.0.read_line(&mut answer).unwrap();
+        assert_eq!(answer, "done\n", "{call}");
+    }
+}
+
+impl Screen for RemoteScreen {
+    fn open(&mut self, file: &str) {
+        self.call("open", file);
+    }
+
+    fn delete_first_lines(&mut self, count: usize) {
+        self.call("deleteFirstLines", count);
+    }
+
+    fn undo(&mut self) {
+        self.call("undo", ());
+    }
+
+    fn choose(&mut self, button: &str, _: &str) {
+        self.call("choose", button);
+    }
+
+    fn wait_for(&mut self, text: &str) {
+        self.call("waitFor", text);
+    }
+
+    fn wait_until_gone(&mut self, text: &str) {
+        self.call("waitUntilGone", text);
+    }
+
+    fn restart(&mut self) {
+        self.call("restart", ());
     }
 }
 

@@ -58,6 +58,11 @@ impl Cloud {
         self
     }
 
+    /// The URL of moto.
+    pub fn address(&self) -> &str {
+        &self.moto.address
+    }
+
     pub fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
         let address = match self.tool {
             Tool::Terraform => self.provider.address.clone(),

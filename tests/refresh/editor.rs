@@ -88,7 +88,8 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "No identity yet: stack `a` has no known state: run `gantrycd-ls import-state a FILE`."
+        "No identity yet: stack `a` has no known state: run `gantrycd-ls import-state a FILE`.\n\n\
+         Not compared with 3 stacks without a state  \nQuick fix: \"Fetch the states\""
     );
 
     let id = client.send_request(REFRESH, refresh_command(&json!({ "stacks": "all" })));
@@ -109,7 +110,10 @@ fn refreshed_states_are_used_immediately() {
     let summary = "2 of 3 stacks refreshed, 1 failed (1 not initialised)";
     assert_eq!(
         receive_message(&mut client),
-        (2, format!("gantrycd: {summary}: {reason}"))
+        (
+            2,
+            format!("gantrycd: A state was not fetched. {reason}. {summary}.")
+        )
     );
     assert_eq!(
         client.receive_log_message(),

@@ -12,6 +12,7 @@ mod editor;
 mod failing;
 mod fresh_clone;
 mod importing;
+mod keep_current;
 mod many;
 pub mod mock;
 mod modules;

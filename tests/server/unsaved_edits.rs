@@ -101,7 +101,7 @@ fn the_title_warns_of_an_old_copy() {
         (7, ""),
         (
             0,
-            " (refresh first: the state of split/old is older than 0 days)",
+            " (fetch the states first: the state of split/old is older than 0 days)",
         ),
     ] {
         let settings = json!({ "states": { "max_age_days": days } });

@@ -430,6 +430,31 @@ impl Client {
         self.request("textDocument/completion", params)
     }
 
+    /// The diagnostics of all files, once the comparison with the base is done. Each is
+    /// `FILE:LINE SEVERITY CODE: MESSAGE`.
+    pub fn all_diagnostics(&mut self) -> Vec<String> {
+        let report = self.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
+        let mut all = Vec::new();
+        for file in report["items"].as_array().unwrap() {
+            let name = relative_path(&uri(&self.root), &file["uri"]);
+            all.extend(file["items"].as_array().unwrap().iter().map(|it| {
+                let line = it["range"]["start"]["line"].as_u64().unwrap() + 1;
+                let severity = it["severity"].as_u64().unwrap() as usize;
+                let severity = ["error", "warning", "information", "hint"][severity - 1];
+                let [code, message] = ["code", "message"].map(|key| it[key].as_str().unwrap());
+                format!("{name}:{line} {severity} {code}: {message}")
+            }));
+        }
+        all
+    }
+
+    /// Saves a document with the text that the server has.
+    pub fn save(&mut self, file: &str, text: &str) {
+        std::fs::write(self.root.join(file), text).unwrap();
+        let document = self.document(file);
+        self.notify("textDocument/didSave", json!({ "textDocument": document }));
+    }
+
     /// Sends changed editor settings.
     pub fn configure(&mut self, settings: Value) {
         let params = json!({ "settings": settings });
@@ -517,6 +542,7 @@ impl Drop for Client {
 pub fn server() -> Command {
     let mut server = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("cache");
+    server.env("XDG_STATE_HOME", cache.with_file_name("state"));
     server.env("XDG_CACHE_HOME", cache);
     server.envs(PATIENCE);
     server

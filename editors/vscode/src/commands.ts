@@ -30,7 +30,10 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.showWalkthrough': () =>
       executeCommand('workbench.action.openWalkthrough', `${context.extension.id}#start`, false),
     'gantrycd.showFindings': () => executeCommand('workbench.actions.view.problems'),
-    'gantrycd.refreshState': () => session.execute('gantrycd.refresh', 'refresh cached states'),
+    'gantrycd.refreshState': () => session.execute('gantrycd.refresh', 'fetch the states', { workspaces: 'all' }),
+    'gantrycd.keepStatesCurrent': () =>
+      session.execute('gantrycd.refresh', 'fetch the states', { workspaces: 'all', answer: 'keep' }),
+    'gantrycd.stopFetching': () => session.execute('gantrycd.refresh', 'stop fetching', { answer: 'never' }),
     'gantrycd.openGraph': () => parts.graph.show(),
     'gantrycd.explainResource': () => explainAtCursor(parts),
     'gantrycd.explainSubject': (subject?: string) => explainSubject(parts, subject),

@@ -34,7 +34,9 @@ export function activate(context: vscode.ExtensionContext): Exports {
     graph,
     ...registerCommands({ context, session, tree, explanations, graph }),
     vscode.workspace.onDidChangeConfiguration(event => {
-      if (event.affectsConfiguration('gantrycd.server.path')) {
+      if (event.affectsConfiguration('gantrycd.server.extraEnv')) {
+        void session.start();
+      } else if (event.affectsConfiguration('gantrycd.server.path')) {
         void session.restartIfChanged();
       }
     }),

@@ -8,6 +8,8 @@ export interface Status {
   harm?: string;
   /** Why the last analysis failed. The other fields then describe an earlier one, or none. */
   failure?: string;
+  /** Why the last fetch of a state has failed, and what to do. */
+  fetchFailure?: string;
   stacks: number;
   /** What was compared. Older servers do not send it. */
   coverage?: {

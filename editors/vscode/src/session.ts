@@ -149,7 +149,7 @@ export class Session implements vscode.Disposable {
     const client: LanguageClient = new LanguageClient(
       'gantrycd',
       'gantrycd',
-      { command, args: ['--stdio'] },
+      { command, args: ['--stdio'], options: { env: { ...process.env, ...readUserSetting('server.extraEnv') } } },
       {
         errorHandler: {
           // A crash causes an error and closes the connection. Only the second restarts the server.
@@ -223,7 +223,14 @@ function toServerSettings(settings: LSPAny): LSPAny {
     return settings;
   }
   const { server: _, trace: __, ...rest } = settings as Record<string, LSPAny>;
-  // The scope of the setting does not keep a workspace from setting its parent, `gantrycd.index`.
   const server = vscode.workspace.getConfiguration('gantrycd').inspect('index.server')?.globalValue;
-  return { ...rest, index: { server: server ?? null }, trusted: vscode.workspace.isTrusted };
+  // A repository must not start a fetch through its `.vscode/settings.json`.
+  const { refresh_on_save, refresh_interval_minutes } = readUserSetting('states');
+  const states = { ...(rest.states as object | undefined), refresh_on_save, refresh_interval_minutes };
+  return { ...rest, states, index: { server: server ?? null }, trusted: vscode.workspace.isTrusted };
+}
+
+/** The user's own value of a setting. Its scope alone does not keep a workspace from setting its parent. */
+function readUserSetting(name: string): Record<string, LSPAny> {
+  return vscode.workspace.getConfiguration('gantrycd').inspect<Record<string, LSPAny>>(name)?.globalValue ?? {};
 }

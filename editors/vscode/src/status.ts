@@ -36,7 +36,7 @@ export class StatusBar implements vscode.Disposable {
 
   private update(): void {
     const { state } = this.session;
-    const hasFailed = state.is === 'stopped' || this.status?.failure !== undefined;
+    const hasFailed = state.is === 'stopped' || (this.status?.failure ?? this.status?.fetchFailure) !== undefined;
     this.item.text = formatText(state, this.status, Date.now());
     this.item.tooltip = formatTooltip(state, this.status, Date.now());
     this.item.backgroundColor = hasFailed ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
@@ -50,10 +50,13 @@ export class StatusBar implements vscode.Disposable {
   }
 }
 
-/** A click fetches missing states, unless there is harm, or some states are known and there are findings to show. */
+/** A click repeats a failed fetch. It fetches missing states, unless there is harm, or some states are known and there are findings to show. */
 export function chooseCommand(state: ServerState, status: Status | undefined): string {
   if (state.is === 'stopped' || status?.failure !== undefined) {
     return 'gantrycd.showLog';
+  }
+  if (status?.fetchFailure !== undefined) {
+    return 'gantrycd.refreshState';
   }
   const mayFetch = status !== undefined && status.harm === undefined && countWithoutState(status) > 0;
   const hasNoState = mayFetch && status.oldestState === null;
@@ -85,6 +88,9 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   }
   if (status.duplicates > 0) {
     parts.push(`$(copy) ${count(status.duplicates, 'duplicate')}`);
+  }
+  if (status.fetchFailure !== undefined) {
+    parts.push('$(warning) fetch failed');
   }
   if (status.unreadable > 0) {
     parts.push(`$(circle-slash) ${status.unreadable} unreadable`);
@@ -135,13 +141,16 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     }
   }
   page.appendMarkdown(lines.join('  \n'));
+  if (status?.fetchFailure !== undefined) {
+    page.appendMarkdown('\n\n').appendText(status.fetchFailure);
+  }
   if (status?.coverage !== undefined && !status.loading) {
     page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);
     // The names of stacks and files are text, never links or commands.
     status.coverage.gaps.forEach(gap => page.appendMarkdown('\n- ').appendText(gap));
   }
   return appendLinks(page, {
-    ...(status !== undefined && countWithoutState(status) > 0 ? { 'Fetch states': 'gantrycd.refreshState' } : {}),
+    'Fetch the states': 'gantrycd.refreshState',
     Problems: 'workbench.actions.view.problems',
     Stacks: 'gantrycd.stacks.focus',
     Graph: 'gantrycd.openGraph',

@@ -3,12 +3,10 @@
 //! See <https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format>. A merge request
 //! shows the fingerprints that the target branch lacks, so they include the harm.
 
-use gantrycd_checks::{Finding, Severity};
+use gantrycd_checks::{Finding, Severity, fingerprints, with_harm};
 use gantrycd_claims::Harm;
 use rayon::prelude::*;
 use serde_json::{Value, json};
-
-use crate::baseline::{fingerprints, with_harm};
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

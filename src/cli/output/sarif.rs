@@ -5,13 +5,11 @@
 
 use std::path::{Component, Path};
 
-use gantrycd_checks::{self as checks, Check, Finding, Fix, Severity};
+use gantrycd_checks::{self as checks, Check, Finding, Fix, Severity, fingerprints, with_harm};
 use gantrycd_language::eval::Location;
 use gantrycd_views::report::json::format_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
-
-use crate::baseline::{fingerprints, with_harm};
 
 use super::json_list::write_document;
 use super::report::CheckReport;

@@ -29,8 +29,9 @@ pub use harm::uses::{
     is_needed_by_others, known_configured_losses, prepare_users, row_coverage,
 };
 pub use revision::touched::{ChangeReach, TouchedObject};
-pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks, locate_deletion, locate_edit};
+pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
 pub use snapshot::diff::SnapshotDiff;
+pub use snapshot::edits::{locate_deletion, locate_edit};
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
 pub use snapshot::preview::{Preview, build_preview, is_widely_shared};
 pub use snapshot::skipped_files::is_skipped;

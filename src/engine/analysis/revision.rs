@@ -5,7 +5,6 @@
 
 mod assumptions;
 mod collisions;
-mod edited_text;
 mod equal_blocks;
 mod heirs;
 mod imports;
@@ -19,6 +18,7 @@ pub(crate) mod touched;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use gantrycd_base::files::Overlay;
 use gantrycd_claims::RowRef;
@@ -28,17 +28,16 @@ use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{LazyStack, PendingImport};
 
 use crate::harm::outputs::{find_reviewed_reads, review_reads};
+use crate::snapshot::edited_texts::EditedTexts;
 use crate::snapshot::overview::Overview;
 use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
-use edited_text::EditedTexts;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use successors::{find_successors, has_configuration};
 
-pub use edited_text::{locate_deletion, locate_edit};
 pub use merges::{MergedStack, find_merged_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
@@ -51,7 +50,7 @@ pub struct Revision {
     pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
     /// The stacks that the revision lacks.
     pub(super) added_stacks: Vec<StackId>,
-    edited_files: EditedTexts,
+    pub(crate) edited_files: EditedTexts,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
     /// Those of these states whose configuration lives on at another address.
@@ -70,6 +69,9 @@ pub struct OlderSnapshot {
     pub snapshot: Snapshot,
     pub diff: SnapshotDiff,
     pub revision: Arc<Revision>,
+    /// When the revision has reached this clone. If it is set, a state that was stored earlier may lack
+    /// the objects of the revision.
+    pub arrived_at: Option<SystemTime>,
     current: Snapshot,
 }
 
@@ -97,6 +99,7 @@ impl Analyzer {
             snapshot,
             diff,
             revision: revision.into(),
+            arrived_at: None,
             current,
         }
     }
@@ -151,11 +154,16 @@ impl Revision {
         }
         let mut added_stacks = Vec::from_iter(current.stacks.ids());
         added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
+        let mut edited_files = EditedTexts::default();
+        for path in overlay.paths() {
+            let [old, new] = [older, current].map(|it| it.file(path).cloned());
+            edited_files.insert(&path.into(), old, new);
+        }
         let mut cut_pastes = CutSearches::default();
         let mut revision = Self {
             name: name.into(),
             added_stacks,
-            edited_files: EditedTexts::new(older, overlay),
+            edited_files,
             added: find_added_signs([older, current], &diff.stacks, &successors),
             pasted: find_pasted_blocks(
                 [older, current],

@@ -1,8 +1,9 @@
 //! The result of one analysis, and its queries.
 
 mod cached_queries;
-mod deleted_blocks;
 pub(crate) mod diff;
+pub(crate) mod edited_texts;
+pub(crate) mod edits;
 mod file_entries;
 mod indexes;
 pub(crate) mod labels;
@@ -50,7 +51,7 @@ use smallvec::SmallVec;
 use crate::harm::elsewhere::Elsewhere;
 use crate::harm::outputs::SharedOutputs;
 use crate::revision::Revision;
-use crate::snapshot::deleted_blocks::DeletedBlocks;
+use crate::snapshot::edits::Edits;
 use crate::snapshot::overview::Overview;
 use crate::snapshot::skipped_files::is_skipped;
 use crate::snapshot::units::UnitIndex;
@@ -81,7 +82,7 @@ pub struct Snapshot {
     /// The older revision that counts as applied.
     pub revision: Option<Arc<Revision>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
-    pub(super) deleted_blocks: DeletedBlocks,
+    pub(super) edits: Edits,
     /// The data files of all stacks.
     pub(super) data_files: Arc<DataFiles>,
     /// The targets of files that are symbolic links.

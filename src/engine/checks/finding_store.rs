@@ -15,6 +15,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Finding;
 use super::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
+use super::shared_files::commit_with_shared_files;
 use super::stack_findings::FindingKey;
 
 /// The part of the workspace that a finding was found in.
@@ -37,6 +38,14 @@ pub(super) enum FindingSource {
 pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
 impl FindingsByFile {
+    /// Adds the copies that an editor shows.
+    pub(super) fn new(snapshot: &Snapshot, findings: Vec<Finding>) -> Self {
+        let mut store = FindingStore::default();
+        store.replace(&FindingSource::Workspace, findings);
+        commit_with_shared_files(&mut store, snapshot, &BTreeSet::new());
+        store.by_file
+    }
+
     /// The findings for which `is_wanted` is true.
     pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {

@@ -218,6 +218,10 @@ impl Findings {
         commit_with_shared_files(&mut self.store, snapshot, &dependent);
     }
 
+    pub(super) fn snapshot(&self) -> &Snapshot {
+        &self.snapshot
+    }
+
     /// The findings of each file.
     pub fn by_file(&self) -> &FindingsByFile {
         &self.store.by_file
@@ -408,6 +412,7 @@ impl Findings {
                     finding.add_note(generator.describe());
                 }
                 finding.add_cause_sites(snapshot);
+                finding.keep_edited_sites(snapshot);
             });
         findings
     }

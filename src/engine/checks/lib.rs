@@ -4,7 +4,7 @@
 //! checks, and update their findings after an edit.
 
 mod allow;
-mod assumptions;
+mod baseline;
 mod causes;
 mod conflict;
 mod finding;
@@ -16,6 +16,7 @@ mod generated_code;
 mod ignored_calls;
 mod outdated_copies;
 mod preview;
+mod review;
 mod rules;
 mod settings;
 mod shared_files;
@@ -27,6 +28,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use baseline::{Baseline, fingerprints, with_harm};
 pub use causes::{
     OutputBlockKey, choose_causes, group_by_key, join_findings, joined_harms, locate_claim,
     tell_at_cause,
@@ -45,6 +47,7 @@ pub use fixes::{
 };
 pub use ignored_calls::calls_download;
 pub use preview::preview_findings;
+pub use review::{Review, Reviewer};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, UnreachedTag, describe_malformed_realm, find_cycles, unreached_tag};
 pub use settings::{CHECK_CODES, has_settings_errors, read_editor_settings};

@@ -178,7 +178,7 @@ static TABLE: &[SettingsKey] = &[
             The default is no limit.",
             Number(0..=u64::MAX)),
         key("refresh_on_save", "Whether saving a file fetches the states of its stacks. The \
-            server runs tools by itself only if this or the interval is set. A repository can set \
+            server runs the repository's tools by itself only if this or the interval is set. A repository can set \
             neither.",
             Bool(false)).only_in(Editor),
         key("refresh_interval_minutes", "Interval in minutes at which the states of all stacks \
@@ -251,6 +251,9 @@ static TABLE: &[SettingsKey] = &[
         key("exclude", "Globs of the stacks that are not published, relative to the workspace root.",
             Globs).only_in(File),
     ])),
+    key("since", "The revision with which the editor compares your files, as `check --since` does. \
+        The default is the default branch of the remote, or else `HEAD`. `off` turns the comparison \
+        off.", Text).only_in(Editor),
     key("codeLens", "The lines above a block.", Block(None, &[
         key("enable", "Whether lines above a block show which stacks read its resources, which \
             other stacks manage them, and which stacks own what it reads.", Bool(CODE_LENS)),

@@ -57,6 +57,8 @@ pub struct Settings {
     /// Which providers are turned off.
     pub identity: IdentitySettings,
     pub index: IndexSettings,
+    /// The revision with which an editor compares. Empty for the default.
+    pub since: String,
     #[serde(rename = "codeLens")]
     code_lens: OptionalFeature,
     #[serde(rename = "inlayHints")]

@@ -4,13 +4,12 @@ use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::mem;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
 use dashmap::DashMap;
 use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
 use gantrycd_base::files::{FileBoundary, FileStamp, Overlay, file_name};
-use rustc_hash::FxBuildHasher;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::config::ConfigFile;
 use crate::packages::PackageStore;
@@ -30,7 +29,6 @@ pub(crate) struct TrackedFile {
 pub struct PathEntry {
     pub(super) path: Arc<Path>,
     pub(super) kind: PathKind,
-    is_outdated: AtomicBool,
     is_inside: OnceLock<bool>,
 }
 
@@ -45,24 +43,37 @@ pub(super) enum PathKind {
 }
 
 /// The files of a workspace, and all other paths that units asked for.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct FileCache {
     /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
     /// The number of stack files in `tracked`.
     stack_files: usize,
     entries: DashMap<OsString, Arc<PathEntry>, FxBuildHasher>,
+    outdated: OutdatedEntries,
     pub(super) overlay: Overlay,
     pub(super) packages: Arc<PackageStore>,
+}
+
+/// The entries whose paths have changed, by address. Clones of a cache share their entries, so an
+/// entry cannot know this itself.
+#[derive(Clone, Default)]
+pub(super) struct OutdatedEntries(FxHashMap<usize, Arc<PathEntry>>);
+
+impl OutdatedEntries {
+    fn insert(&mut self, entry: Arc<PathEntry>) {
+        self.0.insert(Arc::as_ptr(&entry).addr(), entry);
+    }
+
+    pub(super) fn has_any(&self, entries: &[Arc<PathEntry>]) -> bool {
+        let is_outdated = |entry: &Arc<PathEntry>| self.0.contains_key(&Arc::as_ptr(entry).addr());
+        !self.0.is_empty() && entries.iter().any(is_outdated)
+    }
 }
 
 type SharedPointer = imbl::shared_ptr::DefaultSharedPtr;
 
 impl PathEntry {
-    pub(super) fn is_outdated(&self) -> bool {
-        self.is_outdated.load(Relaxed)
-    }
-
     pub(super) fn exists(&self) -> bool {
         !matches!(self.kind, PathKind::Missing)
     }
@@ -113,6 +124,7 @@ impl FileCache {
             tracked: self.tracked.clone(),
             stack_files: self.stack_files,
             entries: DashMap::default(),
+            outdated: OutdatedEntries::default(),
             overlay: self.overlay.clone(),
             packages: self.packages.clone(),
         }
@@ -147,7 +159,7 @@ impl FileCache {
         }
         for changed in [name, directory] {
             if let Some((_, entry)) = self.entries.remove(changed) {
-                entry.is_outdated.store(true, Relaxed);
+                self.outdated.insert(entry);
             }
         }
     }
@@ -160,7 +172,9 @@ impl FileCache {
     pub(super) fn reload(&mut self) {
         self.entries.retain(|_, entry| {
             let is_current = Arc::strong_count(entry) > 1 && !entry.has_changed_on_disk();
-            entry.is_outdated.store(!is_current, Relaxed);
+            if !is_current {
+                self.outdated.insert(entry.clone());
+            }
             is_current
         });
     }
@@ -170,9 +184,14 @@ impl FileCache {
         let previous = mem::replace(&mut self.overlay, overlay.clone());
         for path in previous.paths().chain(overlay.paths()) {
             if let Some((_, entry)) = self.entries.remove(path.as_os_str()) {
-                entry.is_outdated.store(true, Relaxed);
+                self.outdated.insert(entry);
             }
         }
+    }
+
+    /// The entries that were marked since the last call.
+    pub(super) fn take_outdated(&mut self) -> OutdatedEntries {
+        mem::take(&mut self.outdated)
     }
 
     /// The entry of a normalized path.
@@ -207,7 +226,6 @@ impl FileCache {
         PathEntry {
             path: file.map_or_else(|| path.into(), |it| it.path.clone()),
             kind,
-            is_outdated: AtomicBool::new(false),
             is_inside: OnceLock::new(),
         }
     }

@@ -19,7 +19,7 @@ use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, DependencyRead, IndirectRead, UnitDependencies};
 use super::dependent_inputs::{DependentInput, take_dependent_pieces, take_effective_inputs};
 use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
-use super::file_cache::{PathEntry, TrackedFile};
+use super::file_cache::{OutdatedEntries, PathEntry, TrackedFile};
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
 use super::merge::MergeStrategy;
@@ -361,8 +361,8 @@ impl Unit {
         self.reads(&file.path) || self.arguments.iter().any(is_file)
     }
 
-    pub(super) fn is_outdated(&self) -> bool {
-        self.reads.iter().any(|entry| entry.is_outdated())
+    pub(super) fn is_outdated(&self, entries: &OutdatedEntries) -> bool {
+        entries.has_any(&self.reads)
     }
 }
 

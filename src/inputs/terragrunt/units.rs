@@ -18,7 +18,7 @@ use crate::settings::Settings;
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
-use super::file_cache::{FileCache, PathEntry, TrackedFile};
+use super::file_cache::{FileCache, OutdatedEntries, PathEntry, TrackedFile};
 use super::gap::UnitGap;
 use super::inspection::{UnitAnswer, UnitInspection, UnitQuestion};
 use super::stack_file::StackContents;
@@ -34,7 +34,7 @@ pub struct BrokenFile {
 }
 
 /// The units that one `terragrunt.hcl` or stack file stands for.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct EntryFile {
     is_stack_file: bool,
     units: Vec<Arc<Unit>>,
@@ -82,9 +82,8 @@ impl EntryFile {
         has_same_role.then_some(new)
     }
 
-    fn is_outdated(&self) -> bool {
-        self.reads.iter().any(|entry| entry.is_outdated())
-            || self.units.iter().any(|unit| unit.is_outdated())
+    fn is_outdated(&self, entries: &OutdatedEntries) -> bool {
+        entries.has_any(&self.reads) || self.units.iter().any(|unit| unit.is_outdated(entries))
     }
 }
 
@@ -120,7 +119,7 @@ pub(crate) enum UnitChanges {
 }
 
 /// The units of a workspace. Empty if it does not use Terragrunt.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Units {
     files: FileCache,
     /// `None` until a new file is evaluated.
@@ -176,8 +175,9 @@ impl Units {
     pub(crate) fn update(&mut self, root: &Path, settings: &Arc<Settings>) -> UnitChanges {
         let is_all_outdated = !self.settings.has_same_environment(settings);
         self.settings = settings.clone();
+        let entries = self.files.take_outdated();
         let outdated = self.entry_files.iter_mut().filter(|(_, file)| {
-            is_all_outdated || file.as_ref().is_none_or(EntryFile::is_outdated)
+            is_all_outdated || file.as_ref().is_none_or(|it| it.is_outdated(&entries))
         });
         let mut outdated: Vec<_> = outdated.collect();
         let is_index_outdated = std::mem::take(&mut self.is_index_outdated);

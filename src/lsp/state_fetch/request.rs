@@ -1,22 +1,31 @@
 //! The argument of `gantrycd.refresh`, and the stacks that it selects.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_network::fetch::{
-    FetchTarget, PackageRequest, StackFilter, TargetSelection, WorkspaceFilter,
+    FetchTarget, PackageRequest, StackFilter, TargetError, TargetSelection, WorkspaceFilter,
     find_package_requests, select_targets,
 };
 use serde::Deserialize as _;
 use serde_json::Value;
 
+use super::consent::Answer;
 use crate::command_error::CommandError;
 use crate::view::AnalysisView;
 
+#[derive(Clone)]
 pub(super) struct FetchRequest {
+    /// `None` stands for all open workspaces.
+    root: Option<Arc<Path>>,
     stacks: StackFilter,
     /// `None` uses the workspace's setting.
     workspaces: Option<WorkspaceFilter>,
     pub(super) force: bool,
+    /// The answer to the question whether to fetch the states.
+    pub(super) answer: Option<Answer>,
 }
 
 /// The states and modules of the selected stacks of one workspace.
@@ -33,6 +42,31 @@ impl FetchRequest {
             stacks: StackFilter::All,
             workspaces: None,
             force: false,
+            root: None,
+            answer: None,
+        }
+    }
+
+    /// Everything in one workspace.
+    pub(super) fn for_button(root: &Arc<Path>, answer: Option<Answer>) -> Self {
+        Self {
+            root: Some(root.clone()),
+            workspaces: Some(WorkspaceFilter::All),
+            answer,
+            ..Self::all()
+        }
+    }
+
+    /// A round in the background lists the Terraform workspaces only after the base has moved.
+    pub(super) fn for_round(has_new_base: bool) -> Self {
+        let workspaces = if has_new_base {
+            WorkspaceFilter::All
+        } else {
+            WorkspaceFilter::Known
+        };
+        Self {
+            workspaces: Some(workspaces),
+            ..Self::all()
         }
     }
 
@@ -55,6 +89,9 @@ impl FetchRequest {
             stacks,
             workspaces,
             force: argument["force"].as_bool().unwrap_or(false),
+            root: None,
+            answer: Option::deserialize(&argument["answer"])
+                .map_err(|_| CommandError::InvalidAnswer)?,
         })
     }
 
@@ -69,30 +106,40 @@ impl FetchRequest {
         let mut workspace_targets = Vec::new();
         let mut last_error = None;
         for snapshot in view.snapshots() {
-            let settings = snapshot.merged_settings(&view.editor_settings);
-            let default = if settings.states.all_workspaces {
-                WorkspaceFilter::All
-            } else {
-                WorkspaceFilter::Known
-            };
-            let selection = TargetSelection {
-                stacks: self.stacks.clone(),
-                workspaces: self.workspaces.clone().unwrap_or(default),
-            };
-            match select_targets(snapshot, &settings.states, &selection) {
-                Ok(states) => workspace_targets.push(WorkspaceTargets {
-                    snapshot: snapshot.clone(),
-                    modules: find_package_requests(snapshot, &settings.states, &self.stacks),
-                    settings: settings.states,
-                    states,
-                }),
-                Err(error) => last_error = Some(error),
+            if self.root.as_ref().is_none_or(|root| *root == snapshot.root) {
+                match self.targets_in(snapshot, view) {
+                    Ok(targets) => workspace_targets.push(targets),
+                    Err(error) => last_error = Some(error),
+                }
             }
         }
         match last_error {
             Some(error) if workspace_targets.is_empty() => Err(error.into()),
             _ => Ok(workspace_targets),
         }
+    }
+
+    pub(super) fn targets_in(
+        &self,
+        snapshot: &Snapshot,
+        view: &AnalysisView,
+    ) -> Result<WorkspaceTargets, TargetError> {
+        let settings = snapshot.merged_settings(&view.editor_settings).states;
+        let default = if settings.all_workspaces {
+            WorkspaceFilter::All
+        } else {
+            WorkspaceFilter::Known
+        };
+        let selection = TargetSelection {
+            stacks: self.stacks.clone(),
+            workspaces: self.workspaces.clone().unwrap_or(default),
+        };
+        Ok(WorkspaceTargets {
+            snapshot: snapshot.clone(),
+            states: select_targets(snapshot, &settings, &selection)?,
+            modules: find_package_requests(snapshot, &settings, &self.stacks),
+            settings,
+        })
     }
 }
 
@@ -116,6 +163,7 @@ mod tests {
             json!({ "stacks": [1] }),
             json!({ "stacks": 1 }),
             json!({ "workspaces": "some" }),
+            json!({ "answer": "yes" }),
         ] {
             assert!(which(wrong).is_err());
         }

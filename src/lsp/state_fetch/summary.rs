@@ -2,12 +2,15 @@
 
 use std::fmt;
 
+use gantrycd_base::text::end_sentence;
 use gantrycd_network::fetch::{FetchFailure, FetchSummary, PackageSummary};
 use serde_json::{Value, json};
 
 pub(super) struct RefreshSummary {
     pub(super) states: FetchSummary,
     pub(super) modules: PackageSummary,
+    /// What to do about the failed states.
+    pub(super) advice: Option<String>,
 }
 
 impl RefreshSummary {
@@ -18,6 +21,31 @@ impl RefreshSummary {
             .failures()
             .map(|(it, failure)| (&*it.package, failure));
         self.states.failures().chain(packages)
+    }
+
+    /// Starts with the advice, because an editor shows only the start of a long message.
+    pub(super) fn describe_failure(&self) -> String {
+        let first = || {
+            let (name, failure) = self.failures().next()?;
+            Some(end_sentence(format!(
+                "A download has failed. {name}: {failure}"
+            )))
+        };
+        let advice = self.advice.clone().or_else(first).unwrap_or_default();
+        format!("gantrycd: {advice} {self}.")
+    }
+
+    /// Each failure and each note. `None` if there is none.
+    pub(super) fn log(&self) -> Option<String> {
+        let failures = self
+            .failures()
+            .map(|(stack, failure)| format!("\n{stack}: {failure}"));
+        let notes = self.states.results.iter().filter_map(|result| {
+            let note = result.note.as_ref()?;
+            Some(format!("\n{}: {note}", result.name))
+        });
+        let lines: String = failures.chain(notes).collect();
+        (!lines.is_empty()).then(|| format!("refresh: {self}{lines}"))
     }
 
     pub(super) fn to_json(&self) -> Value {

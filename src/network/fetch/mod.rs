@@ -34,13 +34,14 @@ pub use packages::{
     PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
     find_package_requests, find_stacks,
 };
-pub use pull::{FetchFailure, FetchOutcome};
+pub use pull::{FailureKind, FetchFailure, FetchOutcome};
 pub use run::{FetchProgress, FetchRun, FetchSummary};
 pub use runtime::start_runtime;
 pub use status::stack_states_json;
 pub use store::write_private;
 pub use targets::{
-    FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, select_targets,
+    FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, is_config_newer,
+    is_remote, select_targets,
 };
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;

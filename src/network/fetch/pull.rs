@@ -48,6 +48,7 @@ pub(super) struct FetchContext {
     pub(super) timeout: Duration,
     pub(super) force: bool,
     pub(super) always_init: bool,
+    pub(super) is_unattended: bool,
     pub(super) cancel: CancelToken,
     /// Values that are masked in the tool's messages.
     pub(super) secrets: Vec<String>,
@@ -87,7 +88,7 @@ pub enum FetchOutcome {
     /// The stack has no state yet.
     NoState,
     /// The state was not read, because reading could have created it, or Terragrunt excludes the unit.
-    /// The note says what to do.
+    /// The note says what to do. An unattended run also skips each state that needs a tool.
     Skipped,
     /// The user cancelled the run.
     Cancelled,
@@ -223,7 +224,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
         {
             discard_inventory(&context, &target.name, context.force, &mut result);
         }
-        FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
+        FetchOutcome::Fetched { .. } if may_read_schemas(&target) && !context.is_unattended => {
             // the providers are installed in the stack's own directory
             let target = FetchTarget {
                 temporary: None,
@@ -255,7 +256,7 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
         Ok(result) => return result,
         Err(obstacle) => obstacle,
     };
-    if let Some(outcome) = obstacle.final_outcome() {
+    if let Some(outcome) = obstacle.final_outcome(context) {
         // A note about its workspaces would repeat the failure.
         let note = None;
         return StackResult {

@@ -41,6 +41,9 @@ pub struct FetchRun {
     pub force: bool,
     /// Whether `init` also runs for backends that create a missing state, if they need the tool.
     pub always_init: bool,
+    /// Whether the user has not started the run. It then only reads directly, and starts neither a tool
+    /// nor a login that can ask for input. It skips the stacks that need one.
+    pub is_unattended: bool,
     /// Cancels the run.
     pub cancel: CancelToken,
 }
@@ -74,7 +77,7 @@ impl FetchRun {
             buffers: BodyBuffers::default(),
             snapshot: self.snapshot,
             tools: InstalledTools::from_environment(),
-            client: ServiceClient::new(self.settings.timeout()),
+            client: ServiceClient::new(self.settings.timeout(), self.is_unattended),
             shared_buckets: SharedBuckets::new(&self.targets),
             silent_servers: SilentServers::default(),
             tool_turns: Semaphore::new(tools),
@@ -83,6 +86,7 @@ impl FetchRun {
             timeout: self.settings.timeout(),
             force: self.force,
             always_init: self.always_init,
+            is_unattended: self.is_unattended,
             cancel: self.cancel,
             secrets: tool_errors::environment_secrets(),
         });

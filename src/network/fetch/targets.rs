@@ -17,6 +17,7 @@ use gantrycd_plan::LazyStack;
 use gantrycd_views::report::suggest_stacks_in;
 use tempfile::TempDir;
 
+use super::direct::digest_direct_backend;
 use super::tool_errors;
 
 /// The stacks that the user selects.
@@ -57,7 +58,7 @@ pub struct TargetSelection {
 #[derive(Clone)]
 pub struct FetchTarget {
     /// The stack's name.
-    pub(crate) name: Box<str>,
+    pub name: Box<str>,
     /// Its absolute directory.
     pub directory: Arc<Path>,
     /// Its Terraform workspace.
@@ -87,6 +88,11 @@ pub struct FetchTarget {
 }
 
 impl FetchTarget {
+    /// Equal for equal addresses and logins. `None` if only the tool can read the state.
+    pub fn digest_backend(&self) -> Option<String> {
+        digest_direct_backend(&self.stack)
+    }
+
     pub(super) fn is_default_workspace(&self) -> bool {
         &*self.workspace == DEFAULT_WORKSPACE
     }
@@ -317,7 +323,7 @@ fn target(stack: &Arc<LazyStack>) -> FetchTarget {
 
 /// Whether the state is not among the files of the workspace. A unit can keep a local state in
 /// Terragrunt's cache.
-fn is_remote(stack: &LazyStack) -> bool {
+pub fn is_remote(stack: &LazyStack) -> bool {
     let backend = stack.backend.as_deref();
     let has_file = stack
         .state
@@ -331,7 +337,7 @@ fn is_remote(stack: &LazyStack) -> bool {
 
 /// Whether the configuration changed after the state was cached. Also true if no state is cached,
 /// if the copy is outdated, or if an older release cached it.
-fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();

@@ -304,7 +304,7 @@ impl WorkspaceResolver<'_> {
             Ok(resolved) => return resolved,
             Err(obstacle) => obstacle,
         };
-        if let Some(outcome) = obstacle.final_outcome() {
+        if let Some(outcome) = obstacle.final_outcome(self.context) {
             return StackResult::new(target, outcome).into();
         }
         let mut resolved = self.resolve_with_tool(target).await;
@@ -355,7 +355,11 @@ impl WorkspaceResolver<'_> {
                 }
                 Err(error) => Err(error),
             },
-            _ => Err(DirectError::OtherBackend),
+            WorkspaceScheme::FromVariable => Ok(self
+                .resolve_variable(target)
+                .unwrap_or_else(|outcome| StackResult::new(target, outcome).into())),
+            WorkspaceScheme::CreatesDefault if needs_list(target) => Err(DirectError::OtherBackend),
+            _ => Ok(vec![target.clone()].into()),
         }
     }
 
@@ -366,7 +370,6 @@ impl WorkspaceResolver<'_> {
                 self.resolve_creating(target).await
             }
             WorkspaceScheme::Matched => self.resolve_all(target).await,
-            WorkspaceScheme::FromVariable => self.resolve_variable(target),
             _ => Ok(vec![target.clone()].into()),
         };
         resolved.unwrap_or_else(|outcome| StackResult::new(target, outcome).into())

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn clone(origin: &Repository, options: &str) -> Repository {
+pub(super) fn clone(origin: &Repository, options: &str) -> Repository {
     let clone = Repository(Example::empty());
     clone.git(&format!(
         "clone {options} file://{} .",

@@ -125,8 +125,19 @@ function M.restart()
   vim.iter(#buffers > 0 and buffers or { vim.api.nvim_get_current_buf() }):each(server.start)
 end
 
+--- Fetches all states, also those of Terraform workspaces. `answer` is `keep`, `once`, `never` or empty.
+---@param answer string
+function M.fetch(answer)
+  execute('gantrycd.refresh', { workspaces = 'all', answer = answer ~= '' and answer or nil })
+end
+
 function M.create()
   local command = vim.api.nvim_create_user_command
+  command('GantrycdFetch', function(call) M.fetch(call.args) end, {
+    nargs = '?',
+    complete = function() return { 'keep', 'once', 'never' } end,
+    desc = 'Fetch all remote states with your login; "keep" also keeps them current',
+  })
   command('GantrycdRefresh', function(call) M.refresh(call.fargs) end, {
     nargs = '*',
     complete = function() return { 'all', 'changed' } end,

@@ -42,6 +42,9 @@ function M.status()
   if status.duplicates > 0 then
     table.insert(parts, count(status.duplicates, 'duplicate'))
   end
+  if status.fetchFailure then
+    table.insert(parts, 'fetch failed')
+  end
   if status.unreadable > 0 then
     table.insert(parts, count(status.unreadable, 'unreadable state'))
   end

@@ -2,6 +2,7 @@
 --
 -- Options in `vim.g.gantrycd`, with their defaults:
 --   cmd       = { 'gantrycd-ls' }  the server and its arguments
+--   cmd_env   = {}                 environment variables for it, such as AWS_PROFILE
 --   settings  = {}                 see docs/reference/settings.md
 --   autostart = true               start the server automatically
 --   code_lens = true               show code lenses
@@ -154,6 +155,8 @@ function M.config()
   capabilities.experimental = {
     gantrycd = {
       status = true,
+      -- Neovim 0.12.2 leaves a lens empty if a second list arrives while it resolves the first.
+      resolvedLenses = vim.lsp.codelens.enable ~= nil,
       headlines = M.option('harm_lines') ~= false,
       saveFiles = M.option('save_edits') ~= false,
     },
@@ -162,6 +165,7 @@ function M.config()
   return {
     name = M.NAME,
     cmd = M.command(),
+    cmd_env = M.option('cmd_env'),
     filetypes = M.FILETYPES,
     root_dir = function(buffer, start)
       local root = find_root(buffer)
@@ -173,6 +177,7 @@ function M.config()
     capabilities = capabilities,
     handlers = {
       ['workspace/codeLens/refresh'] = reload_lenses,
+      ['window/showMessageRequest'] = require('gantrycd.offer').show,
       ['gantrycd/saveFiles'] = save_files,
       ['gantrycd/status'] = function(_, status)
         M.status = status

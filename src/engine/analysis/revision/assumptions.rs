@@ -55,9 +55,10 @@ impl OlderSnapshot {
         let mut search = ConcernSearch::new(self);
         for &id in self.revision.edited.keys() {
             if let Some(stacks @ [old, new]) = search.find_versions(id) {
-                if needs_assumed_state(stacks, &self.current) {
-                    search.add_stack_without_state(old.force(), id);
-                } else if new.state.is_some() {
+                if self.needs_assumed_rows(stacks) {
+                    search.add_unrecorded_objects(old.force(), id);
+                }
+                if new.state.is_some() {
                     search.add_stack_with_state(old.force(), new.force());
                 }
             }
@@ -76,7 +77,8 @@ impl OlderSnapshot {
         stacks @ [old, new]: [&LazyStack; 2],
         parts: ConcernedParts,
     ) -> Option<Assumptions> {
-        if !needs_assumed_state(stacks, &self.current) {
+        let has_only_recorded_rows = new.state.is_some() && parts.resources.is_empty();
+        if has_only_recorded_rows || !self.needs_assumed_rows(stacks) {
             return (!parts.defaults.is_empty()).then_some(Assumptions {
                 state: None,
                 used_defaults: parts.defaults,
@@ -93,6 +95,13 @@ impl OlderSnapshot {
         let mut state = AssumedState::new(records.collect(), keys, list_outputs(&old.outputs));
         state.has_assumed_scope = parts.has_assumed_scope;
         state.collided = self.find_collided_resources(old);
+        if let Some(copy) = &new.state {
+            state.extend_copy(&copy.file);
+            return Some(Assumptions {
+                state: Some(Arc::new(state)),
+                used_defaults: parts.defaults,
+            });
+        }
         // The assumed rows agree with the defaults, unless the stack gets other values.
         let uses_defaults = stacks.iter().all(|it| !it.completeness.inputs.is_partial());
         let root = new.module().filter(|_| uses_defaults);
@@ -101,6 +110,25 @@ impl OlderSnapshot {
             state: Some(Arc::new(state)),
             used_defaults: variables.map(Box::from).collect(),
         })
+    }
+
+    /// Whether no state shows the apply of the older version, and both versions write the same state.
+    fn needs_assumed_rows(&self, [old, new]: [&LazyStack; 2]) -> bool {
+        let may_lack_rows = |stack: &StackInput| {
+            let is_unknown = stack.state.is_none() && !stack.is_never_applied();
+            (is_unknown || (self.arrived_at).is_some_and(|time| stack.has_copy_older_than(time)))
+                && stack.unreadable.is_empty()
+                && stack.completeness.is_deployed()
+                && stack.completeness.is_root_module()
+        };
+        let has_one_state = || match [old, new].map(|stack| stack.find_state_address()) {
+            [None, None] => old.id == new.id && old.backend == new.backend,
+            [Some(before), Some(after)] => {
+                before == after && self.current.claims.states.owners(&after).len() == 1
+            }
+            _ => false,
+        };
+        may_lack_rows(old) && may_lack_rows(new) && has_one_state()
     }
 }
 
@@ -130,7 +158,7 @@ impl<'a> ConcernSearch<'a> {
     }
 
     /// `id` is today's id of the stack. Mostly its facts are enough, so that it needs no plan.
-    fn add_stack_without_state(&mut self, old: &Stack, id: StackId) {
+    fn add_unrecorded_objects(&mut self, old: &Stack, id: StackId) {
         let current = &self.older.current;
         let facts = current.claims.facts(id);
         let older = &self.older.snapshot;
@@ -174,6 +202,11 @@ impl<'a> ConcernSearch<'a> {
         used.extend(&renamed);
         let pasted = self.older.find_pasted_resources(old, id);
         used.extend(&pasted);
+        if old.state.is_some() {
+            let rows = old.records_enumerated();
+            let recorded = BTreeSet::from_iter(rows.map(|(id, _)| old.rows[id].planned_address()));
+            used.retain(|address| !recorded.contains(address));
+        }
         if !used.is_empty() {
             let parts = self.parts.entry(id).or_default();
             parts.resources.extend(used.into_iter().cloned());
@@ -284,25 +317,6 @@ impl<'a> ConcernSearch<'a> {
         }
         has_others
     }
-}
-
-/// Whether nothing is known about the state of a stack, and both versions write the same one.
-fn needs_assumed_state([old, new]: [&LazyStack; 2], current: &Snapshot) -> bool {
-    let lacks_state = |stack: &StackInput| {
-        stack.state.is_none()
-            && stack.unreadable.is_empty()
-            && !stack.is_never_applied()
-            && stack.completeness.is_deployed()
-            && stack.completeness.is_root_module()
-    };
-    let has_one_state = || match [old, new].map(|stack| stack.find_state_address()) {
-        [None, None] => old.id == new.id && old.backend == new.backend,
-        [Some(before), Some(after)] => {
-            before == after && current.claims.states.owners(&after).len() == 1
-        }
-        _ => false,
-    };
-    lacks_state(old) && lacks_state(new) && has_one_state()
 }
 
 /// Whether a resource gets another id, and the planner would keep the assumed one. The findings of the

@@ -16,6 +16,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::files::Overlay;
 use gantrycd_claims::{ClaimIndex, OtherStacks, SharedKey, StackFacts};
 use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_inputs::github::paths::owning_directory;
@@ -54,6 +55,22 @@ impl Analyzer {
         self.other_stacks = new.clone();
     }
 
+    /// Sets the texts that changed files have in the base of an editor. It needs a first update.
+    pub fn set_base(&mut self, workspace: &mut Workspace, base: Option<&Overlay>) {
+        if let Some(cache) = &mut self.cache {
+            cache.snapshot.set_base(workspace, base);
+        }
+    }
+
+    /// A copy for another thread. It never drops the parsed bodies that the next key press needs.
+    pub fn fork(&self) -> Self {
+        let mut copy = self.clone();
+        if let Some(cache) = &mut copy.cache {
+            cache.active_stacks.clear();
+        }
+        copy
+    }
+
     /// Keeps the ids of labels as they are, so that an object has one id in all revisions.
     pub(crate) fn freeze_label_ids(&mut self) {
         if let Some(cache) = &mut self.cache {
@@ -64,8 +81,8 @@ impl Analyzer {
     /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
     /// the last one.
     pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
-        if let Some(cache) = &self.cache {
-            cache.snapshot.deleted_blocks.mark_saved_files(workspace);
+        if let Some(cache) = &mut self.cache {
+            cache.snapshot.edits.drop_saved_files(workspace);
         }
         if let Some(cache) = &self.cache
             && workspace.pending_changes.is_empty()
@@ -167,7 +184,7 @@ impl AnalysisCache {
                 elsewhere: None,
                 revision: None,
                 files: Default::default(),
-                deleted_blocks: Default::default(),
+                edits: Default::default(),
                 data_files: Arc::default(),
                 symlinks: Arc::default(),
                 module_nodes: Default::default(),
@@ -216,7 +233,7 @@ impl AnalysisCache {
     /// Copies changed files into the snapshot.
     fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
         for (path, entry) in workspace.find_config_files(&changes.files) {
-            self.snapshot.track_deleted_blocks(path, entry);
+            self.snapshot.track_edit(path, entry);
             match entry.and_then(|it| it.file()) {
                 Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
                 None => _ = self.snapshot.files.remove(path),

@@ -14,6 +14,7 @@ use crate::Finding;
 
 use super::impact::DeletedBlock;
 use super::joined::{join_group, locate_line};
+use super::sites::CauseSite;
 
 /// The edit that a finding comes from.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -54,6 +55,27 @@ impl Finding {
         match self.cause.as_ref().and_then(|cause| cause.candidate.site) {
             Some(position) => self.copy_at(&self.cause_sites[position]),
             None => self.clone(),
+        }
+    }
+
+    /// In an editor with a base, the edits decide among the cause sites. Each party keeps one.
+    pub(crate) fn keep_edited_sites(&mut self, snapshot: &Snapshot) {
+        if !snapshot.has_base() {
+            return;
+        }
+        let mut candidates = list_candidates(snapshot, self);
+        candidates.retain(|it| it.is_edited);
+        if candidates.is_empty() {
+            // The harm is older than the base, so only the state can show its cause.
+            return;
+        }
+        self.cause_sites.iter_mut().for_each(CauseSite::rule_out);
+        for candidate in candidates {
+            // The finding is at this edit already, and the remaining ones are less likely.
+            let Some(position) = candidate.site else {
+                return;
+            };
+            self.confirm_site(position, candidate.location);
         }
     }
 

@@ -162,7 +162,7 @@ pub fn join_findings<'a>(
     };
     let shown = findings
         .into_iter()
-        .filter(|it| !it.is_replaced_by_calls())
+        .filter(|it| !it.is_replaced_by_calls() && !it.is_replaced_by_edits())
         .filter(|it| !it.is_hidden_by_leader() && !it.is_caused_nearby(snapshot));
     group_by_key(shown, key)
         .into_iter()

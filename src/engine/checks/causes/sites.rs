@@ -40,6 +40,8 @@ pub(crate) struct CauseSite {
     /// The title of the finding, from the view of this party.
     title: String,
     likelihood: Likelihood,
+    /// Whether the user has edited it since the base of an editor.
+    is_edited: bool,
     impact: Option<Arc<Impact>>,
     /// The module calls through which other stacks manage the same object.
     other_calls: Vec<RelatedLocation>,
@@ -52,6 +54,11 @@ impl CauseSite {
 
     pub(super) fn is_likely(&self) -> bool {
         self.likelihood != Likelihood::Unlikely
+    }
+
+    /// The site gets no copy, but an `allow` comment there still counts.
+    pub(super) fn rule_out(&mut self) {
+        self.likelihood = Likelihood::Unlikely;
     }
 }
 
@@ -107,6 +114,7 @@ impl Finding {
             address: None,
             title: self.title.clone(),
             likelihood: Likelihood::Confirmed,
+            is_edited: false,
             impact: None,
             other_calls: Vec::new(),
         });
@@ -219,6 +227,7 @@ impl Finding {
                 .or_else(|| self.address.clone()),
             title: changing.title.as_ref().unwrap_or(&self.title).clone(),
             likelihood: source.likelihood,
+            is_edited: false,
             impact: Some(impact.clone()),
             other_calls: other_calls
                 .map_or_else(Vec::new, |(it, row)| find_other_calls(snapshot, it, row)),
@@ -232,23 +241,21 @@ impl Finding {
             .filter(|site| site.location != self.location)
     }
 
-    /// One copy for each call and each cause site. A file that shows the finding anyway needs no hint.
+    /// Makes an edit the cause for the party of a site, unless that party has one.
+    pub(super) fn confirm_site(&mut self, position: usize, edit: Location) {
+        let party = self.cause_sites[position].party;
+        if (self.cause_sites.iter()).any(|site| site.is_edited && site.party == party) {
+            return;
+        }
+        let site = &mut self.cause_sites[position];
+        (site.location, site.likelihood, site.is_edited) = (edit, Likelihood::Confirmed, true);
+    }
+
+    /// One copy for each call and each likely cause site.
     pub(crate) fn relocate(&self) -> Vec<Self> {
         let mut copies = self.copies_at_calls();
-        for site in self.distant_sites() {
-            let mut shown = self
-                .cause_sites
-                .iter()
-                .filter(|it| it.is_likely())
-                .map(|it| &it.location);
-            let is_shown_nearby = shown.any(|it| it.path == site.location.path)
-                || self.location.path == site.location.path && !self.is_hidden_by_leader();
-            if site.is_likely() {
-                copies.push(self.copy_at(site));
-            } else if !is_shown_nearby {
-                copies.push(self.copy_at(site).with_severity(Severity::Hint));
-            }
-        }
+        let likely = self.distant_sites().filter(|site| site.is_likely());
+        copies.extend(likely.map(|site| self.copy_at(site)));
         copies
     }
 
@@ -341,6 +348,11 @@ impl Finding {
             && self.parties.len() == 1
             && likely.clone().next().is_some()
             && likely.all(|site| site.location != self.location)
+    }
+
+    /// Whether the copies at the user's edits say everything, so that its own block shows nothing.
+    pub(super) fn is_replaced_by_edits(&self) -> bool {
+        self.distant_sites().any(|site| site.is_edited) && self.is_caused_elsewhere()
     }
 
     /// Whether the same file shows it better, as in the call of an installed module.

@@ -320,7 +320,8 @@ pub(crate) fn compare_with_recorded_shape(
     let lasting = comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
     Some(ShapeDifference {
         is_certain: comparison.change.is_some(),
-        has_unknown_parts: count_parts(&lasting) < count_parts(shape),
+        has_unknown_parts: comparison.has_unknown_keys
+            || count_parts(&lasting) < count_parts(shape),
         lost_keys: comparison.lost_keys,
     })
 }
@@ -375,6 +376,8 @@ pub(super) struct ShapeComparison<'a> {
     /// The first of the certain differences so far.
     pub(super) change: Option<ShapeChange>,
     lost_keys: Vec<KeyHash>,
+    /// Whether the value may or may not have a recorded key.
+    has_unknown_keys: bool,
 }
 
 impl<'a> ShapeComparison<'a> {
@@ -383,6 +386,7 @@ impl<'a> ShapeComparison<'a> {
             rows,
             change: None,
             lost_keys: Vec::new(),
+            has_unknown_keys: false,
         }
     }
 
@@ -464,7 +468,10 @@ impl<'a> ShapeComparison<'a> {
                     self.lost_keys.push(*key);
                     self.add_change(loss)
                 }
-                None => OutputShape::Unknown,
+                None => {
+                    self.has_unknown_keys = true;
+                    OutputShape::Unknown
+                }
             };
             lasting.push((*key, parts));
         }

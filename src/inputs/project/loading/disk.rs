@@ -34,7 +34,7 @@ const SKIPPED_DIRECTORIES: &[&str] = &[
 ];
 
 /// The files of a workspace, by kind.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Listing {
     /// Also those of installed modules under `.terraform`.
     pub(crate) config_files: BTreeSet<PathBuf>,

@@ -27,7 +27,7 @@ pub(crate) struct WorkspaceLayout {
 
 /// The files that the user passes with `-backend-config` or `-var-file`, and the provider files. They
 /// can have any name.
-#[derive(PartialEq, Default, Debug)]
+#[derive(Clone, PartialEq, Default, Debug)]
 pub struct PassedFiles {
     pub paths: BTreeSet<PathBuf>,
     /// Those of the paths that are provider files.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use gantrycd_base::files::{FileVersion, Overlay, file_name};
 use rayon::prelude::*;
 
+use crate::config::ConfigFile;
 use crate::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspace};
 use crate::terragrunt::is_entry_file;
 
@@ -73,14 +74,44 @@ impl Workspace {
         self.pending_changes = PendingChanges::default();
     }
 
+    /// Adds the saved text of each unsaved document that has no older version yet.
+    pub fn add_saved_versions(&self, files: &mut BTreeMap<PathBuf, FileVersion>) {
+        for path in self.documents.keys().filter(|it| self.has_unsaved_edit(it)) {
+            let saved = match &self.config_files[path].on_disk {
+                Some(file) => FileVersion::Content(file.source().text().as_bytes().into()),
+                None => FileVersion::Missing,
+            };
+            files.entry(path.to_path_buf()).or_insert(saved);
+        }
+    }
+
+    /// The configuration files of an overlay. `None` stands for one that it removes.
+    pub fn parse_versions(&self, overlay: &Overlay) -> Vec<(Arc<Path>, Option<Arc<ConfigFile>>)> {
+        let paths = overlay.paths().filter(|path| self.is_config_file(path));
+        let versions = paths.map(Arc::from).map(|path| {
+            let file = self.read_through(overlay, &path).and_then(|it| it.on_disk);
+            (path, file)
+        });
+        versions.collect()
+    }
+
+    fn read_through(&self, overlay: &Overlay, path: &Arc<Path>) -> Option<TrackedConfigFile> {
+        if !self.is_config_file(path) {
+            return None;
+        }
+        let (stamp, unread) = (overlay.stamp(path)?, TrackedConfigFile::default());
+        Some(parse_config_file(
+            path,
+            overlay.read(path),
+            Some(stamp),
+            &unread,
+        ))
+    }
+
     fn load_from_overlay(&mut self, paths: &BTreeSet<PathBuf>) {
         let load = |path: &PathBuf| {
             let path: Arc<Path> = path.as_path().into();
-            let stamp = self.overlay.stamp(&path);
-            let file = stamp.filter(|_| self.is_config_file(&path)).map(|stamp| {
-                let bytes = self.overlay.read(&path);
-                parse_config_file(&path, bytes, Some(stamp), &TrackedConfigFile::default())
-            });
+            let file = self.read_through(&self.overlay, &path);
             (path, file)
         };
         let files: Vec<_> = paths.par_iter().map(load).collect();
@@ -92,6 +123,10 @@ impl Workspace {
                 }
                 None => self.config_files.remove(&path).is_some(),
             };
+            if !self.overlay.has_version(&path) {
+                // An open document counts again.
+                self.choose_text(path.clone());
+            }
             if is_changed {
                 self.pending_changes.files.insert(path);
             }

@@ -8,7 +8,7 @@ use crate::config::ConfigFile;
 use crate::project::{StackId, is_same_arc};
 
 /// The inputs that changed since the last snapshot.
-#[derive(PartialEq, Default, Debug)]
+#[derive(Clone, PartialEq, Default, Debug)]
 pub struct PendingChanges {
     /// Configuration files that were added, changed or removed.
     pub files: BTreeSet<Arc<Path>>,

@@ -133,7 +133,7 @@ pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
 }
 
 /// The cached provider schemas, and the lock files that select them.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct SchemaCache {
     schemas: BTreeMap<PathBuf, (Option<FileStamp>, Option<Arc<ProviderSchema>>)>,
     lock_files: BTreeMap<PathBuf, (Option<FileStamp>, Vec<LockedProvider>)>,

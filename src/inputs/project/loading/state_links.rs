@@ -10,7 +10,7 @@ use super::disk::real_path;
 const WORKSPACES_DIRECTORY: &str = "terraform.tfstate.d";
 
 /// The target of each link. A broken link is its own target, which then cannot be read.
-#[derive(Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct StateLinks(BTreeMap<PathBuf, PathBuf>);
 
 impl StateLinks {

@@ -11,9 +11,9 @@ use crate::project::{StackId, StackInput, StackState, Workspace};
 use crate::state::{RecordedRow, State, StateFormat};
 
 /// The assumptions about one stack.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Assumptions {
-    /// Only for a stack without a state.
+    /// Only for a stack without a state, or with one that is older than the revision.
     pub state: Option<Arc<AssumedState>>,
     /// The root variables that get no other value than their default.
     pub used_defaults: BTreeSet<Box<str>>,
@@ -30,6 +30,8 @@ pub struct AssumedState {
     pub has_assumed_scope: bool,
     /// The resources that it lacks if another stack has created their object first.
     pub collided: BTreeSet<Address>,
+    /// Whether its first rows are those of a stored state that is older than the revision.
+    pub extends_copy: bool,
 }
 
 impl PartialEq for AssumedState {
@@ -54,7 +56,21 @@ impl AssumedState {
             keys,
             has_assumed_scope: false,
             collided: BTreeSet::new(),
+            extends_copy: false,
         }
+    }
+
+    /// Puts the rows and the outputs of a stored state in front.
+    pub fn extend_copy(&mut self, copy: &State) {
+        let copied = copy.rows.temporary();
+        let rows = [copied.unpack_all(), self.file.rows.unpack_all()].concat();
+        self.file = Arc::new(State {
+            rows: rows.into(),
+            digest: None,
+            header_digest: None,
+            ..copy.clone()
+        });
+        self.extends_copy = true;
     }
 }
 

@@ -33,7 +33,7 @@ struct ExternalBlock {
 }
 
 /// The files that `external` blocks name.
-#[derive(Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct ExternalFiles {
     /// By path: the block's name, and the part of the path before its pattern.
     pub files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,

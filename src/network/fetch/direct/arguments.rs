@@ -7,13 +7,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{StackInput, recorded_backend};
 use serde_json::Value as Json;
+use sha2::{Digest as _, Sha256};
 
 use crate::fetch::init::is_same_value;
 
 use super::{DirectError, DirectResult};
+
+const DIRECT_BACKENDS: [&str; 5] = ["s3", "gcs", "azurerm", "cloud", "remote"];
 
 /// It has no `Debug`, because arguments can be credentials.
 pub(super) struct BackendArguments {
@@ -30,17 +34,7 @@ impl BackendArguments {
         stack: &StackInput,
         known: &[&str],
     ) -> DirectResult<Self> {
-        if !backend.is_complete {
-            return Err(DirectError::unsupported("its backend cannot be read"));
-        }
-        let mut backend = backend.clone();
-        // With options for `init`, the directory may be initialised for another stack.
-        if !stack.has_backend_options()
-            && let Some(record) = recorded_backend(&stack.directory)
-            && record["type"] == *backend.kind
-        {
-            add_recorded(&mut backend.arguments, &record["config"])?;
-        }
+        let backend = complete_backend(backend, stack)?;
         let mut arguments = backend.arguments.iter();
         let unknown = arguments
             .find(|(name, value)| **value != Some(Json::Null) && !known.contains(&&***name));
@@ -148,6 +142,36 @@ pub(super) fn missing_argument(name: &str) -> DirectError {
 
 pub(super) fn unsupported_argument(name: &str) -> DirectError {
     DirectError::unsupported(format!("only the tool supports `{name}`"))
+}
+
+/// Stands for the address of a stack's states, and for each argument that chooses a login. `None` if
+/// only the tool can read them.
+pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> Option<String> {
+    let backend = stack.backend.as_deref()?;
+    if !DIRECT_BACKENDS.contains(&&*backend.kind) {
+        return None;
+    }
+    let mut backend = complete_backend(backend, stack).ok()?;
+    // `init` records each argument that is not set as null.
+    (backend.arguments).retain(|_, value| *value != Some(Json::Null));
+    let text = serde_json::to_vec(&(&backend.kind, &backend.arguments)).ok()?;
+    Some(BASE64_STANDARD.encode(Sha256::digest(text)))
+}
+
+/// A backend with the arguments of the last `init`.
+fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult<BackendConfig> {
+    if !backend.is_complete {
+        return Err(DirectError::unsupported("its backend cannot be read"));
+    }
+    let mut backend = backend.clone();
+    // With options for `init`, the directory may be initialised for another stack.
+    if !stack.has_backend_options()
+        && let Some(record) = recorded_backend(&stack.directory)
+        && record["type"] == *backend.kind
+    {
+        add_recorded(&mut backend.arguments, &record["config"])?;
+    }
+    Ok(backend)
 }
 
 /// Adds the arguments that the user passed to `init`.

@@ -75,13 +75,16 @@ impl ConnectionPools {
 pub(in crate::fetch) struct ServiceClient {
     pools: ConnectionPools,
     timeout: Duration,
+    /// Whether no user is there to answer a login.
+    pub(super) is_unattended: bool,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
 }
 
 impl ServiceClient {
     /// It trusts the certificates of the system.
-    pub(in crate::fetch) fn new(timeout: Duration) -> Self {
+    pub(in crate::fetch) fn new(timeout: Duration, is_unattended: bool) -> Self {
         Self {
+            is_unattended,
             pools: ConnectionPools::new(timeout, &RootCerts::PlatformVerifier),
             timeout,
             answers: Arc::default(),

@@ -34,6 +34,7 @@ use super::stored_copy::{ReusableCopy, digest_inputs};
 use super::targets::FetchTarget;
 use super::unit_backend::{BOOTSTRAP_ARGUMENTS, find_own_setting};
 
+pub(super) use self::arguments::digest_direct_backend;
 pub(super) use self::aws::SharedBuckets;
 pub(super) use self::client::ServiceClient;
 pub(super) use self::download::BodyBuffers;
@@ -102,11 +103,15 @@ impl DirectError {
     }
 
     /// The outcome for the stack, unless the tool gets a try.
-    pub(super) fn final_outcome(&self) -> Option<FetchOutcome> {
+    pub(super) fn final_outcome(&self, context: &FetchContext) -> Option<FetchOutcome> {
         match self {
-            Self::OtherBackend | Self::NeedsTool(_) | Self::Refused(_) | Self::Encrypted => None,
             Self::Failed(failure) => Some(failure.clone().into()),
             Self::Cancelled => Some(FetchOutcome::Cancelled),
+            _ if !context.is_unattended => None,
+            Self::Refused(failure) => Some(failure.clone().into()),
+            Self::OtherBackend | Self::NeedsTool(_) | Self::Encrypted => {
+                Some(FetchOutcome::Skipped)
+            }
         }
     }
 

@@ -92,15 +92,20 @@ impl ServiceResponse {
     }
 
     async fn into_coded_error(self, kind: FailureKind) -> (DirectError, Option<String>) {
-        let mut message = format!("{} answered {}", self.host(), self.status());
-        let advice = match self.status() {
+        let (status, host) = (self.status(), self.host().to_owned());
+        let (mut message, code) = (format!("{host} answered {status}"), self.error_code().await);
+        // AWS answers an expired login with 400.
+        let kind = match code.as_deref() {
+            Some("ExpiredToken" | "InvalidToken") => FailureKind::NoCredentials,
+            _ => kind,
+        };
+        let advice = match status {
             StatusCode::FORBIDDEN => ": your login lacks a permission, or a firewall refuses you",
             _ if kind == FailureKind::NoCredentials => ": log in again",
             StatusCode::NOT_FOUND => ": check the names in the backend",
             status if status.is_redirection() => ": the redirect is not followed",
             _ => "",
         };
-        let code = self.error_code().await;
         if let Some(code) = &code {
             message += &format!(" ({code})");
         }

@@ -416,12 +416,13 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
 }
 
 #[test]
-fn a_call_has_a_hint_if_its_module_gives_another_name() {
+fn a_call_shows_nothing_if_its_module_gives_another_name() {
     let snapshot = Fixture::new(&applied(SHOP).replace("}-files", "}-data")).snapshot();
     let findings = Findings::new(&snapshot, &Settings::default());
-    assert_eq!(
-        describe_if(&snapshot, &findings, |severity| severity == Severity::Hint),
-        [format!("a/{HEADER} {DESTROYS}")]
+    let shown = describe_if(&snapshot, &findings, |_| true);
+    assert!(
+        !shown.is_empty() && !shown.iter().any(|it| it.starts_with("a/")),
+        "{shown:?}"
     );
     let files = findings.by_file().files();
     let counted = files.flat_map(|(path, _)| joined_harms(&snapshot, findings.by_file(), path));

@@ -2,8 +2,8 @@
 
 use gantrycd_inputs::config::{MissingFiles, Module};
 use gantrycd_inputs::project::{
-    PendingChanges, RootEvidence, SourcePattern, Workspace, is_module_file, local_directories,
-    local_state_path, source_patterns, workspace_dir,
+    DEFAULT_WORKSPACE, PendingChanges, RootEvidence, SourcePattern, StateAddress, Workspace,
+    is_module_file, local_directories, local_state_path, source_patterns, workspace_dir,
 };
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -27,6 +27,8 @@ pub(super) struct ModuleChanges {
 struct DiscoveryKey {
     root_evidence: RootEvidence,
     backend_kind: Option<Box<str>>,
+    /// Without an address, the stacks of backend files can replace that of the directory.
+    has_address: bool,
     local_path: Option<Option<PathBuf>>,
     workspace_dir: Option<PathBuf>,
     calls: BTreeSet<PathBuf>,
@@ -40,6 +42,9 @@ impl DiscoveryKey {
         Self {
             root_evidence: RootEvidence::new(module),
             backend_kind: backend.map(|it| it.config.kind.clone()),
+            has_address: backend.is_some_and(|it| {
+                StateAddress::new(&it.config, DEFAULT_WORKSPACE, &module.directory).is_some()
+            }),
             local_path: local.map(|it| local_state_path(&module.directory, &it.config)),
             workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, &it.config)),
             calls: local_directories(module).into_values().collect(),

@@ -176,7 +176,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 }
 
 impl Finding {
-    pub(crate) fn is_data_loss(&self) -> bool {
+    pub fn is_data_loss(&self) -> bool {
         self.code == CHECK.code
     }
 }

@@ -52,7 +52,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
-use crate::assumptions::ASSUMED_SCOPE;
+use crate::review::assumptions::ASSUMED_SCOPE;
 use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {

@@ -234,11 +234,11 @@ impl MoveReport<'_> {
             "`removed` and `import` blocks"
         };
         match self.snapshot.revision_name() {
-            // The editor and the plain command lack the older text, and may not see this move.
-            Some(revision) => format!(
+            // The plain command lacks the older text, and may not see this move.
+            Some(revision) if !self.snapshot.has_base() => format!(
                 "keep the object with {blocks}: run `gantrycd-ls finish-move --since {revision}`"
             ),
-            None => format!(
+            _ => format!(
                 "keep the object with {blocks}: take the quick fix \"Finish the move\", or run \
                  `gantrycd-ls finish-move`"
             ),

@@ -127,6 +127,11 @@ async fn ask_sso(
 
 /// The error does not quote the program, because its output can have keys.
 async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<AwsKeys> {
+    if client.is_unattended {
+        return Err(DirectError::unsupported(
+            "`credential_process` can open a login page",
+        ));
+    }
     let failed = || {
         DirectError::failed(
             FailureKind::NoCredentials,

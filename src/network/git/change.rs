@@ -11,23 +11,24 @@ use gantrycd_base::limits::Limit;
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_inputs::project::is_module_file;
-use gantrycd_network::git::{Git, GitFailure};
+
+use super::{Git, GitFailure};
 
 const LINK_MODE: &str = "120000";
 const SUBMODULE_MODE: &str = "160000";
 const ABSENT_MODE: &str = "000000";
 
 /// The difference between a commit and the working tree, with the files that git does not track yet.
-pub(super) struct GitChange {
+pub struct GitChange {
     /// The merge base.
-    pub(super) commit: String,
+    pub commit: String,
     /// The older version of each file that differs.
-    pub(super) files: BTreeMap<PathBuf, FileVersion>,
+    pub files: BTreeMap<PathBuf, FileVersion>,
     repository: GitRepository,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum GitError {
+pub enum GitError {
     #[error("--since needs `git`, which is not on the path")]
     NotInstalled,
     #[error("--since cannot run `git`: {0}")]
@@ -69,7 +70,7 @@ impl From<GitFailure> for GitError {
 
 impl GitChange {
     /// Compares the repository around a directory with the merge base of `HEAD` and `revision`.
-    pub(super) fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
+    pub fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
         let way_up = Git::new(directory).read_line(&["rev-parse", "--show-cdup"])?;
         let repository = GitRepository::new(&normalize(&directory.join(way_up)));
         let commit = repository.find_merge_base(revision)?;
@@ -82,7 +83,7 @@ impl GitChange {
     }
 
     /// Keeps the files of which git has no version: ignored ones, and those of a nested clone.
-    pub(super) fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
+    pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
         let git = &self.repository.git;
         let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
         for name in tracked.split_terminator('\0') {
@@ -109,6 +110,12 @@ struct OlderBlob {
     path: PathBuf,
     id: String,
     is_link: bool,
+}
+
+enum UnwatchedEntry {
+    /// A file with `assume-unchanged` or `skip-worktree`.
+    File(OlderBlob),
+    Submodule,
 }
 
 impl GitRepository {
@@ -196,7 +203,8 @@ impl GitRepository {
         let Some(commit) = commit else {
             return Ok(files);
         };
-        let (diff, mut unwatched) = (self.read_diff(commit)?, self.list_unwatched_files()?);
+        let index = self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?;
+        let (diff, mut unwatched) = (self.read_diff(commit)?, self.list_unwatched_files(&index));
         let (mut fields, mut blobs) = (diff.split_terminator('\0'), Vec::new());
         while let Some((entry, name)) = fields.next().zip(fields.next()) {
             let entry = Vec::from_iter(entry.trim_start_matches(':').split(' '));
@@ -217,18 +225,23 @@ impl GitRepository {
                 }),
             }
         }
-        blobs.extend(unwatched.into_values());
+        for (name, entry) in unwatched {
+            match entry {
+                UnwatchedEntry::File(blob) => blobs.push(blob),
+                UnwatchedEntry::Submodule => files.extend(self.read_submodule(name, Some("HEAD"))?),
+            }
+        }
         let missing = || GitError::MissingFiles(commit.to_owned());
         self.read_blobs(&blobs, &mut files)?.ok_or_else(missing)?;
         Ok(files)
     }
 
     fn read_diff(&self, commit: &str) -> Result<String, GitError> {
-        // Unlike `diff`, this command never writes the index.
-        let options = "diff-index -z --raw --no-renames --ignore-submodules=none";
-        let diff = self
-            .git
-            .read_text(&Vec::from_iter(options.split(' ').chain([commit, "--"])));
+        // Unlike `diff`, this command never writes the index. To find edits in a submodule, it would
+        // run the filters of that one.
+        let options = "diff-index -z --raw --no-renames --ignore-submodules=dirty";
+        let arguments = Vec::from_iter(options.split(' ').chain([commit, "--"]));
+        let diff = self.git.without_filters()?.read_text(&arguments);
         let find_filter = ["config", "--get-regexp", r"^remote\..*\.promisor$"];
         if diff.is_err() && self.git.read_text(&find_filter).is_ok() {
             return Err(GitError::MissingFiles(commit.to_owned()));
@@ -236,27 +249,26 @@ impl GitRepository {
         Ok(diff?)
     }
 
-    /// The files with `assume-unchanged` or `skip-worktree`, by name. No diff shows their edits.
-    fn list_unwatched_files(&self) -> Result<BTreeMap<String, OlderBlob>, GitError> {
-        let (index, mut blobs) = (
-            self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?,
-            BTreeMap::new(),
-        );
-        let entries = index
-            .split_terminator('\0')
-            .filter(|it| it.starts_with(['h', 's', 'S']));
+    /// The entries of the index whose edits no diff shows, by name.
+    fn list_unwatched_files<'a>(&self, index: &'a str) -> BTreeMap<&'a str, UnwatchedEntry> {
+        let mut unwatched = BTreeMap::new();
+        let entries = index.split_terminator('\0');
         for (entry, name) in entries.filter_map(|entry| entry.split_once('\t')) {
             let [tag, mode, id, _] = Vec::from_iter(entry.split(' '))[..] else {
                 continue;
             };
-            let path = self.root().join(name);
-            let is_sparse = tag != "h" && path.symlink_metadata().is_err();
-            if mode != SUBMODULE_MODE && !is_sparse {
-                let (id, is_link) = (id.to_owned(), mode == LINK_MODE);
-                blobs.insert(name.to_owned(), OlderBlob { path, id, is_link });
+            if mode == SUBMODULE_MODE {
+                unwatched.insert(name, UnwatchedEntry::Submodule);
+            } else if matches!(tag, "h" | "s" | "S") {
+                let path = self.root().join(name);
+                let is_sparse = tag != "h" && path.symlink_metadata().is_err();
+                if !is_sparse {
+                    let (id, is_link) = (id.to_owned(), mode == LINK_MODE);
+                    unwatched.insert(name, UnwatchedEntry::File(OlderBlob { path, id, is_link }));
+                }
             }
         }
-        Ok(blobs)
+        unwatched
     }
 
     fn read_submodule(

@@ -4,9 +4,9 @@
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
+use crate::Finding;
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::text::with_unix_line_ends;
-use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::StackId;
 

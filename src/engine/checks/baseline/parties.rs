@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use crate::{Finding, Severity};
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Finding, Severity};
 use gantrycd_claims::{Conflict, Harm, RowOrStack, Victim};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
+use crate::Finding;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::with_unix_line_ends;
-use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
 use sha2::{Digest, Sha256};
 
@@ -20,12 +20,12 @@ pub(super) enum FingerprintForm {
 }
 
 /// The fingerprint of each finding.
-pub(crate) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
+pub fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
     FingerprintForm::Current.fingerprints(snapshot, findings)
 }
 
 /// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
-pub(crate) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
+pub fn with_harm(fingerprint: &str, finding: &Finding) -> String {
     let harm = finding.harm().map_or("none", Harm::as_str);
     format!("{fingerprint}:{harm}")
 }

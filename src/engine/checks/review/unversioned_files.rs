@@ -10,29 +10,28 @@ use std::path::PathBuf;
 use gantrycd_analysis::OlderSnapshot;
 use gantrycd_base::files::{FileVersion, normalize};
 use gantrycd_base::text::join_briefly;
-use gantrycd_checks::Finding;
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
 
-use crate::LoadedWorkspace;
-use crate::git::GitError;
+use crate::{Finding, Findings};
 
-use super::ChangeSince;
+use super::Reviewer;
 
 /// The files that the parties of conflicts use, and of which git has no version.
-pub(super) struct UnversionedFiles {
+pub struct UnversionedFiles {
     by_stack: BTreeMap<StackId, Vec<PathBuf>>,
     /// The merge base without these files.
     pub(super) older: OlderSnapshot,
 }
 
-impl UnversionedFiles {
-    pub(super) fn find(
-        change: &ChangeSince,
-        loaded: &mut LoadedWorkspace,
-        findings: &[Finding],
-    ) -> Result<Option<Self>, GitError> {
-        let (snapshot, mut parties) = (&loaded.snapshot, BTreeSet::new());
-        parties.extend(findings.iter().flat_map(list_parties));
+impl Reviewer<'_> {
+    /// `all` are today's findings. `retain_unversioned` asks git.
+    pub fn find_unversioned_files<E>(
+        &mut self,
+        all: &Findings,
+        retain_unversioned: impl FnOnce(&mut BTreeSet<PathBuf>) -> Result<(), E>,
+    ) -> Result<Option<UnversionedFiles>, E> {
+        let snapshot = all.snapshot();
+        let parties = BTreeSet::from_iter(all.by_file().all().flat_map(list_parties));
         let stacks = Vec::from_iter(
             parties
                 .iter()
@@ -50,11 +49,11 @@ impl UnversionedFiles {
         );
         // Both revisions get today's settings.
         files.remove(&snapshot.root.join(WORKSPACE_FILE));
-        change.git.retain_unversioned(&mut files)?;
+        retain_unversioned(&mut files)?;
         if files.is_empty() {
             return Ok(None);
         }
-        let (mut by_stack, mut versions) = (BTreeMap::<_, Vec<_>>::new(), change.git.files.clone());
+        let (mut by_stack, mut versions) = (BTreeMap::<_, Vec<_>>::new(), self.files.clone());
         for stack in stacks {
             for path in stack.used_paths(&files) {
                 by_stack.entry(stack.id).or_default().push(path.clone());
@@ -64,13 +63,16 @@ impl UnversionedFiles {
         if by_stack.is_empty() {
             return Ok(None);
         }
-        let overlay = loaded.workspace.build_overlay(versions);
-        let older =
-            (loaded.analyzer).analyse_revision(&mut loaded.workspace, &change.name, overlay);
-        loaded.workspace.drop_overlay();
-        Ok(Some(Self { by_stack, older }))
+        let overlay = self.workspace.build_overlay(versions);
+        let older = self
+            .analyzer
+            .analyse_revision(self.workspace, self.revision, overlay);
+        self.workspace.drop_overlay();
+        Ok(Some(UnversionedFiles { by_stack, older }))
     }
+}
 
+impl UnversionedFiles {
     /// The note for a finding that needs these files. `None` if none of its parties uses one.
     pub(super) fn describe(&self, finding: &Finding) -> Option<String> {
         let files = list_parties(finding).filter_map(|stack| self.by_stack.get(&stack));

@@ -6,17 +6,17 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
-use super::rules::inputs::analysis_limit;
-use super::rules::stacks::missing_stack;
-use super::{Finding, Severity};
+use crate::rules::inputs::analysis_limit;
+use crate::rules::stacks::missing_stack;
+use crate::{Finding, Severity};
 
-pub(super) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
+pub(crate) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
                                         unknown. To be sure, set `scopes` in gantrycd.hcl";
 
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
     /// a report: assumed rows show harm between stacks, but nothing about tags.
-    pub fn limit_to_revision(&mut self, snapshot: &Snapshot) -> bool {
+    pub(super) fn limit_to_revision(&mut self, snapshot: &Snapshot) -> bool {
         let parties = self.conflict.iter().flat_map(|conflict| conflict.parties());
         let stacks = parties.chain(self.parties.iter().copied());
         let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
@@ -56,10 +56,15 @@ impl Finding {
         if !self.has_custom_severity {
             self.severity = self.severity.min(Severity::Warning);
         }
+        let stacks = join_briefly(assumed.len(), assumed.keys());
+        let reason = if assumed.values().any(|state| state.extends_copy) {
+            format!("the stored state of {stacks} is older")
+        } else {
+            format!("no state of {stacks} is known")
+        };
         self.add_note(format!(
-            "this is true if {} was applied: no state of {} is known",
-            revision.name,
-            join_briefly(assumed.len(), assumed.keys())
+            "this is true if {} was applied: {reason}",
+            revision.name
         ));
         if has_assumed_scope {
             self.add_note(ASSUMED_SCOPE.to_owned());

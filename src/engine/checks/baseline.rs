@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
+use crate::{Finding, MAX_RELATED};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files;
-use gantrycd_checks::{Finding, MAX_RELATED};
 use gantrycd_claims::{ConflictSubject, Harm};
 use serde::{Deserialize, Serialize};
 
 use fingerprint::FingerprintForm;
-pub(super) use fingerprint::{fingerprints, with_harm};
+pub use fingerprint::{fingerprints, with_harm};
 pub(super) use older_findings::OlderFindings;
 use parties::AcceptedParties;
 
@@ -24,7 +24,7 @@ const VERSION_WITHOUT_HARM: u32 = 1;
 
 /// The content of a baseline file.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Baseline {
+pub struct Baseline {
     version: u32,
     /// Sorted, so that a new baseline has a small diff.
     fingerprints: BTreeSet<String>,
@@ -37,7 +37,7 @@ pub(super) struct Baseline {
 }
 
 impl Baseline {
-    pub(super) fn new(snapshot: &Snapshot, findings: &[Finding]) -> Self {
+    pub fn new(snapshot: &Snapshot, findings: &[Finding]) -> Self {
         let mut conflicts = AcceptedParties::default();
         (findings.iter()).for_each(|finding| conflicts.add(snapshot, finding, &|stack| stack));
         Self::with_parties(snapshot, findings, conflicts)
@@ -59,7 +59,7 @@ impl Baseline {
 
     /// # Errors
     /// The file cannot be read, or is not a baseline of a known version.
-    pub(super) fn read(path: &Path) -> Result<Self, String> {
+    pub fn read(path: &Path) -> Result<Self, String> {
         let error = |reason: String| {
             let path = path.display();
             format!("cannot read the baseline {path}: {reason}. Write it with --write-baseline")
@@ -74,7 +74,7 @@ impl Baseline {
 
     /// # Errors
     /// The file cannot be written. An old baseline then stays as it was.
-    pub(super) fn write(&self, path: &Path) -> Result<(), String> {
+    pub fn write(&self, path: &Path) -> Result<(), String> {
         let write = || {
             let text = serde_json::to_string_pretty(self)? + "\n";
             files::write(path, text.as_bytes())
@@ -84,7 +84,7 @@ impl Baseline {
 
     /// Removes the findings that the baseline accepts. Returns whether one of them may have victims
     /// that are new, because the baseline is too old to tell.
-    pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
+    pub fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
         let (mut known, mut is_uncertain) =
             (self.find_known(snapshot, findings).into_iter(), false);
         findings.retain(|finding| {

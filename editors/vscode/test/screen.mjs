@@ -1,0 +1,90 @@
+// Lets a test use the workbench as a user does. Each line from the test is one step, as JSON.
+
+import net from 'node:net';
+import path from 'node:path';
+import process from 'node:process';
+import readline from 'node:readline';
+
+import { PACKAGE, runCommand, runScenario, screenshot, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+
+const { port, file, variables } = JSON.parse(process.env.GANTRYCD_SETUP);
+
+/** The text of the code lenses and the notifications. A notification that has faded is in their list. */
+async function readScreen(page) {
+  const lenses = await page.locator('.codelens-decoration a:visible').allTextContents();
+  const messages = await page.locator('.notification-list-item-message:visible').allTextContents();
+  return [...lenses, ...messages].join('\n').replaceAll('\u00a0', ' ');
+}
+
+async function showNotifications(page) {
+  if (!(await page.locator('.notifications-center.visible').isVisible())) {
+    await page.locator('[id="status.notifications"]').click();
+  }
+}
+
+async function focusEditor(page) {
+  await page.locator('.editor-group-container .view-line').first().click();
+}
+
+const STEPS = {
+  async open(page, name) {
+    // The list can lack a file that git has just written.
+    await waitUntil(`${name} is found`, async () => {
+      await page.keyboard.press('Escape');
+      await focusEditor(page);
+      await page.keyboard.press('Control+p');
+      await page.keyboard.type(path.join(WORKSPACE, name));
+      const row = page.locator('.quick-input-list .monaco-list-row.focused', { hasText: path.basename(name) });
+      return row.waitFor({ timeout: 5_000 }).then(() => true, () => false);
+    });
+    await page.keyboard.press('Enter');
+    await page.locator('.tab.active', { hasText: path.basename(name) }).waitFor();
+  },
+  async deleteFirstLines(page, count) {
+    await focusEditor(page);
+    await page.keyboard.press('Control+Home');
+    for (let line = 0; line < count; line += 1) {
+      await page.keyboard.press('Shift+ArrowDown');
+    }
+    await page.keyboard.press('Delete');
+  },
+  async undo(page) {
+    await focusEditor(page);
+    await page.keyboard.press('Control+z');
+  },
+  async choose(page, title) {
+    await showNotifications(page);
+    await page.locator('.notifications-center .monaco-button', { hasText: title }).first().click();
+  },
+  async waitFor(page, text) {
+    await waitUntil(text, async () => {
+      await showNotifications(page);
+      return (await readScreen(page)).includes(text);
+    });
+  },
+  async waitUntilGone(page, text) {
+    await waitUntil(`gone: ${text}`, async () => !(await readScreen(page)).includes(text));
+  },
+  async restart(page) {
+    await runCommand(page, 'gantrycd: Restart Server');
+  },
+};
+
+await runScenario(async () => {
+  await withEditor({
+    install: PACKAGE,
+    query: [['openFile', path.join(WORKSPACE, file)]],
+    settings: { 'editor.fontFamily': 'DejaVu Sans Mono', 'git.enabled': false },
+    machine: { 'gantrycd.server.extraEnv': variables },
+  }, async page => {
+    const test = net.connect(port, '127.0.0.1');
+    let number = 0;
+    for await (const line of readline.createInterface({ input: test })) {
+      const [step, argument] = JSON.parse(line);
+      await STEPS[step](page, argument);
+      number += 1;
+      await screenshot(page, `day-${number}-${step}`);
+      test.write('done\n');
+    }
+  });
+});

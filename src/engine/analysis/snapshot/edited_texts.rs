@@ -1,0 +1,233 @@
+//! Compares files with earlier texts, and finds the lines that were edited or deleted.
+
+use std::collections::HashSet;
+use std::ops::Bound;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_language::eval::Location;
+use imbl::OrdMap;
+use similar::{DiffTag, TextDiff};
+
+/// The blocks whose deletion can hurt another stack.
+const KEYWORDS: [&str; 3] = ["resource", "module", "output"];
+
+/// The files that differ from an earlier version. Cheap to clone.
+#[derive(Clone, Default)]
+pub(crate) struct EditedTexts(pub(super) OrdMap<Arc<Path>, Arc<EditedText>>);
+
+/// Two versions of a file. A new file lacks the first, and a deleted one the second.
+pub(super) struct EditedText {
+    pub(super) old: Option<Arc<ConfigFile>>,
+    new: Option<Arc<ConfigFile>>,
+    hunks: OnceLock<Vec<Hunk>>,
+    deleted: OnceLock<Vec<DeletedBlock>>,
+}
+
+/// Whole lines that were replaced. Either side can be empty.
+struct Hunk {
+    old: Span,
+    new: Span,
+}
+
+/// A block whose header only the old text has.
+struct DeletedBlock {
+    /// The keyword and the labels.
+    words: Vec<Box<str>>,
+    header: Span,
+}
+
+impl EditedTexts {
+    pub(crate) fn insert(
+        &mut self,
+        path: &Arc<Path>,
+        old: Option<Arc<ConfigFile>>,
+        new: Option<Arc<ConfigFile>>,
+    ) {
+        let edited = EditedText {
+            old,
+            new,
+            hunks: OnceLock::new(),
+            deleted: OnceLock::new(),
+        };
+        self.0.insert(path.clone(), edited.into());
+    }
+
+    pub(super) fn in_directory(
+        &self,
+        directory: &Path,
+    ) -> impl Iterator<Item = (&Arc<Path>, &Arc<EditedText>)> {
+        let following = (self.0).range::<_, Path>((Bound::Included(directory), Bound::Unbounded));
+        following
+            .take_while(move |(path, _)| path.starts_with(directory))
+            .filter(move |(path, _)| path.parent() == Some(directory))
+    }
+}
+
+impl EditedText {
+    fn texts(&self) -> [&str; 2] {
+        [&self.old, &self.new].map(|file| file.as_ref().map_or("", |it| it.source().text()))
+    }
+
+    fn hunks(&self) -> &[Hunk] {
+        self.hunks.get_or_init(|| {
+            let [old, new] = self.texts();
+            find_hunks(old, new)
+        })
+    }
+
+    fn deleted_blocks(&self) -> &[DeletedBlock] {
+        self.deleted.get_or_init(|| {
+            let new = self.new.iter().flat_map(|file| file.blocks());
+            let kept: HashSet<_> = new.map(|block| list_words(&block)).collect();
+            let mut deleted = Vec::new();
+            for block in self.old.iter().flat_map(|file| file.blocks()) {
+                let words = list_words(&block);
+                if KEYWORDS.contains(&block.keyword) && !kept.contains(&words) {
+                    deleted.push(DeletedBlock {
+                        words: words.into_iter().map(Box::from).collect(),
+                        header: block.header,
+                    });
+                }
+            }
+            deleted
+        })
+    }
+
+    pub(super) fn has_deleted_blocks(&self) -> bool {
+        !self.deleted_blocks().is_empty()
+    }
+
+    /// The span of a deleted header in the old text.
+    fn find_deleted(&self, header: &[&str]) -> Option<Span> {
+        let has_header = |block: &&DeletedBlock| {
+            let words = block.words.iter().map(|word| &**word);
+            words.eq(header.iter().copied())
+        };
+        Some(self.deleted_blocks().iter().find(has_header)?.header)
+    }
+
+    /// The text after the header of a deleted block.
+    pub(super) fn deleted_body(&self, header: &[&str]) -> Option<&str> {
+        let old = self.old.as_ref()?;
+        let block = old.block_at(self.find_deleted(header)?.start)?;
+        Some(old.source().slice(block.header.end..block.span.end))
+    }
+
+    /// The start of the line that has taken the place of a deleted block.
+    pub(super) fn locate_deletion(&self, header: &[&str]) -> Option<Span> {
+        let header = self.find_deleted(header)?;
+        let hunk = self.hunks().iter().find(|it| it.old.contains(header))?;
+        let Some(new) = &self.new else {
+            return Some(Span::empty_at(0));
+        };
+        let offset = skip_block(new, hunk.follow(header.start, self.texts()));
+        // Neither Neovim nor a forge has a line after the last line end.
+        let last = new.source().text().len().saturating_sub(1) as u32;
+        let start = new.source().line_start(offset.min(last));
+        Some(Span::empty_at(start as usize))
+    }
+
+    /// `location` if it was edited, or the argument or block that starts there. If that block has only
+    /// one edited line, the result is this line.
+    pub(super) fn locate_edit(&self, location: &Location) -> Option<Location> {
+        let file = self.new.as_ref()?;
+        let extent = find_extent(file, location.span);
+        let hunks = self.hunks().iter();
+        let inside = Vec::from_iter(
+            hunks.filter(|it| it.new.start < extent.end && extent.start < it.new.end),
+        );
+        let is_header = file
+            .block_at(extent.start)
+            .is_some_and(|block| block.header == location.span);
+        match inside[..] {
+            [] => None,
+            [Hunk { new, .. }] if is_header && new.start > location.span.end => {
+                let line = file.source().slice(*new);
+                let start = new.range().start + line.len() - line.trim_start().len();
+                let span = Span::new(start, start + line.trim().len());
+                let is_one_line = line.trim().lines().count() == 1;
+                Some(Location::new(
+                    &file.path,
+                    if is_one_line { span } else { location.span },
+                ))
+            }
+            _ => Some(location.clone()),
+        }
+    }
+}
+
+impl Hunk {
+    /// The offset in the new text for one in the old. If each line was replaced by one, it is that line.
+    fn follow(&self, offset: u32, [old, new]: [&str; 2]) -> u32 {
+        let before = &old[self.old.range().start..offset as usize];
+        // A diff can take the empty line above a block in place of the one below it.
+        if before.trim().is_empty() && new[self.new.range().start..].starts_with(before) {
+            return self.new.start + before.len() as u32;
+        }
+        let new_lines = new[self.new.range()].split_inclusive('\n');
+        if old[self.old.range()].lines().count() != new_lines.clone().count() {
+            return self.new.start;
+        }
+        let skipped = new_lines.take(before.matches('\n').count());
+        self.new.start + skipped.map(str::len).sum::<usize>() as u32
+    }
+}
+
+fn list_words<'a>(block: &BlockHeader<'a>) -> Vec<&'a str> {
+    let labels = block.labels.iter().map(|label| label.text);
+    [block.keyword].into_iter().chain(labels).collect()
+}
+
+/// Moves an offset out of a block, to the next text after it. Blocks end with equal lines, so a diff can
+/// put a deletion into its neighbour.
+fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
+    let text = file.source().text();
+    match file.block_at(offset) {
+        Some(block) if block.span.start < offset => {
+            (text.len() - text[block.span.range().end..].trim_start().len()) as u32
+        }
+        _ => offset,
+    }
+}
+
+/// Ignores the spaces within lines, because `fmt` aligns the neighbours of an edit.
+fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
+    let [(old_lines, old_starts), (new_lines, new_starts)] = [old, new].map(|text| {
+        let (mut lines, mut starts) = (Vec::new(), vec![0]);
+        for line in text.split_inclusive('\n') {
+            lines.push(String::from_iter(line.split_whitespace()));
+            starts.push(starts[starts.len() - 1] + line.len());
+        }
+        (lines, starts)
+    });
+    let [old_lines, new_lines] =
+        [&old_lines, &new_lines].map(|it| Vec::from_iter(it.iter().map(String::as_str)));
+    let diff = TextDiff::from_slices(&old_lines, &new_lines);
+    let changes = diff.ops().iter().filter(|it| it.tag() != DiffTag::Equal);
+    let hunks = changes.map(|change| {
+        let (old, new) = (change.old_range(), change.new_range());
+        Hunk {
+            old: Span::new(old_starts[old.start], old_starts[old.end]),
+            new: Span::new(new_starts[new.start], new_starts[new.end]),
+        }
+    });
+    hunks.collect()
+}
+
+/// The block, the argument or the input of a unit that starts at a span. Otherwise the span itself.
+fn find_extent(file: &ConfigFile, span: Span) -> Span {
+    let mut items = file.items_at(span.start).into_iter();
+    let item = items.find(|item| item.start == span.start).or_else(|| {
+        let attribute = file.attribute_at(span.start)?;
+        let mut entries = attribute.value.entries().iter();
+        let entry = entries.find(|entry| entry.key.span().contains(span))?;
+        Some(Span {
+            start: span.start,
+            end: entry.value.span.end,
+        })
+    });
+    item.unwrap_or(span)
+}

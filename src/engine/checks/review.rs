@@ -1,0 +1,168 @@
+//! Finds the findings that a change adds to an older revision, for `check --since` and for editors.
+
+pub(crate) mod assumptions;
+mod unversioned_files;
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use gantrycd_analysis::{Analyzer, OlderSnapshot, Snapshot, SnapshotDiff};
+use gantrycd_base::files::FileVersion;
+use gantrycd_claims::Timing;
+use gantrycd_inputs::project::{WORKSPACE_FILE, Workspace};
+use gantrycd_inputs::settings::Settings;
+
+use crate::baseline::{Baseline, OlderFindings};
+use crate::{Finding, Findings, FindingsByFile, dedup_symlinks};
+
+pub use unversioned_files::UnversionedFiles;
+
+/// The inputs of a review. It leaves its assumptions in the workspace and in the analyzer.
+pub struct Reviewer<'a> {
+    pub workspace: &'a mut Workspace,
+    pub analyzer: &'a mut Analyzer,
+    /// The settings of an editor.
+    pub editor: &'a Settings,
+    /// The revision as the user knows it.
+    pub revision: &'a str,
+    /// The older version of each file that differs.
+    pub files: &'a BTreeMap<PathBuf, FileVersion>,
+    /// See [`OlderSnapshot::arrived_at`].
+    pub arrived_at: Option<SystemTime>,
+}
+
+/// The findings of a workspace whose older revision counts as applied.
+pub struct Review {
+    /// The workspace with its assumptions. The findings refer to it, but it must never be asked which
+    /// stacks have a state.
+    pub snapshot: Snapshot,
+    /// The findings that the change adds.
+    pub new: Vec<Finding>,
+    /// Those that the revision has too.
+    pub old: Vec<Finding>,
+    /// The number of stacks whose older modules are not installed.
+    pub stacks_with_missing_modules: usize,
+    /// The findings that need no revision.
+    proven: Baseline,
+}
+
+impl Reviewer<'_> {
+    /// `all` are today's findings. `prepare` can change the severity of a finding before it is compared.
+    pub fn review(
+        self,
+        all: Findings,
+        unversioned: Option<UnversionedFiles>,
+        prepare: impl Fn(&mut Finding),
+    ) -> Review {
+        let proven = Baseline::new(all.snapshot(), &list_findings(&all));
+        let known_to_git =
+            (unversioned.as_ref()).map(|it| self.find_older_findings(&all, &it.older));
+
+        let overlay = self.workspace.build_overlay(self.files.clone());
+        let mut older = (self.analyzer).analyse_revision(self.workspace, self.revision, overlay);
+        older.arrived_at = self.arrived_at;
+        let known = self.find_older_findings(&all, &older);
+
+        let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, &older);
+        let mut findings = self.update_findings(all, &snapshot, &diff);
+        let mut is_proven = proven.find_known(&snapshot, &findings).into_iter();
+        findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
+        findings.iter_mut().for_each(prepare);
+
+        let mut is_known = known.find_known(&snapshot, &findings);
+        if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
+            let is_known_to_git = known.find_known(&snapshot, &findings);
+            for (position, finding) in findings.iter_mut().enumerate() {
+                if is_known[position]
+                    && !is_known_to_git[position]
+                    && let Some(note) = files.describe(finding)
+                {
+                    finding.add_note(note);
+                    is_known[position] = false;
+                }
+            }
+        }
+        let mut is_known = is_known.into_iter();
+        let is_old = |finding: &mut Finding| {
+            let was_imported = |conflict| older.was_imported(&snapshot, conflict);
+            (is_known.next() == Some(true) || finding.conflict.as_deref().is_some_and(was_imported))
+                && !finding.stops_apply()
+                && !is_harm_of_plan(&snapshot, finding)
+        };
+        let old = Vec::from_iter(findings.extract_if(.., is_old));
+        Review {
+            snapshot,
+            new: findings,
+            old,
+            stacks_with_missing_modules: older.stacks_with_missing_modules().count(),
+            proven,
+        }
+    }
+
+    fn find_older_findings<'a>(
+        &self,
+        current: &Findings,
+        older: &'a OlderSnapshot,
+    ) -> OlderFindings<'a> {
+        let mut findings = self.update_findings(current.clone(), &older.snapshot, &older.diff);
+        findings.retain(|finding| self.is_from_revision(older, finding));
+        OlderFindings::new(older, findings)
+    }
+
+    /// The older snapshot has today's states, and mostly today's settings. So some of its findings
+    /// come from the change.
+    fn is_from_revision(&self, older: &OlderSnapshot, finding: &Finding) -> bool {
+        let path = &*finding.location.path;
+        if *path == older.snapshot.root.join(WORKSPACE_FILE) {
+            return !self.files.contains_key(path);
+        }
+        let conflict = finding.conflict.iter().flat_map(|it| it.parties());
+        let parties = conflict.chain(finding.parties.iter().copied());
+        let mut rows = parties.filter_map(|party| party.row());
+        older.diff.stacks.is_empty() || !rows.any(|row| older.is_applied_later(row))
+    }
+
+    fn update_findings(
+        &self,
+        mut all: Findings,
+        snapshot: &Snapshot,
+        diff: &SnapshotDiff,
+    ) -> Vec<Finding> {
+        all.update_single_stack(snapshot, diff, self.editor);
+        all.update_cross_stack(snapshot);
+        list_findings(&all)
+    }
+}
+
+impl Review {
+    /// The new findings that only the revision shows. An editor has the others already.
+    pub fn into_additions(mut self) -> (Snapshot, FindingsByFile) {
+        let mut is_proven = self
+            .proven
+            .find_known(&self.snapshot, &self.new)
+            .into_iter();
+        self.new.retain(|_| is_proven.next() == Some(false));
+        let findings = FindingsByFile::new(&self.snapshot, self.new);
+        (self.snapshot, findings)
+    }
+}
+
+fn list_findings(all: &Findings) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(all.by_file().all().cloned());
+    dedup_symlinks(all.snapshot(), &mut findings);
+    findings
+}
+
+/// Whether a real plan does the harm. Stacks that already overwrite each other do so without it.
+fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let Some(conflict) = finding.conflict.as_ref().filter(|it| it.harm.is_some()) else {
+        return false;
+    };
+    let new = conflict.victims.iter().filter(|victim| victim.is_new);
+    let parties = conflict.causes.iter().chain(new.map(|it| &it.party));
+    let stacks: HashSet<_> = parties.map(|party| party.stack).collect();
+    let mut stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
+    (!conflict.is_mutual() || conflict.timing == Timing::AfterApply)
+        && stacks.any(|stack| stack.plan.is_some())
+}

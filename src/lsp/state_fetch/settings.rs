@@ -1,0 +1,124 @@
+//! The fetches that the user has turned on in the settings: after a save, and at an interval. They can
+//! run tools.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use gantrycd_network::fetch::{StackFilter, find_package_requests};
+use tokio::time::{Instant, sleep};
+
+use super::request::{FetchRequest, WorkspaceTargets};
+use super::{FetchMode, fetch};
+use crate::session::Session;
+
+/// How often the server checks whether a regular fetch is due.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+impl Session {
+    /// Fetches the states and modules of the stacks that use a saved file, if the user has enabled that.
+    pub(crate) fn fetch_after_save(self: &Arc<Self>, path: &Path) {
+        let is_enabled = self.view.borrow().editor_settings.states.refresh_on_save;
+        if !is_enabled || !self.state_fetcher.is_trusted() {
+            return;
+        }
+        self.state_fetcher.saved_files.lock().insert(path.into());
+        tokio::spawn(self.clone().fetch_saved());
+    }
+
+    async fn fetch_saved(self: Arc<Self>) {
+        let _lock = self.state_fetcher.fetch_lock.lock().await;
+        let saved_files = std::mem::take(&mut *self.state_fetcher.saved_files.lock());
+        if saved_files.is_empty() {
+            return;
+        }
+        let view = self.view().await;
+        let Ok(mut workspace_targets) = FetchRequest::all().targets(&view) else {
+            return;
+        };
+        for workspace in &mut workspace_targets {
+            let snapshot = &workspace.snapshot;
+            let files = saved_files.iter().filter_map(|path| snapshot.file(path));
+            let stacks = files.flat_map(|file| snapshot.stacks_of(file));
+            let directories: BTreeSet<_> = stacks
+                .map(|index| snapshot.stacks.lazy(index).directory.clone())
+                .collect();
+            (workspace.states).retain(|target| directories.contains(&target.directory));
+            let names = directories.iter().map(|it| it.to_string_lossy().into());
+            let stacks = StackFilter::Named(names.collect());
+            workspace.modules = find_package_requests(snapshot, &workspace.settings, &stacks);
+        }
+        self.fetch_in_background(workspace_targets).await;
+    }
+
+    /// Fetches states without a message for the user. Failures are only logged.
+    async fn fetch_in_background(self: &Arc<Self>, workspace_targets: Vec<WorkspaceTargets>) {
+        let has_work = |it: &WorkspaceTargets| !it.states.is_empty() || !it.modules.is_empty();
+        if workspace_targets.iter().any(has_work) {
+            let cancel = self.state_fetcher.shutdown.child_token();
+            let summary = fetch(self, workspace_targets, FetchMode::Usual, &cancel, None).await;
+            self.log_failures(&summary);
+        }
+    }
+}
+
+/// Fetches all states at the interval that the user has set, until the process ends.
+pub(crate) async fn run_periodic_fetch(session: Arc<Session>) {
+    let mut timer = FetchTimer(Instant::now());
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let interval = session
+            .view
+            .borrow()
+            .editor_settings
+            .states
+            .refresh_interval();
+        if !timer.is_due(interval, Instant::now()) || !session.state_fetcher.is_trusted() {
+            continue;
+        }
+        let _lock = session.state_fetcher.fetch_lock.lock().await;
+        let view = session.view().await;
+        if let Ok(workspace_targets) = FetchRequest::all().targets(&view) {
+            session.fetch_in_background(workspace_targets).await;
+        }
+    }
+}
+
+/// When the last regular fetch started, or when the user enabled regular fetches.
+struct FetchTimer(Instant);
+
+impl FetchTimer {
+    /// Returns whether a fetch is due, and starts the next interval then.
+    fn is_due(&mut self, interval: Option<Duration>, now: Instant) -> bool {
+        let is_due = interval.is_some_and(|interval| now.duration_since(self.0) >= interval);
+        if is_due || interval.is_none() {
+            self.0 = now;
+        }
+        is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fetches_at_the_set_interval() {
+        let start = Instant::now();
+        let mut timer = FetchTimer(start);
+        let mut fetch_count = |from: u64, to: u64, minutes: Option<u64>| {
+            let interval = minutes.map(|it| Duration::from_secs(60 * it));
+            let polls = (from..to).map(|minute| start + Duration::from_secs(60 * minute));
+            polls.filter(|it| timer.is_due(interval, *it)).count()
+        };
+        assert_eq!(fetch_count(0, 60, None), 0);
+        assert_eq!(
+            fetch_count(60, 69, Some(10)),
+            0,
+            "the interval starts when the user enables it"
+        );
+        assert_eq!(fetch_count(69, 120, Some(10)), 6);
+        assert_eq!(fetch_count(120, 180, None), 0);
+    }
+}

@@ -1,0 +1,223 @@
+//! The findings of one workspace as an editor shows them: those of `check`, and those that only
+//! `check --since` has.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::{Snapshot, locate_edit};
+use gantrycd_base::text::{Source, Span, TextChange, join_briefly};
+use gantrycd_checks::{Check, Finding, Findings, FindingsByFile, join_findings};
+use gantrycd_inputs::project::{StackId, is_same_arc};
+use gantrycd_network::fetch::is_remote;
+use gantrycd_network::git::Base;
+
+use super::comparison::{AddedFindings, Comparison};
+use super::open_workspaces::AnalysisResult;
+
+/// A large duplicate has hundreds of stacks, each with a finding that lists all others.
+pub(super) const MAX_SEARCHED_STATES: usize = 16;
+
+#[derive(Clone)]
+pub(super) struct WorkspaceView {
+    pub(super) snapshot: Snapshot,
+    pub(super) findings: FindingsByFile,
+    pub(super) base: Option<Arc<Base>>,
+    added: Option<Arc<AddedFindings>>,
+    /// Whether the added findings belong to this snapshot.
+    pub(super) is_compared: bool,
+    /// The stacks whose stored states are older than the base.
+    pub(super) old_states: Arc<BTreeSet<StackId>>,
+}
+
+pub(super) struct ShownFinding<'a> {
+    /// The snapshot to which the finding refers.
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) finding: Cow<'a, Finding>,
+    /// Its span in today's text.
+    pub(super) span: Span,
+}
+
+impl<'a> ShownFinding<'a> {
+    /// Joins the findings that one edit causes.
+    pub(super) fn join(
+        snapshot: &'a Snapshot,
+        findings: impl IntoIterator<Item = &'a Finding>,
+    ) -> Vec<Self> {
+        let joined = join_findings(snapshot, findings).map(|finding| Self {
+            snapshot,
+            span: locate_shown(snapshot, &finding),
+            finding,
+        });
+        joined.collect()
+    }
+
+    /// Follows an edit. If that has changed the underlined text, it goes to the first line that differs.
+    pub(super) fn move_between(&mut self, old: &Source, new: &Source) {
+        if !old.is_same(new) {
+            let change = TextChange::new(old.text(), new.text());
+            let first_line = || Span::empty_at(new.line_start(change.new.start) as usize);
+            self.span = change.move_span(self.span).unwrap_or_else(first_line);
+        }
+    }
+}
+
+impl WorkspaceView {
+    pub(super) fn new(snapshot: &Snapshot, findings: &Findings) -> Self {
+        Self {
+            snapshot: snapshot.clone(),
+            findings: findings.by_file().clone(),
+            base: None,
+            added: None,
+            is_compared: true,
+            old_states: Arc::default(),
+        }
+    }
+
+    /// The view while some states are not loaded. Leaves out the findings that those states could
+    /// change.
+    pub(super) fn partial(snapshot: &Snapshot, findings: &Findings) -> Self {
+        let is_final = |finding: &Finding| {
+            !Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
+                && snapshot.file(&finding.location.path).is_some()
+        };
+        Self {
+            findings: findings.by_file().filtered(is_final),
+            ..Self::new(snapshot, findings)
+        }
+    }
+
+    /// The view after an edit. The result of the last comparison stays.
+    pub(super) fn updated(&self, snapshot: &Snapshot, findings: &Findings) -> Self {
+        Self {
+            snapshot: snapshot.clone(),
+            findings: findings.by_file().clone(),
+            ..self.clone()
+        }
+    }
+
+    /// Takes the state of the comparison, and adds its effect on the client to the result.
+    pub(super) fn show_comparison(&mut self, comparison: &Comparison, result: &mut AnalysisResult) {
+        self.is_compared = comparison.is_current();
+        if !is_same_arc(self.added.as_ref(), comparison.added.as_ref()) {
+            let versions = [self.added.as_deref(), comparison.added.as_deref()];
+            let files = versions.iter().flatten().flat_map(|it| it.findings.files());
+            (result.changed_files).extend(files.map(|(path, _)| path.clone()));
+            let [old, new] = versions.map(list_headlines);
+            result.stale_decorations.lenses |= old != new;
+            self.added.clone_from(&comparison.added);
+        }
+        let has_new_base = !is_same_arc(self.base.as_ref(), comparison.base.as_ref());
+        if has_new_base || result.has_file_changes {
+            self.base.clone_from(&comparison.base);
+            let old_states = self.find_old_states();
+            result.all_files_changed |= old_states != *self.old_states;
+            self.old_states = Arc::new(old_states);
+        }
+    }
+
+    fn find_old_states(&self) -> BTreeSet<StackId> {
+        let Some(arrived_at) = self.base.as_ref().and_then(|base| base.arrived_at) else {
+            return BTreeSet::new();
+        };
+        let stacks = self.snapshot.stacks.iter_lazy();
+        let old = stacks.filter(|stack| stack.has_copy_older_than(arrived_at) && is_remote(stack));
+        old.map(|stack| stack.id).collect()
+    }
+
+    /// The findings of `check`, and then the added ones, each with their snapshot.
+    pub(super) fn finding_sets(&self) -> impl Iterator<Item = (&Snapshot, &FindingsByFile)> {
+        let added = self.added.iter().map(|it| (&it.snapshot, &it.findings));
+        [(&self.snapshot, &self.findings)].into_iter().chain(added)
+    }
+
+    /// The same without added findings whose offsets belong to an older text.
+    pub(super) fn current_sets(&self) -> impl Iterator<Item = (&Snapshot, &FindingsByFile)> {
+        self.finding_sets().take(1 + usize::from(self.is_compared))
+    }
+
+    /// Whether a file shows added findings that are older than the latest edit.
+    pub(super) fn awaits_comparison(&self, path: &Path) -> bool {
+        let mut added = self.added.iter();
+        !self.is_compared && added.any(|it| it.findings.with_relocated(path).next().is_some())
+    }
+
+    pub(super) fn shown_findings<'a>(&'a self, path: &Path) -> Vec<ShownFinding<'a>> {
+        let own = ShownFinding::join(&self.snapshot, self.findings.with_relocated(path));
+        self.complete(own, path, self.snapshot.source(path))
+    }
+
+    /// Completes the findings of `check` in a file with this text.
+    pub(super) fn complete<'a>(
+        &'a self,
+        mut shown: Vec<ShownFinding<'a>>,
+        path: &Path,
+        source: Option<&Source>,
+    ) -> Vec<ShownFinding<'a>> {
+        shown.iter_mut().for_each(|it| self.note_old_states(it));
+        let Some(AddedFindings { snapshot, findings }) = self.added.as_deref() else {
+            return shown;
+        };
+        let key = |it: &ShownFinding| {
+            let line = source.map(|source| source.line_start(it.span.start));
+            (it.finding.code, line)
+        };
+        let mut additions = Vec::new();
+        for mut added in ShownFinding::join(snapshot, findings.with_relocated(path)) {
+            if let Some((old, new)) = snapshot.source(path).zip(source) {
+                added.move_between(old, new);
+            }
+            // The added one can know further victims, but an assumption never weakens a proof.
+            match shown.iter().position(|own| key(own) == key(&added)) {
+                Some(at) if shown[at].finding.severity > added.finding.severity => continue,
+                Some(at) => _ = shown.remove(at),
+                None => {}
+            }
+            additions.push(added);
+        }
+        shown.append(&mut additions);
+        shown.sort_by_key(|it| it.span.start);
+        shown
+    }
+
+    fn note_old_states(&self, shown: &mut ShownFinding) {
+        let Some(base) = &self.base else {
+            return;
+        };
+        let stacks = list_state_sources(&shown.finding);
+        let old = BTreeSet::from_iter(stacks.filter(|id| self.old_states.contains(id)));
+        let names = join_briefly(old.len(), &old);
+        let note = match old.len() {
+            0 => return,
+            1 => format!("the stored state of {names} is older than {}", base.name),
+            _ => format!("the stored states of {names} are older than {}", base.name),
+        };
+        shown.finding.to_mut().add_note(note);
+    }
+}
+
+/// The harm of a block stands at its only edited line.
+fn locate_shown(snapshot: &Snapshot, finding: &Finding) -> Span {
+    let location = &finding.location;
+    if finding.headline().is_none() && !finding.is_data_loss() {
+        return location.span;
+    }
+    locate_edit(snapshot, location).map_or(location.span, |edit| edit.span)
+}
+
+/// The stacks whose states decide a finding. One about the text alone has none.
+pub(super) fn list_state_sources(finding: &Finding) -> impl Iterator<Item = StackId> {
+    let own = finding.stack().filter(|_| finding.is_data_loss());
+    finding.source_stacks().take(MAX_SEARCHED_STATES).chain(own)
+}
+
+fn list_headlines(added: Option<&AddedFindings>) -> Vec<(&Arc<Path>, &str)> {
+    let files = added.into_iter().flat_map(|it| it.findings.files());
+    let headlines = files.flat_map(|(path, findings)| {
+        findings
+            .iter()
+            .filter_map(move |it| Some((path, it.headline()?)))
+    });
+    headlines.collect()
+}
