@@ -17,6 +17,8 @@ pub struct Options {
     pub binary: PathBuf,
     /// Another build of the binary to compare with.
     pub against: Option<PathBuf>,
+    /// Whether to compare a server that has a base with one that has none.
+    pub base: bool,
 }
 
 impl Options {
@@ -28,6 +30,7 @@ impl Options {
             typing: Duration::from_secs(10),
             binary: env!("CARGO_BIN_EXE_gantrycd-ls").into(),
             against: None,
+            base: false,
         };
         let mut arguments = std::env::args().skip(1);
         while let Some(argument) = arguments.next() {
@@ -42,6 +45,7 @@ impl Options {
                     options.against = Some(arguments.next().expect("a binary follows").into())
                 }
                 "--binary" => options.binary = arguments.next().expect("a binary follows").into(),
+                "--base" => options.base = true,
                 "--keep" => options.keep = true,
                 "--stacks" => options.stacks = numbers(),
                 "--seconds" => options.typing = Duration::from_secs(numbers()[0] as u64),

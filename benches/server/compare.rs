@@ -14,7 +14,7 @@ use crate::{BLOCK, OPEN_LIST, SHARED_MODULE, location_with, process};
 const KEYS: usize = 200;
 
 /// A workspace and a build.
-type Side<'a> = (&'a SavedWorkspace, &'a Path);
+pub type Side<'a> = (&'a SavedWorkspace, &'a Path);
 
 const TEXTS: [(&str, &str, Keys); 2] = [
     ("key in a string", BLOCK, Keys::IN_STRING),
@@ -23,7 +23,7 @@ const TEXTS: [(&str, &str, Keys); 2] = [
 
 /// Compares the same stacks in two workspaces.
 pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
-    let mut editors = start(sides)?;
+    let mut editors = start(sides)?.map(|it| it.editor);
     let smaller = &sides[1].0.answers;
     for (what, code) in [
         ("a stack's file", "malformed-realm"),
@@ -43,7 +43,14 @@ pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
 
 /// Compares two builds in one workspace.
 pub fn builds(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
-    let (mut editors, answers) = (start(sides)?, &sides[0].0.answers);
+    let (starts, answers) = (start(sides)?, &sides[0].0.answers);
+    let [own, other] = starts.each_ref().map(|it| it.all_files);
+    column.add(
+        "first start: all findings",
+        "",
+        format!("{:.2} ×", own.div_duration_f64(other)),
+    );
+    let mut editors = starts.map(|it| it.editor);
     for (what, file) in [
         (
             "a stack's file",
@@ -73,12 +80,14 @@ pub fn builds(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
     Ok(())
 }
 
-fn start([own, other]: [Side; 2]) -> io::Result<[Editor; 2]> {
+fn start([own, other]: [Side; 2]) -> io::Result<[Start; 2]> {
     let start = |(workspace, program): Side, cache| {
         let opened = location_with("malformed-realm", &workspace.answers);
-        let mut editor = Start::new(workspace, program, &workspace.beside(cache)?, opened).editor;
-        editor.close(&opened.path);
-        io::Result::Ok(editor)
+        let mut start = Start::new(workspace, program, &workspace.beside(cache)?, opened);
+        start.editor.close(&opened.path);
+        // It saves its cache in the background, which would slow the other start.
+        start.editor.read_until_silent(Duration::from_secs(2));
+        io::Result::Ok(start)
     };
     Ok([start(own, "own-cache")?, start(other, "other-cache")?])
 }

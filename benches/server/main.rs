@@ -5,8 +5,9 @@
 //! an answer is wrong.
 //!
 //! If terraform-ls is on the `PATH`, it runs beside the server. `--against BINARY` compares key presses
-//! with those of another build instead.
+//! with those of another build instead, and `--base` with those of a server that has no base.
 
+mod base;
 #[path = "../../tests/support/client.rs"]
 #[allow(dead_code)]
 mod client;
@@ -47,7 +48,7 @@ const MAX_WAIT: Duration = Duration::from_secs(600);
 fn main() -> std::io::Result<()> {
     let options = Options::read();
     let mut table = Table::default();
-    if options.against.is_none() {
+    if options.against.is_none() && !options.base {
         names::measure(&options.binary)?;
         inputs::measure(&options.binary)?;
     }
@@ -58,6 +59,7 @@ fn main() -> std::io::Result<()> {
         let own = (workspace, &*options.binary);
         match &options.against {
             Some(other) => compare::builds([own, (workspace, other)], &mut column)?,
+            None if options.base => base::compare(own, &mut column)?,
             None => {
                 measure(workspace, &options, &mut column)?;
                 compare::sizes([own, (&workspaces[0], &options.binary)], &mut column)?;
