@@ -3,7 +3,7 @@
 //! Git and the review run in a thread of their own, on a copy of the workspace, so that no key press
 //! waits for them. Git runs only after a change on disk.
 
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, mpsc};
 use std::thread;
 use std::time::Duration;
@@ -19,6 +19,7 @@ use gantrycd_network::git::{Base, GitError};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::MessageType;
 
+use super::failure::Failure;
 use super::notice::show_notice;
 use super::session::Session;
 
@@ -48,7 +49,7 @@ pub(super) struct Comparison {
     base_status: BaseStatus,
     is_review_due: bool,
     running: Option<mpsc::Receiver<thread::Result<Outcome>>>,
-    /// The last reason for a missing base that the user has got.
+    /// The last reason for a failure that the user has got.
     reported_error: Option<String>,
 }
 
@@ -104,8 +105,15 @@ impl Comparison {
             return;
         };
         self.running = None;
-        // The analysis reports a panic, and starts again.
-        match outcome.unwrap_or_else(|panic| resume_unwind(panic)) {
+        let outcome = match outcome {
+            Ok(outcome) => outcome,
+            // The job has worked on a copy, so the other findings stay valid.
+            Err(panic) => {
+                self.added = None;
+                return self.report(session, &Failure::from_panic(panic).0, true);
+            }
+        };
+        match outcome {
             Outcome::Review(added) => self.added = added.map(Arc::from),
             // A file that was saved meanwhile would seem to have its text of the base.
             Outcome::Base(_) if self.base_status == BaseStatus::Outdated => {}
@@ -113,7 +121,11 @@ impl Comparison {
             Outcome::Base(Err(error)) => {
                 (self.base, self.added) = (None, None);
                 analyzer.set_base(workspace, None);
-                self.report(session, &error);
+                // A repository without a commit is nothing to warn of, but a setting without an effect is.
+                let is_chosen = !editor.since.is_empty();
+                if is_chosen || !matches!(error, GitError::UnknownRevision { .. }) {
+                    self.report(session, &error.to_string(), is_chosen);
+                }
             }
         }
     }
@@ -126,19 +138,19 @@ impl Comparison {
         self.is_review_due |= self.base.as_ref().is_none_or(|old| {
             (&old.name, old.arrived_at, &old.files) != (&base.name, base.arrived_at, &base.files)
         });
-        (self.base, self.reported_error) = (Some(Arc::new(base)), None);
+        self.base = Some(Arc::new(base));
     }
 
-    /// A repository without a commit is nothing to warn of, but a setting without an effect is.
-    fn report(&mut self, session: &Session, error: &GitError) {
-        let message = format!("gantrycd cannot compare your change with a commit: {error}");
+    /// Reports each reason once, in a message or only in the log.
+    fn report(&mut self, session: &Session, reason: &str, is_shown: bool) {
+        let message = format!("gantrycd cannot compare your change with a commit: {reason}");
         if self.reported_error.replace(message.clone()).as_ref() == Some(&message) {
             return;
         }
-        if self.revision.as_ref().is_some_and(|it| !it.is_empty()) {
+        if is_shown {
             let client = session.client.clone();
             tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
-        } else if !matches!(error, GitError::UnknownRevision { .. }) {
+        } else {
             session.log_to_client(MessageType::WARNING, message);
         }
     }

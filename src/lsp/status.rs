@@ -11,7 +11,7 @@ use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::organization_index::IndexStatus;
 use super::session::Session;
-use super::state_hints::name_fetch_action;
+use super::state_hints::{lacks_remote_state, name_fetch_action};
 use super::view::AnalysisView;
 
 /// Sent to clients with the capability `experimental: {gantrycd: {status: true}}`.
@@ -121,12 +121,14 @@ impl StatusReporter {
             sum.compared += report.compared;
             sum.total += report.total;
             sum.stacks_without_state += report.stacks_without_state();
-            sum.gaps.extend(
-                report
-                    .summary_lines()
-                    .iter()
-                    .map(|it| name_fetch_action(it)),
-            );
+            // A fetch closes most gaps of the set-up, so their own advice would mislead.
+            let lines = if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
+                report.lines_above_step()
+            } else {
+                report.summary_lines()
+            };
+            sum.gaps
+                .extend(lines.iter().map(|it| name_fetch_action(it)));
         }
         self.coverage = (all, sum);
     }

@@ -53,6 +53,12 @@ impl<'a> ShownFinding<'a> {
         joined.collect()
     }
 
+    /// An output that no state has is a `missing-output`, but with an assumed state a `breaks-reader`.
+    fn has_same_subject(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|it| it.finding.output_block(it.snapshot));
+        self.finding.code == other.finding.code || own.is_some() && own == others
+    }
+
     /// Follows an edit. If that has changed the underlined text, it goes to the first line that differs.
     pub(super) fn move_between(&mut self, old: &Source, new: &Source) {
         if !old.is_same(new) {
@@ -159,17 +165,17 @@ impl WorkspaceView {
         let Some(AddedFindings { snapshot, findings }) = self.added.as_deref() else {
             return shown;
         };
-        let key = |it: &ShownFinding| {
-            let line = source.map(|source| source.line_start(it.span.start));
-            (it.finding.code, line)
-        };
+        let line = |it: &ShownFinding| source.map(|source| source.line_start(it.span.start));
         let mut additions = Vec::new();
         for mut added in ShownFinding::join(snapshot, findings.with_relocated(path)) {
             if let Some((old, new)) = snapshot.source(path).zip(source) {
                 added.move_between(old, new);
             }
             // The added one can know further victims, but an assumption never weakens a proof.
-            match shown.iter().position(|own| key(own) == key(&added)) {
+            match shown
+                .iter()
+                .position(|own| line(own) == line(&added) && own.has_same_subject(&added))
+            {
                 Some(at) if shown[at].finding.severity > added.finding.severity => continue,
                 Some(at) => _ = shown.remove(at),
                 None => {}

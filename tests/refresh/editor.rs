@@ -135,7 +135,7 @@ fn refreshed_states_are_used_immediately() {
         "{hover}"
     );
     let recorded = "Recorded in the state of stack `a`, serial 5, cached less than a minute ago";
-    assert!(hover.ends_with(recorded), "{hover}");
+    assert!(hover.contains(recorded), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         let found = client.receive_diagnostics(file).to_string();
         assert!(

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::Harm;
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, LazyStack};
 
 use super::{Finding, UnsoundState};
@@ -13,6 +13,14 @@ use super::{Finding, UnsoundState};
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
 const MAX_PARTIES: usize = 16;
+
+/// Whether `refresh` knows where the state of a stack is, and has not asked for it yet.
+pub(crate) fn awaits_fetch(stack: &LazyStack) -> bool {
+    let is_unknown = stack.assumed.is_some() || stack.state.is_none();
+    is_unknown
+        && stack.absent_state.is_none()
+        && matches!(stack.find_state_address(), Some(StateAddress::Remote(_)))
+}
 
 pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
     let sources = BTreeSet::from_iter(finding.source_stacks().take(MAX_PARTIES));

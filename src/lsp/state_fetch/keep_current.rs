@@ -26,8 +26,11 @@ use crate::workspace_view::{WorkspaceView, list_state_sources};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The shortest time between two rounds of fetches in one workspace.
+/// The time between two rounds of fetches in one workspace.
 const ROUND_PAUSE: Duration = Duration::from_secs(30);
+
+/// The shorter time after a commit, a pull or a branch switch.
+const PAUSE_AFTER_MOVE: Duration = Duration::from_secs(5);
 
 /// After this long without an edit or a request, the user counts as away.
 const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
@@ -47,7 +50,7 @@ const RISK: &str = "Fetching uses your login, and can run this repository's tool
 #[derive(Default)]
 struct Schedule {
     last_round: Option<Instant>,
-    /// The base and the checked-out commit at that time.
+    /// The result of [`list_commits`] at that time.
     commits: Option<[String; 2]>,
     /// The stacks that have got an offer since the base has moved.
     offered: BTreeSet<StackId>,
@@ -69,7 +72,7 @@ pub(crate) async fn keep_current(session: Arc<Session>) {
             let schedule = schedules
                 .entry(workspace.snapshot.root.clone())
                 .or_default();
-            if (schedule.last_round).is_none_or(|time| time.elapsed() >= round_pause()) {
+            if schedule.is_due(workspace) {
                 schedule.run_round(&session, &view, workspace).await;
                 schedule.last_round = Some(Instant::now());
             }
@@ -81,14 +84,28 @@ fn round_pause() -> Duration {
     adjustable("ROUND", ROUND_PAUSE)
 }
 
+/// The base and the checked-out commit.
+fn list_commits(workspace: &WorkspaceView) -> Option<[String; 2]> {
+    let base = workspace.base.as_ref()?;
+    Some([base.commit.clone(), base.head.clone()])
+}
+
 impl Schedule {
+    fn is_due(&self, workspace: &WorkspaceView) -> bool {
+        let Some(pause) = self.last_round.map(|time| time.elapsed()) else {
+            return true;
+        };
+        pause >= round_pause()
+            || pause >= PAUSE_AFTER_MOVE && list_commits(workspace) != self.commits
+    }
+
     async fn run_round(
         &mut self,
         session: &Arc<Session>,
         view: &AnalysisView,
         workspace: &WorkspaceView,
     ) {
-        let commits = (workspace.base.as_ref()).map(|it| [it.commit.clone(), it.head.clone()]);
+        let commits = list_commits(workspace);
         let is_first = self.last_round.is_none();
         let has_new_head = is_first || commits != self.commits;
         let [old, new] = [&self.commits, &commits].map(|it| it.as_ref().map(|[base, _]| base));

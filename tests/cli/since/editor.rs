@@ -158,6 +158,29 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
 }
 
 #[test]
+fn no_advice_about_scopes_leads_away_from_the_fetch() {
+    let repository = Repository::new(&[("events", TOPIC), ("copy", TOPIC)]);
+    for stack in ["events", "copy"] {
+        repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
+    }
+    repository.commit();
+    let mut client = start(&repository, json!(null));
+    let shown = client.all_diagnostics().concat();
+    assert!(
+        shown.contains("help: run \"Fetch the states\"") && !shown.contains("`scopes"),
+        "{shown}"
+    );
+    let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
+    assert!(
+        hover.contains("Not compared with 2 stacks without a state"),
+        "{hover}"
+    );
+    assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
+    let actions = client.code_actions("events/main.tf", [0, 0, 0, 0], None);
+    assert_eq!(actions[0]["command"]["command"], "gantrycd.refresh");
+}
+
+#[test]
 fn an_unknown_revision_is_reported() {
     let repository = with_reader();
     let mut client = start(&repository, json!({ "since": "trunk" }));
@@ -237,6 +260,39 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         "{shown}"
     );
     assert!(!shown.contains("this is true if"), "{shown}");
+}
+
+#[test]
+fn a_deleted_output_has_one_warning() {
+    let output = "output \"id\" {\n  value = 1\n}\n";
+    let repository = Repository::new(&[("a", output), ("b", &remote_state("a"))]);
+    let mut client = start(&repository, json!(null));
+    client.open_with("a/main.tf", "\n");
+    let mut problems = list_problems(&mut client);
+    problems.retain(|it| it.starts_with("a/"));
+    let title = "The next apply breaks b: it removes the output id";
+    assert_eq!(
+        problems,
+        [format!("a/main.tf:1 warning breaks-reader: {title}")]
+    );
+}
+
+#[test]
+fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
+    let removed =
+        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let repository = Repository::new(&[
+        ("events", &format!("{BUCKET}{removed}# end\n")),
+        ("orders", READER),
+    ]);
+    let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("events", &[("aws_sns_topic.sales", row)]);
+    repository.edit("events/main.tf", removed, "");
+    let problems = list_problems(&mut start(&repository, json!(null)));
+    assert!(
+        problems.len() == 1 && problems[0].starts_with("events/main.tf:4 error"),
+        "{problems:?}"
+    );
 }
 
 #[test]

@@ -2,11 +2,18 @@
 
 local M = {}
 
---- The end of the line, by the title of the first button.
----@type table<string, string>
-local COMMANDS = {
-  ['Fetch and keep current'] = 'Fetch: :GantrycdFetch keep',
-  ['Retry'] = 'Retry: :GantrycdFetch',
+--- The end of the line in a wide and in a narrow window, by the title of the first button.
+---@type table<string, string[]>
+local ENDINGS = {
+  ['Fetch and keep current'] = {
+    "Fetch with your login and this repository's tools: :GantrycdFetch keep|once|never",
+    'Use your login: :GantrycdFetch keep',
+  },
+  ['Fetch the states'] = {
+    "Fetch with your login and this repository's tools: :GantrycdFetch",
+    'Use your login: :GantrycdFetch',
+  },
+  ['Retry'] = { 'See :GantrycdLog, or retry: :GantrycdFetch', 'Retry: :GantrycdFetch' },
 }
 
 --- The handler of `window/showMessageRequest`. It chooses no button.
@@ -14,11 +21,11 @@ local COMMANDS = {
 ---@param params { type: integer, message: string, actions: { title: string }[]|nil }
 ---@return any
 function M.show(_, params)
-  local command = COMMANDS[vim.tbl_get(params, 'actions', 1, 'title')] or 'Fetch: :GantrycdFetch'
-  local sentence = params.message:match('^(.-%.) ') or params.message
-  local room = math.max(vim.v.echospace - #command - 1, 0)
+  local endings = ENDINGS[vim.tbl_get(params, 'actions', 1, 'title')] or ENDINGS['Retry']
+  local sentence = params.message:match('^gantrycd: (.-%.) ') or params.message
+  local ending = #sentence + #endings[1] < vim.v.echospace and endings[1] or endings[2]
+  local line = vim.fn.strcharpart(sentence, 0, math.max(vim.v.echospace - #ending - 1, 0)) .. ' ' .. ending
   local is_warning = params.type <= vim.lsp.protocol.MessageType.Warning
-  local line = vim.fn.strcharpart(sentence, 0, room) .. ' ' .. command
   vim.notify(line, is_warning and vim.log.levels.WARN or vim.log.levels.INFO)
   return vim.NIL
 end

@@ -12,7 +12,7 @@ use imbl::OrdMap;
 use similar::{DiffTag, TextDiff};
 
 /// The blocks whose deletion can hurt another stack.
-const KEYWORDS: [&str; 3] = ["resource", "module", "output"];
+const KEYWORDS: [&str; 5] = ["resource", "module", "output", "removed", "moved"];
 
 /// The files that differ from an earlier version. Cheap to clone.
 #[derive(Clone, Default)]
@@ -34,7 +34,7 @@ struct Hunk {
 
 /// A block whose header only the old text has.
 struct DeletedBlock {
-    /// The keyword and the labels.
+    /// See [`list_words`].
     words: Vec<Box<str>>,
     header: Span,
 }
@@ -80,11 +80,16 @@ impl EditedText {
 
     fn deleted_blocks(&self) -> &[DeletedBlock] {
         self.deleted.get_or_init(|| {
-            let new = self.new.iter().flat_map(|file| file.blocks());
-            let kept: HashSet<_> = new.map(|block| list_words(&block)).collect();
+            let Some(old) = &self.old else {
+                return Vec::new();
+            };
+            let mut kept = HashSet::new();
+            if let Some(new) = &self.new {
+                kept.extend(new.blocks().map(|block| list_words(new, &block)));
+            }
             let mut deleted = Vec::new();
-            for block in self.old.iter().flat_map(|file| file.blocks()) {
-                let words = list_words(&block);
+            for block in old.blocks() {
+                let words = list_words(old, &block);
                 if KEYWORDS.contains(&block.keyword) && !kept.contains(&words) {
                     deleted.push(DeletedBlock {
                         words: words.into_iter().map(Box::from).collect(),
@@ -176,9 +181,16 @@ impl Hunk {
     }
 }
 
-fn list_words<'a>(block: &BlockHeader<'a>) -> Vec<&'a str> {
-    let labels = block.labels.iter().map(|label| label.text);
-    [block.keyword].into_iter().chain(labels).collect()
+/// The keyword and the labels. A `removed` or `moved` block has the text of its `from` as its label.
+fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
+    let mut words = vec![block.keyword];
+    words.extend(block.labels.iter().map(|label| label.text));
+    if matches!(block.keyword, "removed" | "moved")
+        && let Some(from) = file.parse_body_uncached(block.id).attribute("from")
+    {
+        words.push(file.source().slice(from.span));
+    }
+    words
 }
 
 /// Moves an offset out of a block, to the next text after it. Blocks end with equal lines, so a diff can

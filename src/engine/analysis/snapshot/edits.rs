@@ -38,6 +38,15 @@ impl Edits {
         }
     }
 
+    /// Keeps the lines right in a copy of the snapshot that has another text of a file.
+    pub(crate) fn follow_file(&mut self, file: &Arc<ConfigFile>) {
+        for texts in [&mut self.unsaved].into_iter().chain(&mut self.since_base) {
+            if let Some(old) = texts.0.get(&file.path).map(|it| it.old.clone()) {
+                texts.insert(&file.path, old, Some(file.clone()));
+            }
+        }
+    }
+
     fn all(&self) -> impl Iterator<Item = &EditedTexts> {
         [&self.unsaved].into_iter().chain(&self.since_base)
     }
@@ -112,20 +121,28 @@ impl Snapshot {
             .or_else(|| self.stack(row).backend_location())
     }
 
-    /// The line at which the user deleted the block of a row, or the call of its module.
+    /// The line at which the user deleted the block of a row, the call of its module, or the block that
+    /// has kept its object.
     pub fn deletion_location(&self, row: RowRef) -> Option<Location> {
         let (tree, address) = (self.stack(row).tree.as_ref()?, self.planned_address(row));
-        let find = |node: NodeId, header: &[&str]| {
-            self.deleted_block_location(&tree.nodes()[node].module.directory, header)
+        let find = |node: NodeId, header: &[&str], from: [&str; 2]| {
+            let (directory, from) = (&tree.nodes()[node].module.directory, from.join("."));
+            let headers = [&["removed", &from][..], &["moved", &from], header];
+            (headers.iter()).find_map(|header| self.deleted_block_location(directory, header))
         };
         let mut node = NodeId::ROOT;
         for (call, _) in address.module.steps() {
             match tree.child(node, call) {
                 Some(child) => node = child,
-                None => return find(node, &["module", call]),
+                None => return find(node, &["module", call], ["module", call]),
             }
         }
-        find(node, &["resource", &address.resource_type, &address.name])
+        let (resource_type, name) = (address.resource_type.as_str(), address.name.as_str());
+        find(
+            node,
+            &["resource", resource_type, name],
+            [resource_type, name],
+        )
     }
 
     /// Whether a block has the body of a deleted one in its file, so that only its header is new.

@@ -91,6 +91,7 @@ impl Snapshot {
     fn replace_file(&mut self, file: &Arc<ConfigFile>) -> BTreeSet<StackId> {
         let path = &file.path;
         self.files.insert(path.clone(), file.clone());
+        self.edits.follow_file(file);
         let mut stacks = self.stacks_of(file);
         if is_module_file(path) {
             return stacks;

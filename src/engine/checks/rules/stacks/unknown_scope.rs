@@ -48,6 +48,7 @@ use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_plan::ScopeKey;
 
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
+use crate::outdated_copies::awaits_fetch;
 use crate::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -99,7 +100,6 @@ impl ScopeWording<'_> {
     fn finding(&self) -> Option<Finding> {
         let PossibleCollision {
             stack,
-            key,
             other,
             addresses,
             ..
@@ -114,10 +114,7 @@ impl ScopeWording<'_> {
                 "if both stacks use one {noun}, {other} has the same names as {}",
                 join_briefly(count, addresses)
             ))
-            .with_help(format!(
-                "set `scopes = {{ {} = \"…\" }}` in {WORKSPACE_FILE}",
-                format_key(key)
-            ))
+            .with_help(self.help())
             .with_choices(
                 [self.same_fix(), self.different_fix()]
                     .into_iter()
@@ -128,6 +125,21 @@ impl ScopeWording<'_> {
         }
         finding.parties.push((*stack).into());
         Some(finding)
+    }
+
+    /// A state shows the account of a cloud, but neither a cluster nor a server.
+    fn help(&self) -> String {
+        let PossibleCollision { stack, key, .. } = self.collision;
+        if self.behavior.endpoint_source().is_none()
+            && awaits_fetch(self.snapshot.stacks.lazy(*stack))
+        {
+            return "run `gantrycd-ls refresh --all`, because these resources may exist already"
+                .to_owned();
+        }
+        format!(
+            "set `scopes = {{ {} = \"…\" }}` in {WORKSPACE_FILE}",
+            format_key(key)
+        )
     }
 
     fn same_fix(&self) -> Option<Fix> {
