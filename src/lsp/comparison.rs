@@ -121,10 +121,14 @@ impl Comparison {
             Outcome::Base(Err(error)) => {
                 (self.base, self.added) = (None, None);
                 analyzer.set_base(workspace, None);
-                // A repository without a commit is nothing to warn of, but a setting without an effect is.
                 let is_chosen = !editor.since.is_empty();
-                if is_chosen || !matches!(error, GitError::UnknownRevision { .. }) {
-                    self.report(session, &error.to_string(), is_chosen);
+                match error {
+                    // The repository has no commit yet.
+                    GitError::UnknownRevision { .. } if !is_chosen => {}
+                    GitError::NotInstalled | GitError::Failed { .. } => {
+                        self.report(session, &error.to_string(), is_chosen);
+                    }
+                    _ => self.report(session, &error.to_string(), true),
                 }
             }
         }

@@ -159,8 +159,8 @@ fn a_deleted_topic_names_its_reader_with_and_without_states() {
                 .unwrap()
                 .starts_with("Keep the object")
         );
-        let open = actions.last().unwrap();
-        assert_eq!(open["title"], "Open the other stack in the browser");
+        let opens = |it: &&Value| it["title"] == "Open the other stack in the browser";
+        let open = actions.iter().find(opens).unwrap();
         assert_eq!(editor.opened_link(&open["command"]), link(7));
 
         editor

@@ -1,5 +1,6 @@
 //! Finds the findings that a change adds to an older revision, for `check --since` and for editors.
 
+mod additions;
 pub(crate) mod assumptions;
 mod unversioned_files;
 
@@ -14,7 +15,7 @@ use gantrycd_inputs::project::{WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 
 use crate::baseline::{Baseline, OlderFindings};
-use crate::{Finding, Findings, FindingsByFile, dedup_symlinks};
+use crate::{Finding, Findings, dedup_symlinks};
 
 pub use unversioned_files::UnversionedFiles;
 
@@ -132,19 +133,6 @@ impl Reviewer<'_> {
         all.update_single_stack(snapshot, diff, self.editor);
         all.update_cross_stack(snapshot);
         list_findings(&all)
-    }
-}
-
-impl Review {
-    /// The new findings that only the revision shows. An editor has the others already.
-    pub fn into_additions(mut self) -> (Snapshot, FindingsByFile) {
-        let mut is_proven = self
-            .proven
-            .find_known(&self.snapshot, &self.new)
-            .into_iter();
-        self.new.retain(|_| is_proven.next() == Some(false));
-        let findings = FindingsByFile::new(&self.snapshot, self.new);
-        (self.snapshot, findings)
     }
 }
 

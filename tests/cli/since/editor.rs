@@ -41,8 +41,10 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
 
     let annotation = Regex::new(r"(?m)^::\w+ file=(.*?),line=(\d+),.*?title=(.*?)::").unwrap();
     for (_, [file, line, code]) in annotation.captures_iter(&report.out).map(|it| it.extract()) {
-        let start = locate(repository, file, line.parse().unwrap());
-        let is_shown = |it: &String| it.starts_with(&start) && it.contains(&format!(" {code}: "));
+        let starts = locate(repository, file, line.parse().unwrap());
+        let is_shown = |it: &String| {
+            starts.iter().any(|start| it.starts_with(start)) && it.contains(&format!(" {code}: "))
+        };
         assert!(
             shown.iter().any(is_shown),
             "{file}:{line} {code}\n{}\n{shown:#?}",
@@ -65,21 +67,23 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     assert_same_before_the_save(repository, settings, &shown);
 }
 
-/// The start of the diagnostic for a line of a report. The editor cannot show a deleted file. Where a
-/// report takes the backend for a deleted block, the editor has its former line.
-fn locate(repository: &Repository, file: &str, line: usize) -> String {
-    match fs::read_to_string(repository.path(file)) {
-        Ok(text)
-            if text
-                .lines()
-                .nth(line - 1)
-                .is_some_and(|it| it.contains("backend")) =>
-        {
-            file.rsplit_once('/').unwrap().0.to_owned()
-        }
-        Ok(_) => format!("{file}:{line} "),
-        Err(_) => String::new(),
+/// The possible starts of the diagnostic for a line of a report: each line of its block. The editor
+/// cannot show a deleted file. Where a report takes the backend for a deleted block, the editor has its
+/// former line.
+fn locate(repository: &Repository, file: &str, line: usize) -> Vec<String> {
+    let Ok(text) = fs::read_to_string(repository.path(file)) else {
+        return vec![String::new()];
+    };
+    let lines = Vec::from_iter(text.lines());
+    if lines.get(line - 1).is_some_and(|it| it.contains("backend")) {
+        return vec![file.rsplit_once('/').unwrap().0.to_owned()];
     }
+    let is_inside = |number: &usize| lines.get(number - 1).is_some_and(|it| it.starts_with("  "));
+    let first = (1..=line).rev().find(|it| !is_inside(it)).unwrap_or(1);
+    let block = [first]
+        .into_iter()
+        .chain((first + 1..).take_while(is_inside));
+    block.map(|line| format!("{file}:{line} ")).collect()
 }
 
 fn assert_same_before_the_save(repository: &Repository, settings: Value, expected: &[String]) {
@@ -260,6 +264,29 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         "{shown}"
     );
     assert!(!shown.contains("this is true if"), "{shown}");
+}
+
+#[test]
+fn a_data_source_with_the_name_gives_a_warning_that_stops_no_pipeline() {
+    let zone = "resource \"aws_route53_zone\" \"z\" {\n  name = \"shop.example.com\"\n}\n";
+    let mention =
+        "resource \"aws_acm_certificate\" \"c\" {\n  tags = { Zone = \"shop.example.com\" }\n}\n";
+    for (user, is_warning) in [(&*zone.replace("resource", "data"), true), (mention, false)] {
+        let repository = Repository::new(&[("dns", zone), ("web", user)]);
+        for stack in ["dns", "web"] {
+            repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
+        }
+        repository.commit();
+        repository.write("dns/main.tf", "\n");
+        assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+        let shown = start(&repository, json!(null)).all_diagnostics().concat();
+        assert_eq!(
+            shown.contains("dns/main.tf:1 warning breaks-reader"),
+            is_warning,
+            "{shown}"
+        );
+        assert!(!shown.contains("`scopes`"), "{shown}");
+    }
 }
 
 #[test]

@@ -6,7 +6,8 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = 'No identity yet: stack `remote/a` has no known state: run `gantrycd-ls refresh remote/a`.'
+  local advice = 'No identity yet: stack `remote/a` has no known state: run "Fetch the states".'
+    .. '\n\nNot compared with 2 stacks without a state  \nQuick fix: "Fetch the states"'
   editor.equal(hover, advice, 'the hover before')
 
   local answer

@@ -188,7 +188,7 @@ export const server: Test[] = [
           await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.orders');
         });
         assert.deepEqual(messages, [
-          `gantrycd-ls ${ownVersion()} cannot refresh cached states. Install a newer version.`,
+          `gantrycd-ls ${ownVersion()} cannot fetch the states. Install a newer version.`,
           `gantrycd-ls ${ownVersion()} cannot draw the stack graph. Install a newer version.`,
           `gantrycd-ls ${ownVersion()} cannot explain resources. Install a newer version.`,
         ]);

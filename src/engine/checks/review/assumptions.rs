@@ -6,17 +6,12 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
-use crate::outdated_copies::awaits_fetch;
 use crate::rules::inputs::analysis_limit;
 use crate::rules::stacks::missing_stack;
 use crate::{Finding, Severity};
 
 pub(crate) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
                                         unknown. To be sure, set `scopes` in gantrycd.hcl";
-
-/// A pipeline without a login needs the setting, but the user of an editor can fetch the states.
-const UNFETCHED_SCOPE: &str = "no other stack has an object with this name, but only the states show \
-                               the accounts";
 
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
@@ -72,15 +67,7 @@ impl Finding {
             revision.name
         ));
         if has_assumed_scope {
-            let can_fetch = assumed
-                .keys()
-                .all(|id| awaits_fetch(snapshot.stacks.lazy(*id)));
-            let note = if can_fetch && snapshot.has_base() {
-                UNFETCHED_SCOPE
-            } else {
-                ASSUMED_SCOPE
-            };
-            self.add_note(note.to_owned());
+            self.add_note(ASSUMED_SCOPE.to_owned());
         }
         true
     }
