@@ -133,6 +133,26 @@ fn secrets_of_a_state_are_neither_printed_nor_stored() {
 }
 
 #[test]
+fn a_syntax_error_does_not_quote_a_file_of_values() {
+    for (file, text) in [
+        ("a/prod.tfbackend", "password = \"not-a-real-secret\n"),
+        (
+            "c/terragrunt.hcl",
+            "inputs = {\n  password = \"not-a-real-secret\n}\n",
+        ),
+    ] {
+        let workspace = two_stacks();
+        workspace.write(file, text);
+        workspace.write("a/backend.tf", "terraform {\n  backend \"http\" {}\n}\n");
+        let settings = "stack \"a\" {\n  backend_files = [\"prod.tfbackend\"]\n}\n";
+        workspace.write("gantrycd.hcl", settings);
+        // `run` fails if the output has the secret.
+        let output = run(workspace.root(), &["check"]).out;
+        assert!(output.contains(file), "{output}");
+    }
+}
+
+#[test]
 fn an_error_does_not_quote_a_state() {
     let workspace = two_stacks();
     for text in [

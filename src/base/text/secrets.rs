@@ -189,6 +189,12 @@ mod tests {
     }
 
     #[test]
+    fn the_address_of_a_mysql_server_can_have_a_password() {
+        assert!(contains_secret("app:abc@tcp(db:3306)/orders"));
+        assert!(!contains_secret("app@tcp(db:3306)/orders"));
+    }
+
+    #[test]
     fn a_secret_that_starts_like_a_switch_stays_one() {
         for text in [
             "password: nobody",

@@ -308,6 +308,14 @@ mod tests {
                 "on main.tf line 4: 4: passphrase = \"correct horse\"",
                 "on main.tf line 4: 4: passphrase = ***",
             ),
+            (
+                "on main.tf line 4: 4: pasword = \"abc\"",
+                "on main.tf line 4: 4: pasword = ***",
+            ),
+            (
+                "ExpiredToken: The token has expired",
+                "ExpiredToken: The token has expired",
+            ),
             ("account_key = \"a \\\" b\" rest", "account_key = *** rest"),
             (
                 "body \"{\\\"password\\\":\\\"a b\\\",\\\"x\\\":1}\"",
