@@ -3,6 +3,13 @@ local M = { root = vim.env.GANTRYCD_EXAMPLE }
 
 local DEADLINE = 300000 -- ms
 
+--- The questions of the server. Neovim's own handler would wait for a key.
+M.questions = {}
+vim.lsp.handlers['window/showMessageRequest'] = function(_, question)
+  table.insert(M.questions, question.message)
+  return vim.NIL
+end
+
 function M.equal(actual, expected, what)
   if not vim.deep_equal(actual, expected) then
     error(('%s:\n%s\nexpected:\n%s'):format(what, vim.inspect(actual), vim.inspect(expected)), 2)

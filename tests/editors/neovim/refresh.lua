@@ -4,6 +4,8 @@ local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 editor.run(function()
   local client = editor.open('remote/a/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
+  local function question() return (editor.questions[1] or ''):match('^[^.]*') end
+  editor.becomes(question, 'gantrycd: 2 stacks have remote states', 'the question')
   editor.go(8, 12)
   local hover = editor.hover(client)
   local advice = 'No identity yet: stack `remote/a` has no known state: run "Fetch the states".'

@@ -79,7 +79,9 @@ fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     for (number, stack) in workspace.find_missing_lines() {
         judgements[number].violations.insert("graph", stack);
     }
-    require(judgements, "editor", agrees, &workspace.ask_server());
+    require(judgements, "editor", agrees, &workspace.ask_server("off"));
+    let answers = workspace.ask_server("HEAD");
+    require(judgements, "editor-since", adds_only_harm, &answers);
     require(judgements, "since", is_no_worse, &workspace.check_since());
     for (name, options) in [
         ("baseline", vec![baseline]),
@@ -172,6 +174,11 @@ fn passes(_: &Judgement, other: &Answer) -> bool {
 
 fn agrees(plain: &Judgement, other: &Answer) -> bool {
     other.fails() == plain.answer.fails()
+}
+
+/// A base can close a gap. An editor lists no gaps, so `is_right` cannot judge its silence.
+fn adds_only_harm(plain: &Judgement, other: &Answer) -> bool {
+    agrees(plain, other) || plain.judge(other) == Verdict::Found
 }
 
 fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {

@@ -215,12 +215,13 @@ impl<'a> Workspace<'a> {
     }
 
     /// The answer of the language server for each case. It has no gaps.
-    pub fn ask_server(&self) -> Vec<Answer> {
+    pub fn ask_server(&self, since: &str) -> Vec<Answer> {
         let mut client = Client::run(&mut self.binary(&[]), self.files.root());
-        client.initialize(json!({
+        let capabilities = json!({
             "textDocument": { "diagnostic": {} },
             "workspace": { "diagnostics": { "refreshSupport": true } },
-        }));
+        });
+        client.initialize_with(&[""], capabilities, json!({ "since": since }));
         client.notify("initialized", json!({}));
         let report = client.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
         let mut answers = vec![Answer::default(); self.recordings.len()];
