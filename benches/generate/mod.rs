@@ -247,6 +247,11 @@ impl Answers {
                 _ => self.across.push(locations.into_iter().collect()),
             }
         }
+        // A duplicate replaces the note of its block.
+        let duplicates = BTreeSet::from_iter(self.across.iter().flatten());
+        self.findings.retain(|it| {
+            it.code != "declaration-does-not-reach" || !duplicates.contains(&it.location)
+        });
         self.duplicates_across = self.across.len();
         self.across.sort();
         self.findings.sort();

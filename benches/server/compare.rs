@@ -25,15 +25,17 @@ const TEXTS: [(&str, &str, Keys); 2] = [
 pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
     let mut editors = start(sides)?.map(|it| it.editor);
     let smaller = &sides[1].0.answers;
-    for (what, code) in [
-        ("a stack's file", "malformed-realm"),
+    let mut duplicates = smaller.across.iter().flatten();
+    let in_emulator = duplicates.find(|it| it.path.starts_with("emulators/"));
+    for (what, location) in [
+        ("a stack's file", location_with("malformed-realm", smaller)),
         (
             "a file whose objects all emulators have",
-            "declaration-does-not-reach",
+            in_emulator.expect("the emulators have duplicates"),
         ),
     ] {
         for (name, text, keys) in TEXTS {
-            let ratio = type_in_turns(&mut editors, &location_with(code, smaller).path, text, keys);
+            let ratio = type_in_turns(&mut editors, &location.path, text, keys);
             column.add(format!("{name} ÷ first workspace, {what}"), "≤ 1.2", ratio);
         }
     }
