@@ -71,6 +71,8 @@ pub enum Trait {
     LostElement,
     /// Some kinds of objects ignore it, and their state has no value for it.
     Ignorable,
+    /// The provider adds one element to its list, unless that is written.
+    Extended,
 }
 
 /// One element of the list that a table has for an argument.

@@ -151,7 +151,8 @@ impl Comparison<'_> {
             let is_value = value.is_set() || *value == ValueDigest::False;
             is_value && !self.is_written(*value) && !(configured.is_omitted && is_default)
         };
-        if !self.recorded.iter().any(is_lost) {
+        let lost_count = self.recorded.iter().copied().filter(is_lost).count();
+        if lost_count == 0 {
             return ArgumentChange::Same;
         }
         // With several blocks, the digests do not show which block had the lost value.
@@ -172,6 +173,7 @@ impl Comparison<'_> {
             [] | [ValueDigest::Empty] => ArgumentChange::MayReplace,
             _ if is_list && !argument.has(Trait::LostElement) => ArgumentChange::Same,
             _ if is_list && !is_computed => proven,
+            _ if lost_count > 1 && argument.has(Trait::Extended) => proven,
             _ => choose(is_computed && !is_list, ArgumentChange::MayReplace),
         }
     }

@@ -51,8 +51,11 @@ pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
 impl VersionEffects {
     /// Between two versions that disagree, the release with the change is not known.
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {
-        let older = self.0.range(..=version).next_back().map(|(_, it)| *it);
-        let newer = self.0.range(version..).next().map(|(_, it)| *it);
+        // All patches of a release count as the one that was asked.
+        let ProviderVersion([major, minor, _]) = version;
+        let [first, last] = [0, u64::MAX].map(|patch| ProviderVersion([major, minor, patch]));
+        let older = self.0.range(..=last).next_back().map(|(_, it)| *it);
+        let newer = self.0.range(first..).next().map(|(_, it)| *it);
         match (older, newer) {
             (Some(older), Some(newer)) if older == newer => older,
             (Some(nearest), None) | (None, Some(nearest)) => nearest,

@@ -62,7 +62,8 @@ fn read_bounds(part: &str) -> Option<[ProviderVersion; 2]> {
         ">" | ">=" => [exact, HIGHEST],
         "<=" => [LOWEST, exact],
         "<" => [LOWEST, find_predecessor(exact)?],
-        "~>" => [exact, complete(written.len() - 1, u64::MAX)],
+        // For a provider, both tools read `~> 5` as `~> 5.0`.
+        "~>" => [exact, complete((written.len() - 1).max(1), u64::MAX)],
         _ => return None,
     })
 }
@@ -85,6 +86,7 @@ mod tests {
             (&[][..], [6, ANY, ANY]),
             (&[">= 4.0"], [6, ANY, ANY]),
             (&[">= 4.0", "~> 5.3"], [5, ANY, ANY]),
+            (&["~> 5"], [5, ANY, ANY]),
             (&["~> 5.3.1"], [5, 3, ANY]),
             (&[">= 4, < 6"], [5, ANY, ANY]),
             (&["< 5.40.0"], [5, 39, ANY]),

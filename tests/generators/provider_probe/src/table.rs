@@ -58,6 +58,7 @@ fn words(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
         ("new_block", traits.replaces_in_new_block),
         ("lost_element", traits.replaces_if_element_is_lost),
         ("ignorable", false),
+        ("extended", false),
     ];
     let words = (words.into_iter()).filter(|(word, holds)| *holds || is_added(word));
     let default = (!traits.default.is_null()).then(|| json!({ "default": traits.default }));

@@ -115,11 +115,13 @@ impl Trials<'_, '_> {
     /// The product compares the written value with the state, so the state must repeat it.
     fn keep_value(&mut self) -> Result<()> {
         let normal = |content: &Json| content.to_string().to_lowercase().replace(' ', "");
+        let configs = &self.planner.configs;
+        let is_extended = (configs.hints).adds_trait("extended", configs.type_name, self.path);
         for written in self.argument.few_values() {
             let state = self.planner.create(&self.config(written))?;
             let recorded = value::first(&state, self.path);
             let is_rewritten = !value::is_empty(written) && normal(recorded) != normal(written);
-            self.doubt_if(is_rewritten, "the state has another value");
+            self.doubt_if(is_rewritten && !is_extended, "the state has another value");
         }
         let written = self.argument.last_value();
         let outcome = self.change(written, written)?;
