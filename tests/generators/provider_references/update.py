@@ -178,6 +178,9 @@ class Table:
                     lines[user].setdefault("arguments", {})[path] = chosen
         for user, arguments in HINTS["arguments"].items():
             lines[user].setdefault("arguments", {}).update(arguments)
+        alarm = lines["aws_cloudwatch_metric_alarm"].setdefault("arguments", {})
+        for name, types in HINTS["alarm_dimensions"].items():
+            alarm[f"dimensions.{name}"] = alarm[f"metric_query.{name}"] = types
         for owner, paths in self.names.items():
             line = lines[strip_version(owner)]
             line["names"] = sorted({*line.get("names", ()), *map(to_table_path, paths)})
