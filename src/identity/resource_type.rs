@@ -207,6 +207,9 @@ impl ResourceType {
         for name in self.stable_results.iter().flat_map(|it| &it.lists) {
             self.keys.keep(Mode::Data, name, &[]);
         }
+        for name in Vec::from_iter(self.parts.iter().flat_map(|it| self.part_settings(it))) {
+            self.keys.keep(Mode::Managed, name, &[]);
+        }
         if !matches!(&self.id[..], [form] if form.has_scope()) {
             self.scope_attribute = provider.behavior.placement_argument(PlacementPart::Account);
         }
@@ -217,6 +220,13 @@ impl ResourceType {
             scheme.own_needs_all |= self.tags_select;
             self.tag_scheme = Some(Box::leak(Box::new(scheme)));
         }
+    }
+
+    /// The arguments whose change gives a part a new id, although the part stays.
+    pub fn part_settings(&self, part: &ObjectPart) -> impl Iterator<Item = &'static str> {
+        let rule = self.further_ids.get(part.attribute());
+        let names = rule.into_iter().flat_map(|rule| &rule.changes_with);
+        names.copied().filter(|name| *name != part.argument())
     }
 
     pub(super) fn tag_scheme(&self) -> &'static TagScheme {

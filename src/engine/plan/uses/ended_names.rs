@@ -6,6 +6,7 @@
 use std::cell::LazyCell;
 
 use gantrycd_identity::mention::{NameForm, OwnName, PlainName, ReferringType};
+use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{IdHash, Mode, ResourceType, StateRow};
 use gantrycd_inputs::config::MergedBlock;
@@ -104,7 +105,8 @@ fn is_ended(
     name: &OwnName,
 ) -> bool {
     let (argument, _) = split_path(&name.path);
-    let mut parts = ResourceType::find(&row.address.resource_type).parts.iter();
+    let known = ResourceType::find(&row.address.resource_type);
+    let mut parts = known.parts.iter();
     if let Some((part, id)) = parts
         .find(|part| part.argument() == name.path)
         .zip(recorded.attributes.full_id())
@@ -112,7 +114,15 @@ fn is_ended(
         let value = evaluations
             .without_defaults
             .argument_or_blocks(resource, argument);
-        return part.is_removed(id, name.id, &value) && !resource.block.may_ignore_path(argument);
+        let is_edited = |setting| {
+            let old = OverlapType::recorded_reference(&recorded.attributes, setting);
+            let new = evaluations.without_defaults.argument(resource, setting);
+            let texts = old.zip(new.as_text().filter(|text| !text.is_empty()));
+            texts.is_some_and(|(old, new)| !old.eq_ignore_ascii_case(new))
+                && !resource.block.may_ignore_path(setting)
+        };
+        return part.is_removed(id, name.id, &value) && !resource.block.may_ignore_path(argument)
+            || known.part_settings(part).any(is_edited);
     }
     if matches!(
         row.change.reason(),
