@@ -501,6 +501,10 @@ impl ResourceType {
             let spelling = arguments.entry(name).or_default();
             *spelling = text.or(*spelling);
         }
+        // The object stays the same if these change.
+        for name in self.parts.iter().flat_map(|it| self.part_settings(it)) {
+            arguments.remove(name);
+        }
         arguments
     }
 

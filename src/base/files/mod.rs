@@ -10,6 +10,7 @@ mod json_document;
 mod links;
 mod overlay;
 mod paths;
+mod read_files;
 mod read_log;
 mod stamp;
 mod write;
@@ -29,6 +30,7 @@ pub use json_document::{DocumentError, check_lines_after, parse_json, skip_lines
 pub use links::{links_to, resolve_directories};
 pub use overlay::{FileVersion, Overlay};
 pub use paths::{clean_path, file_name, normalize, relative};
+pub use read_files::ReadFiles;
 pub use read_log::ReadLog;
 pub use stamp::FileStamp;
 pub use write::{create, create_replacement, write, write_privately};

@@ -37,12 +37,13 @@ pub use assumptions::{
     assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id,
 };
 pub use explanations::{declared_config, find_endpoint, planned_outcome};
-pub(super) use ids::{NameProof, compare_id, has_predictable_id, on_conflict, own_placement};
+pub(super) use ids::{
+    NameProof, compare_id, find_placement, has_predictable_id, on_conflict, own_placement,
+};
 pub(super) use import_risks::find_import_risks;
 pub(super) use imported_objects::{
     explain_regenerated_name, explain_replacement, generates_new_values,
 };
-pub(super) use imports::passes_providers;
 pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
 pub(super) use object_names::name_argument;
 pub(super) use successors::successors_in_unread_modules;

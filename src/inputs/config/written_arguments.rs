@@ -22,7 +22,7 @@ const ADAPTED_ARGUMENTS: [&str; 8] = [
 
 /// The starts of the references that a pasted block can keep. Each other reference names an instance
 /// key, or a block that gets a new label or stays behind.
-const KEPT_REFERENCES: [&str; 4] = ["local", "path", "terraform", "var"];
+const KEPT_REFERENCES: [&str; 5] = ["local", "path", "terraform", "tofu", "var"];
 
 /// Two blocks have one hash if they differ only in labels, repetition, order, white space and
 /// references to other blocks.

@@ -4,11 +4,11 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hash;
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::sync::Arc;
 
 use dashmap::DashMap;
-use gantrycd_base::files::{FileBoundary, file_name, is_encrypted, relative};
+use gantrycd_base::files::{FileBoundary, ReadFiles, file_name, is_encrypted, relative};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
 use gantrycd_language::eval::{Budget, Location, Value};
@@ -112,6 +112,8 @@ pub struct Mount {
 #[derive(Clone, Default, Debug)]
 pub(super) struct Reads {
     pub(super) entries: Vec<Arc<PathEntry>>,
+    /// The arguments of `mark_glob_as_read`.
+    pub(super) globs: BTreeSet<ReadFiles>,
     /// The files in which values have their location, unless the workspace tracks them.
     pub(super) data_files: BTreeMap<Arc<Path>, Source>,
     /// The files that Terragrunt must parse, and that are unreadable or have a syntax error.
@@ -129,6 +131,7 @@ pub(super) struct Reads {
 impl Reads {
     pub(super) fn extend(&mut self, other: &Self) {
         self.entries.extend_from_slice(&other.entries);
+        self.globs.extend(other.globs.iter().cloned());
         self.broken_files.extend_from_slice(&other.broken_files);
         let data_files = other.data_files.iter();
         self.data_files
@@ -265,12 +268,23 @@ impl<'a> UnitContext<'a> {
     /// The entry at a normalized path, as if all stack files were generated. `None` outside of the
     /// boundary.
     pub(super) fn entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
-        let mut mounts = self.mounts.iter().rev();
-        let copied = mounts.find_map(|mount| {
+        self.real_entry(self.find_original(path).as_deref().unwrap_or(path))
+    }
+
+    /// Records that the unit depends on the files that a normalized glob matches.
+    pub(super) fn add_glob(&self, glob: PathBuf) {
+        let glob = self.find_original(&glob).unwrap_or(glob);
+        let pattern = glob.to_string_lossy().replace(MAIN_SEPARATOR, "/");
+        let files = ReadFiles::new(self.directory, &pattern);
+        self.reads.borrow_mut().globs.insert(files);
+    }
+
+    /// The path that a stack file copies to this one.
+    fn find_original(&self, path: &Path) -> Option<PathBuf> {
+        self.mounts.iter().rev().find_map(|mount| {
             let below = path.strip_prefix(&mount.target).ok()?;
-            Some(mount.source.iter().chain(below).collect::<PathBuf>())
-        });
-        self.real_entry(copied.as_deref().unwrap_or(path))
+            Some(mount.source.iter().chain(below).collect())
+        })
     }
 
     /// Like [`Self::entry`], for a function in the file `reader`. Also `None` if a link leads out of

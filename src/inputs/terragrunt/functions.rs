@@ -52,6 +52,7 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
         "read_terragrunt_config" => read_terragrunt_config,
         "read_tfvars_file" => read_tfvars_file,
         "mark_as_read" => |scope, arguments| mark_as_read(scope, arguments).cloned(),
+        "mark_glob_as_read" => mark_glob_as_read,
         "sops_decrypt_file" => {
             |scope, arguments| mark_as_read(scope, arguments).map(|_| Value::unknown())
         }
@@ -167,6 +168,15 @@ fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Val
         scope.context.entry(&scope.resolve_path(path));
     }
     Ok(path)
+}
+
+/// The list of matches is unknown, like that of `fileset` in a unit.
+fn mark_glob_as_read(scope: &FileScope, arguments: &[Value]) -> EvalResult {
+    let texts = arguments.iter().filter_map(Value::as_text);
+    for glob in texts.filter(|text| !text.starts_with("--terragrunt-")) {
+        scope.context.add_glob(scope.resolve_path(glob));
+    }
+    Ok(Value::unknown())
 }
 
 fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult {

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use gantrycd_base::cache::{Cache, Digest};
-use gantrycd_base::files::file_name;
+use gantrycd_base::files::{ReadFiles, file_name};
 use gantrycd_base::text::{Source, Span};
 use gantrycd_language::eval::{Location, Value};
 
@@ -96,6 +96,7 @@ pub struct Unit {
     include_locations: Box<[Location]>,
     pub(super) broken_files: Box<[TrackedFile]>,
     reads: Box<[Arc<PathEntry>]>,
+    globs: Box<[ReadFiles]>,
 }
 
 impl PartialEq for Unit {
@@ -198,6 +199,7 @@ impl Unit {
         reads.entries.dedup_by_key(|entry| Arc::as_ptr(entry));
         unit.unknown_variables = reads.unknown_variables.into_iter().collect();
         unit.outside_readers = reads.outside_readers.into_iter().collect();
+        unit.globs = reads.globs.into_iter().collect();
         unit.broken_files = reads.broken_files.into();
         (unit.reads, unit.data_files) = (reads.entries.into(), reads.data_files);
         unit
@@ -279,6 +281,7 @@ impl Unit {
             include_locations: Box::default(),
             broken_files: Box::default(),
             reads: Box::default(),
+            globs: Box::default(),
         }
     }
 
@@ -351,6 +354,7 @@ impl Unit {
             .any(|it| path.parent() == Some(it));
         let name = file_name(path);
         self.reads(path)
+            || self.globs.iter().any(|files| files.contains(path))
             || is_copied
                 && (is_module_input(name) || is_entry_file(name) || name == AUTOINCLUDE_FILE)
     }

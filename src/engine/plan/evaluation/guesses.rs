@@ -32,7 +32,7 @@ impl<'a> Guesses<'a> {
         };
         let mut files = (evaluations.tree.nodes().iter()).flat_map(|node| &node.module.files);
         let needs_workspace = evaluations.stack.known_workspace().is_none()
-            && files.any(|file| file.source().text().contains("terraform.workspace"));
+            && files.any(|file| file.source().text().contains(".workspace"));
         let proven = if evaluations.stack.completeness.inputs.is_partial() {
             evaluations.without_defaults
         } else {

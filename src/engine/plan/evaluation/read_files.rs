@@ -2,11 +2,11 @@
 //! it evaluates only a few expressions.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
+use gantrycd_base::files::ReadFiles;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
-use gantrycd_inputs::project::{NodeId, normalize};
+use gantrycd_inputs::project::NodeId;
 use gantrycd_language::syntax::{Body, Call, Expression, ExpressionKind};
 use regex::Regex;
 
@@ -17,40 +17,6 @@ use super::{BlockInstances, Evaluation, Repetition};
 /// Only skips work. A comment can stand between a function and its parenthesis.
 static FILE_CALL: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?-u)file\w*\s*[(/#]").expect("the pattern is valid"));
-
-/// The files that one call of a function may read.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum ReadFiles {
-    One(PathBuf),
-    /// A part of the path is unknown: all files below this directory whose paths have this suffix.
-    Below(PathBuf, String),
-}
-
-impl ReadFiles {
-    /// Reads a path relative to a directory. `*` is an unknown part.
-    fn new(directory: &Path, pattern: &str) -> Self {
-        let Some((start, rest)) = pattern.split_once(['*', '?', '{', '[']) else {
-            return Self::One(normalize(&directory.join(pattern)));
-        };
-        let parent = start.rsplit_once('/').map_or("", |(parent, _)| parent);
-        let ending = rest
-            .rsplit(['*', '?', '}', ']', '/'])
-            .next()
-            .unwrap_or_default();
-        Self::Below(normalize(&directory.join(parent)), ending.to_owned())
-    }
-
-    /// Whether a path is one of the files, or a directory above all of them.
-    pub(crate) fn contains(&self, path: &Path) -> bool {
-        match self {
-            Self::One(file) => file.starts_with(path),
-            Self::Below(directory, ending) => {
-                directory.starts_with(path)
-                    || path.starts_with(directory) && path.to_string_lossy().ends_with(ending)
-            }
-        }
-    }
-}
 
 /// The files of all calls of `file`, `templatefile`, `fileset`, `filemd5` and the like.
 pub(crate) fn find_read_files(stack: &StackContext) -> BTreeSet<ReadFiles> {

@@ -75,7 +75,7 @@ impl Scope for EvaluationScope<'_> {
             }
             ("path", ["root", ..]) => one(Value::text(".")),
             ("path", ["cwd", ..]) => one(Value::text(self.working_directory()?)),
-            ("terraform", ["workspace", ..]) => one(Value::text(evaluation.workspace()?)),
+            ("terraform" | "tofu", ["workspace", ..]) => one(Value::text(evaluation.workspace()?)),
             ("module", [call, rest @ ..]) => evaluation.module_output(self.instance, call, rest),
             ("data", [resource_type, name, rest @ ..]) => evaluation.resource_value(
                 self.instance,

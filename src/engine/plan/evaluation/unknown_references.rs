@@ -84,7 +84,7 @@ impl EvaluationScope<'_> {
                 None => UnknownReason::UnreadModule,
             },
             ("each" | "count", _) => UnknownReason::UnknownInstances,
-            ("terraform" | "path", _) => UnknownReason::RuntimeValue,
+            ("terraform" | "tofu" | "path", _) => UnknownReason::RuntimeValue,
             ("self" | "local", _) | (_, []) => return None,
             ("data", [data_type, ..])
                 if evaluation.is_inspection && OutputSource::from_type(data_type).is_some() =>

@@ -13,6 +13,8 @@ use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
 use crate::model::Doubt;
 use crate::overlaps::KeyNames;
 
+use super::imports::passes_providers;
+
 /// The difference between the id of a recorded object and its configuration.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IdChange {
@@ -254,4 +256,28 @@ pub(crate) fn own_placement(
         .with_defaults
         .argument(&resource, argument)
         .to_visible_text()
+}
+
+/// The account or the region of a resource, or the label of its scope. Without a block, the
+/// default configuration of its provider counts, unless a module call passes another.
+pub(crate) fn find_placement(
+    evaluations: &Evaluations,
+    address: &Address,
+    part: PlacementPart,
+) -> Option<Arc<str>> {
+    if let Some(own) = own_placement(evaluations, address, part) {
+        return Some(own);
+    }
+    if evaluations.find_resource(address).is_none() && passes_providers(evaluations, address) {
+        return None;
+    }
+    evaluations.prove(Option::is_some, |evaluation| {
+        let provider = evaluation.provider_at(address)?;
+        match evaluation.placement(&provider, part) {
+            None if part == PlacementPart::Account => {
+                evaluation.label(&provider, &address.resource_type)
+            }
+            placement => placement,
+        }
+    })
 }

@@ -33,17 +33,20 @@ pub(super) struct ImportedObject {
 }
 
 impl ImportedObject {
-    /// An id can end with `@` and the `region` of its resource.
+    /// An id can end with `@` and the `region` of its resource or provider.
     pub(super) fn from_id(address: &Address, id: &Value, region: Option<&str>) -> Option<Self> {
         let written = read_text(id)?;
+        let known = ResourceType::find(&address.resource_type);
         let id = match written.rsplit_once('@') {
             Some((id, suffix)) if Some(suffix) == region => id,
+            // A short id is unique without its region.
+            Some((id, _)) if region.is_none() && known.hash_short_id(id).is_some() => id,
             _ => &written,
         };
         Some(Self {
             id: Some(id.into()),
             identity: BTreeMap::new(),
-            attributes: ResourceType::find(&address.resource_type).attributes_with_id(id),
+            attributes: known.attributes_with_id(id),
         })
     }
 

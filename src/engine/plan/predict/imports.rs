@@ -16,7 +16,7 @@ use crate::model::{
 };
 
 use super::Planner;
-use super::ids::own_placement;
+use super::ids::find_placement;
 use super::import_risks::find_import_risks;
 use super::imported_objects::ImportedObject;
 use super::new_resources::new_claim;
@@ -78,7 +78,7 @@ impl<'a> Planner<'a> {
         address: &Address,
     ) -> Option<ImportedObject> {
         if let Some(id) = self.import_argument(import, "id", repetition) {
-            let region = own_placement(self.evaluations, address, PlacementPart::Region);
+            let region = find_placement(self.evaluations, address, PlacementPart::Region);
             return ImportedObject::from_id(address, &id, region.as_deref());
         }
         let identity = self.import_argument(import, "identity", repetition)?;
@@ -282,7 +282,7 @@ fn list_calls<'a>(
 }
 
 /// Whether a module call above an address chooses the provider configurations.
-pub(crate) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
+pub(super) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
     let mut calls = list_calls(evaluations, address).into_iter();
     calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
 }

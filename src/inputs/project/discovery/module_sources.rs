@@ -24,6 +24,10 @@ pub fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
 
 /// The directory that a source names. `None` for a module that `init` downloads.
 pub fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
+    if is_local(source) {
+        // The tools accept the separator of Windows on each system.
+        return Some(normalize(&caller.directory.join(source.replace('\\', "/"))));
+    }
     is_path(source).then(|| normalize(&caller.directory.join(source)))
 }
 

@@ -7,11 +7,13 @@ use std::sync::Arc;
 
 use gantrycd_base::files::{FileBoundary, Overlay, ReadLog};
 use gantrycd_base::text::Span;
+use gantrycd_identity::replacement::ProviderVersion;
 use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_language::eval::{Location, Value};
 
 use crate::config::{BackendConfig, MergedBlock, Module};
 use crate::github::paths::find_repository_root;
+use crate::project::discovery::provider_version::find_provider_version;
 use crate::project::loading::manifest::allows_only_older;
 use crate::project::loading::schemas::{ProviderSchema, locked_providers};
 use crate::project::states::state_selection::StateSelection;
@@ -97,12 +99,9 @@ impl StackInput {
 
     /// Whether the lock file or `required_providers` rules out this version and all later ones.
     pub fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
-        let toolchain = self.read_toolchain();
-        let locked = (toolchain.providers.iter()).filter(|it| rules.has_source(&it.provider));
-        let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
-        let required = nodes.filter_map(|node| node.module.provider_version(rules.name));
-        let mut constraints = locked.map(|it| &*it.version).chain(required);
-        constraints.any(|constraint| allows_only_older(constraint, version))
+        ProviderVersion::parse(version).is_some_and(|version| {
+            find_provider_version(self, &self.read_toolchain(), rules, version) < version
+        })
     }
 
     /// Whether a resource without a row certainly is not applied yet.

@@ -20,8 +20,8 @@ use crate::moves::likeness::compare_arguments;
 use crate::moves::moved_object::{Arrival, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
 use crate::moves::signs::MoveSign;
 use crate::predict::{
-    explain_regenerated_name, explain_replacement, find_import_risks, on_conflict, own_placement,
-    passes_providers,
+    explain_regenerated_name, explain_replacement, find_import_risks, find_placement, on_conflict,
+    own_placement,
 };
 
 use super::MoveSearch;
@@ -295,30 +295,6 @@ fn find_conflict(stack: &Stack, row: RowId) -> Option<OnConflict> {
                 _ => OnConflict::Adopts,
             },
         )
-    })
-}
-
-/// The account or the region of a resource, or the label of its scope. Without a block, the
-/// default configuration of its provider counts, unless a module call passes another.
-fn find_placement(
-    evaluations: &Evaluations,
-    address: &Address,
-    part: PlacementPart,
-) -> Option<Arc<str>> {
-    if let Some(own) = own_placement(evaluations, address, part) {
-        return Some(own);
-    }
-    if evaluations.find_resource(address).is_none() && passes_providers(evaluations, address) {
-        return None;
-    }
-    evaluations.prove(Option::is_some, |evaluation| {
-        let provider = evaluation.provider_at(address)?;
-        match evaluation.placement(&provider, part) {
-            None if part == PlacementPart::Account => {
-                evaluation.label(&provider, &address.resource_type)
-            }
-            placement => placement,
-        }
     })
 }
 
