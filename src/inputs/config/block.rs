@@ -95,12 +95,12 @@ impl BlockRef {
         }
     }
 
-    /// Like [`Self::resource`], but an `ephemeral` block counts as a data source.
+    /// Like [`Self::resource`], but an `ephemeral` or `action` block counts as a data source.
     pub fn resource_or_ephemeral(&self) -> Option<(Mode, &str, &str)> {
         self.resource().or_else(|| {
             let block = self.block();
             match (block.keyword, &block.labels[..]) {
-                ("ephemeral", [resource_type, name]) => {
+                ("ephemeral" | "action", [resource_type, name]) => {
                     Some((Mode::Data, resource_type.text, name.text))
                 }
                 _ => None,

@@ -41,7 +41,7 @@ pub struct Module {
     pub has_endpoint_object: bool,
     /// Hashes of mode, type and name with the index of the resource, sorted.
     resource_hashes: Box<[(u32, u32)]>,
-    /// `ephemeral` blocks, in order. No state has a row for them.
+    /// `ephemeral` and `action` blocks, in order. No state has a row for them.
     pub ephemeral_blocks: Vec<MergedBlock>,
     /// `provider` blocks, in order.
     providers: Vec<MergedBlock>,
@@ -202,7 +202,7 @@ impl Module {
             ("terraform", []) => return self.settings.push(block_ref),
             ("locals", []) => return self.locals.push(block_ref),
             ("moved" | "removed" | "import", []) => return self.refactorings.push(block_ref),
-            ("ephemeral", [_, _]) => {
+            ("ephemeral" | "action", [_, _]) => {
                 return self.ephemeral_blocks.push(MergedBlock::new(block_ref));
             }
             ("check", _) => return self.checks.push(block_ref),
@@ -246,7 +246,7 @@ impl Module {
             ("module", Some(name)) => self.calls.get_mut(name),
             ("variable", Some(name)) => self.variables.get_mut(name),
             ("output", Some(name)) => self.outputs.get_mut(name),
-            ("ephemeral", _) => self
+            ("ephemeral" | "action", _) => self
                 .ephemeral_blocks
                 .iter_mut()
                 .find(|it| it.base().resource_or_ephemeral() == block_ref.resource_or_ephemeral()),

@@ -28,7 +28,7 @@ pub struct JsonBlock {
 /// The number of labels of a top-level block.
 fn label_count(keyword: &str) -> usize {
     match keyword {
-        "resource" | "data" | "ephemeral" => 2,
+        "resource" | "data" | "ephemeral" | "action" => 2,
         "provider" | "module" | "variable" | "output" | "check" => 1,
         // in test files
         "run" | "mock_provider" => 1,

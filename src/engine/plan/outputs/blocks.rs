@@ -245,7 +245,9 @@ impl OutputTracer<'_> {
         let label = header.label().unwrap_or_default();
         let evaluated = match header.keyword {
             "locals" => return self.visit_locals(block, scope),
-            "ephemeral" => return self.visit_block(block, &MergedBlock::new(block.clone()), scope),
+            "ephemeral" | "action" => {
+                return self.visit_block(block, &MergedBlock::new(block.clone()), scope);
+            }
             "check" | "variable" => {
                 // Terraform turns the errors of a nested data source into warnings.
                 for nested in &block.body().blocks {

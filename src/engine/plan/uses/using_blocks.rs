@@ -20,7 +20,7 @@ use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum BlockKind {
     Resource,
-    /// A `data` or `ephemeral` block that asks a cloud or a backend.
+    /// A `data`, `ephemeral` or `action` block that asks a cloud or a backend.
     Reader,
     /// It logs in with a role or an account, or talks to a server.
     Provider,
@@ -262,7 +262,8 @@ impl UsingBlock<'_> {
             }
             (BlockKind::Reader, None) => {
                 let data = format!("data.{}.", address.resource_type);
-                text.replacen(&data, &format!("ephemeral.{}.", address.resource_type), 1)
+                let keyword = self.block.base().block().keyword;
+                text.replacen(&data, &format!("{keyword}.{}.", address.resource_type), 1)
             }
             _ => text,
         }
