@@ -16,7 +16,7 @@ use gantrycd_inputs::published::IndexRow;
 use gantrycd_language::eval::Location;
 
 use super::causes::find_unread_call;
-use super::finding::Audience;
+use super::finding::{Audience, FindingNote};
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
 /// The maximum number of doubts, or of resources in other repositories, that get their own note.
@@ -324,7 +324,7 @@ pub fn published_age(row: &IndexRow) -> Duration {
 }
 
 /// The reason why a victim may suffer no harm, and the step that decides it.
-fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<String> {
+fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<FindingNote> {
     let stack = victim.party.stack;
     let (note, remedy) = match victim.doubt.as_ref()? {
         HarmDoubt::Use(doubt) => (
@@ -340,11 +340,15 @@ fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Optio
             format!("the state of {stack} is empty, so this matters only if it is applied again"),
             None,
         ),
+        HarmDoubt::Weak(weak @ WeakUse::Possible(Uncertainty::UnknownScope)) => {
+            let doubt = describe_weak_use(*weak, stack)?;
+            return Some(FindingNote::for_unknown_scope(&doubt));
+        }
         HarmDoubt::Weak(weak) => (describe_weak_use(*weak, stack)?, None),
     };
     Some(match remedy {
-        Some(remedy) => format!("{note}. To be sure, {remedy}"),
-        None => note,
+        Some(remedy) => format!("{note}. To be sure, {remedy}").into(),
+        None => note.into(),
     })
 }
 
@@ -365,7 +369,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         }
         WeakUse::InList => format!("{stack} reads it as one entry of a list, and may not need it"),
         WeakUse::Possible(Uncertainty::UnknownScope) => format!(
-            "the name may mean another object, because the account or server of {stack} or of the owner is unknown. To be sure, set `scopes` in gantrycd.hcl"
+            "the name may mean another object, because the account or server of {stack} or of the owner is unknown"
         ),
         WeakUse::Possible(Uncertainty::OtherParent) => {
             format!("the name may mean another object, because {stack} does not name its parent")

@@ -136,9 +136,29 @@ pub(super) enum FixData {
 pub struct FindingNote {
     pub text: String,
     pub(super) audience: Audience,
+    /// The text without its advice about `scopes`, which a fetch of the states makes needless.
+    pub(super) without_scope_advice: Option<Box<str>>,
+}
+
+impl<Text: Into<String>> From<Text> for FindingNote {
+    fn from(text: Text) -> Self {
+        Self {
+            text: text.into(),
+            audience: Audience::All,
+            without_scope_advice: None,
+        }
+    }
 }
 
 impl FindingNote {
+    /// A doubt that the setting `scopes` decides.
+    pub(super) fn for_unknown_scope(doubt: &str) -> Self {
+        Self {
+            without_scope_advice: Some(doubt.into()),
+            ..format!("{doubt}. To be sure, set `scopes` in gantrycd.hcl").into()
+        }
+    }
+
     pub(super) fn is_caveat(&self) -> bool {
         self.audience == Audience::Caveat
     }
@@ -379,7 +399,7 @@ impl Finding {
         self.with_notes([note])
     }
 
-    pub(super) fn with_notes(self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
+    pub(super) fn with_notes(self, notes: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
         self.with_notes_for(Audience::All, notes)
     }
 
@@ -395,11 +415,11 @@ impl Finding {
     pub(super) fn with_notes_for(
         mut self,
         audience: Audience,
-        texts: impl IntoIterator<Item: Into<String>>,
+        notes: impl IntoIterator<Item: Into<FindingNote>>,
     ) -> Self {
-        let texts = texts.into_iter().map(Into::into);
+        let notes = notes.into_iter().map(Into::into);
         self.notes
-            .extend(texts.map(|text| FindingNote { text, audience }));
+            .extend(notes.map(|note| FindingNote { audience, ..note }));
         self
     }
 
@@ -408,14 +428,17 @@ impl Finding {
         self.with_notes_for(Audience::Messages, [summary])
     }
 
-    pub(super) fn with_caveats(self, caveats: impl IntoIterator<Item: Into<String>>) -> Self {
+    pub(super) fn with_caveats(self, caveats: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
         self.with_notes_for(Audience::Caveat, caveats)
     }
 
     /// Adds a caveat after the check has run.
-    pub fn add_note(&mut self, text: String) {
+    pub fn add_note(&mut self, note: impl Into<FindingNote>) {
         let audience = Audience::Caveat;
-        self.notes.push(FindingNote { text, audience });
+        self.notes.push(FindingNote {
+            audience,
+            ..note.into()
+        });
     }
 
     pub(super) fn with_choices(mut self, fixes: impl IntoIterator<Item = Fix>) -> Self {

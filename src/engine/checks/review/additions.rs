@@ -7,9 +7,6 @@ use super::Review;
 use crate::outdated_copies::awaits_fetch;
 use crate::{Finding, FindingsByFile, Severity};
 
-/// The end of each note about an unknown scope.
-const SCOPE_ADVICE: &str = ". To be sure, set `scopes` in gantrycd.hcl";
-
 impl Review {
     /// The new findings that only the revision shows. An editor has the others already.
     pub fn into_additions(mut self) -> (Snapshot, FindingsByFile) {
@@ -44,8 +41,8 @@ impl Finding {
             .filter_map(|it| snapshot.stacks.get_lazy(it.stack));
         if stacks.any(|stack| awaits_fetch(stack)) {
             for note in &mut self.notes {
-                if let Some(doubt) = note.text.strip_suffix(SCOPE_ADVICE) {
-                    note.text.truncate(doubt.len());
+                if let Some(doubt) = note.without_scope_advice.take() {
+                    note.text = doubt.into();
                 }
             }
         }

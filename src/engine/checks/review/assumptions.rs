@@ -6,12 +6,16 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
+use crate::finding::FindingNote;
 use crate::rules::inputs::analysis_limit;
 use crate::rules::stacks::missing_stack;
 use crate::{Finding, Severity};
 
-pub(crate) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
-                                        unknown. To be sure, set `scopes` in gantrycd.hcl";
+pub(crate) fn describe_assumed_scope() -> FindingNote {
+    FindingNote::for_unknown_scope(
+        "no other stack has an object with this name, but a scope is unknown",
+    )
+}
 
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
@@ -67,7 +71,7 @@ impl Finding {
             revision.name
         ));
         if has_assumed_scope {
-            self.add_note(ASSUMED_SCOPE.to_owned());
+            self.add_note(describe_assumed_scope());
         }
         true
     }

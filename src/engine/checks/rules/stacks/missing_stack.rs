@@ -52,7 +52,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
-use crate::review::assumptions::ASSUMED_SCOPE;
+use crate::review::assumptions::describe_assumed_scope;
 use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -238,7 +238,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .finding(used.location.clone(), format!("{user} {verb} {object} of the deleted stack {owner}"))
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_note(format!("this is true if {} was applied", revision.name))
-            .with_notes(used.is_scope_assumed.then_some(ASSUMED_SCOPE))
+            .with_notes(used.is_scope_assumed.then(describe_assumed_scope))
             .with_notes(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
         finding.parties.push(user.into());

@@ -2,12 +2,13 @@
 
 use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
 use gantrycd_claims::{Harm, RowRef};
-use gantrycd_identity::ResourceType;
+use gantrycd_identity::{ProviderRules, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
 use gantrycd_plan::{OnConflict, object_noun};
 
 use crate::Severity;
+use crate::finding::FindingNote;
 
 use super::import_harm::ImportHarm;
 
@@ -231,7 +232,7 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    pub(super) fn describe_doubts(&self) -> Vec<String> {
+    pub(super) fn describe_doubts(&self) -> Vec<FindingNote> {
         let (stack, mut notes) = (self.found.to, Vec::new());
         let evidence = match self.object.evidence {
             MoveEvidence::Id => None,
@@ -245,26 +246,33 @@ impl<'a> MoveProblem<'a> {
         if let Some(evidence) = evidence
             && self.severity() < Severity::Error
         {
-            notes.push(format!(
-                "this move is only likely: the new resource {evidence}, but its id is unknown"
-            ));
+            notes.push(
+                format!(
+                    "this move is only likely: the new resource {evidence}, but its id is unknown"
+                )
+                .into(),
+            );
             if !self.object.has_import() && self.severity() == Severity::Warning {
-                notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".to_owned());
+                notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".into());
             }
-            if self.object.placement == PlacementMatch::Unknown {
-                notes.push("the stacks may use different accounts. To be sure, set `scopes` in gantrycd.hcl".to_owned());
+            let provider = ProviderRules::for_type(&self.object.new_address.resource_type);
+            let has_scopes = provider.has_identities() || provider.endpoint().is_some();
+            if has_scopes && self.object.placement == PlacementMatch::Unknown {
+                let doubt = "the stacks may use different accounts";
+                notes.push(FindingNote::for_unknown_scope(doubt));
             }
         }
         if self.is_removal_open {
             notes.push(
                 "without a `removed` block with `lifecycle { destroy = false }`, the tool or the provider decides whether the object stays"
-                    .to_owned(),
+                    .into(),
             );
         }
         if !self.found.is_new {
-            notes.push(format!(
-                "no state of {stack} is known, so it may have this resource already"
-            ));
+            notes.push(
+                format!("no state of {stack} is known, so it may have this resource already")
+                    .into(),
+            );
         }
         notes
     }
