@@ -51,6 +51,7 @@ struct TypeFacts {
     import: Option<Arc<ImportRule>>,
     names: Vec<&'static str>,
     holds_data: bool,
+    may_hold_data: bool,
     is_key: bool,
 }
 
@@ -93,6 +94,7 @@ impl ProviderFile {
             row.derived = facts.derived;
             row.import = facts.import;
             row.names = facts.names;
+            row.may_hold_data = facts.may_hold_data;
             (row.holds_data, row.is_key) = (facts.holds_data, facts.is_key);
         }
         for rule in self.rules {

@@ -111,6 +111,8 @@ pub struct ResourceType {
     pub is_key: bool,
     /// For a type that holds no data: what its object has that a new one lacks, such as "its messages".
     pub loses: Option<&'static str>,
+    /// Whether some of its objects have more than their block describes, as a Helm release can.
+    pub(super) may_hold_data: bool,
     /// Whether each new resource has new values, as a random suffix has.
     pub is_generated: bool,
     /// For a type without a generated table: the arguments that replace or update its objects.
@@ -142,6 +144,9 @@ pub struct ResourceType {
 
     #[serde(skip)]
     pub(super) keys: OverlapType,
+    /// Whether a table has a written row for the type, or for its ending.
+    #[serde(skip)]
+    pub(super) is_listed: bool,
     /// Whether `id` is from `ids.json`, which says nothing about the data source.
     #[serde(skip)]
     pub(super) has_generated_form: bool,
@@ -197,6 +202,7 @@ impl ResourceType {
         self.foreign_id = self.foreign_id.or(general.foreign_id);
         self.id_from = self.id_from.take().or_else(|| general.id_from.clone());
         self.import = self.import.take().or_else(|| general.import.clone());
+        self.is_listed |= general.is_listed;
         self.carries_id |= general.carries_id;
         self.second_resource = self.second_resource.or(general.second_resource);
         self.further_ids.extend(general.further_ids.clone());
@@ -403,6 +409,11 @@ impl ResourceType {
     /// Whether its objects have something that a new object lacks.
     pub fn has_content(&self) -> bool {
         self.is_irreplaceable() || self.loses.is_some()
+    }
+
+    /// Whether its row shows that a new object is as good as an old one.
+    pub fn loses_nothing(&self) -> bool {
+        self.is_listed && !self.may_hold_data && !self.has_content()
     }
 
     /// Whether all regions have the same objects of this type.

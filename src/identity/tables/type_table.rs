@@ -150,6 +150,7 @@ impl RowContext {
         if let Some(line) = ID_FORMS.for_type(name).and_then(|it| it.parse(name)) {
             facts.add_generated_form(*line);
         }
+        facts.is_listed = name != "*";
         facts.complete(self.provider, self.general);
         let mut rules = take(&mut facts.overlaps);
         rules.extend(Vec::from_iter(

@@ -64,13 +64,20 @@ impl MergedBlock {
     }
 
     /// The argument `description`, and the tag `Name`.
-    fn list_descriptions(&self) -> [Option<String>; 2] {
+    pub fn list_descriptions(&self) -> [Option<String>; 2] {
         let read = |value: &Expression| Some(value.literal()?.0.to_owned());
         let [description, tags] = ["description", "tags"].map(|name| self.attribute(name));
         [
             description.and_then(|it| read(&it.value)),
-            tags.and_then(|it| read(it.value.get("Name")?)),
+            tags.and_then(|it| read(find_name_tag(&it.value)?)),
         ]
+    }
+}
+
+fn find_name_tag(tags: &Expression) -> Option<&Expression> {
+    match tags.call_of("merge") {
+        Some(call) => call.arguments.iter().rev().find_map(find_name_tag),
+        None => tags.get("Name"),
     }
 }
 

@@ -49,6 +49,8 @@ impl ChangedBlock<'_> {
 enum BlockKey<'a> {
     Arguments(u64),
     Labels(&'a BlockLabels),
+    /// The tag `Name`, or else the description, of an object with data.
+    Description(String),
     /// A deleted block whose object has an unknown id, and a new one with an import.
     Import,
 }
@@ -134,6 +136,12 @@ fn list_keys<'a>(block: &'a ChangedBlock, may_be_imported: bool) -> Vec<BlockKey
         BlockKey::Arguments(block.arguments().hash),
         BlockKey::Labels(&block.labels),
     ];
+    let known = block.resource_type().map(ResourceType::find);
+    if known.is_some_and(ResourceType::has_content) {
+        let [description, name] = block.block.list_descriptions();
+        let text = name.or(description).filter(|text| !text.is_empty());
+        keys.extend(text.map(BlockKey::Description));
+    }
     if may_be_imported {
         keys.push(BlockKey::Import);
     }
@@ -187,6 +195,7 @@ impl PasteSearch<'_> {
         }
         let is_in_call = old.is_in_changed_call || new.is_in_changed_call;
         Some(match key {
+            BlockKey::Description(_) => BlockLikeness::Likely,
             BlockKey::Import => BlockLikeness::Imported,
             BlockKey::Labels(_) if old.block.has_other_description(new.block) => {
                 BlockLikeness::OtherDescription
@@ -223,6 +232,9 @@ impl PasteSearch<'_> {
 fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
     let rank = |pair: &PastedBlock| (pair.likeness, pair.old == pair.new);
     pairs.sort_by_key(|pair| Reverse(rank(pair)));
+    // Two blocks can share several keys.
+    let mut seen = FxHashSet::default();
+    pairs.retain(|pair| seen.insert((pair.old.clone(), pair.new.clone())));
     let mut best = [FxHashMap::default(), FxHashMap::default()];
     pairs.retain(|pair| {
         let is_outranked = |ranks: &FxHashMap<BlockLabels, (_, usize)>, labels| {

@@ -1,9 +1,11 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
 use gantrycd_base::limits::Limit;
+use gantrycd_identity::mention::{NameForm, OwnName};
 use gantrycd_identity::naming::{GENERATED_DIGITS, id_has_name, is_name_argument};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::search::{NAME_TAG, TextHash};
 use gantrycd_identity::{Address, ResourceType, StateRow};
 use gantrycd_language::eval::Value;
 use ipnet::IpNet;
@@ -16,7 +18,7 @@ use crate::predict::{NameProof, compare_id};
 pub(super) struct Likeness {
     /// Whether an argument has the recorded name of the object.
     pub(super) is_named: bool,
-    /// Whether it has the prefix of the recorded name, or the recorded range of addresses.
+    /// Whether it has the prefix of the recorded name, the range of addresses, or the tag `Name`.
     has_rare_value: bool,
     equal_arguments: usize,
     has_same_label: bool,
@@ -121,7 +123,42 @@ pub(super) fn compare_arguments(
             None => likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive()),
         }
     }
+    if !known.loses_nothing() {
+        likeness.has_rare_value |= has_name_tag(row, &likely.argument(&block, "tags"));
+    }
+    if names.is_empty() && !known.loses_nothing() && !known.has_content() {
+        // No rule shows the name of such an object, but its row has a hash of it.
+        let old = row.own_names();
+        let mut paths = Vec::from_iter(old.iter().map(|name| &*name.path));
+        paths.retain(|path| !block.block.may_ignore_path(path));
+        let (new, _) = certain.read_names(&certain_block, &paths);
+        likeness.has_rare_value |= compare_names(&old, &new)?;
+    }
     Some(likeness)
+}
+
+/// Whether two objects share a name that is not common. `None` if one of their names differs.
+pub(super) fn compare_names(old: &[OwnName], new: &[OwnName]) -> Option<bool> {
+    let is_proven = |name: &&OwnName| !matches!(name.form, NameForm::Guessed(_));
+    let mut is_named = false;
+    for new in new.iter().filter(is_proven) {
+        match old.iter().filter(is_proven).find(|it| it.path == new.path) {
+            Some(old) if old.id != new.id => return None,
+            Some(_) => is_named |= new.form != NameForm::Common,
+            None => {}
+        }
+    }
+    Some(is_named)
+}
+
+/// Whether some tags have the recorded tag `Name`.
+fn has_name_tag(row: &StateRow, tags: &Value) -> bool {
+    let Some(name) = tags.entry_value(NAME_TAG).and_then(Value::as_text) else {
+        return false;
+    };
+    let wanted = (TextHash::for_tag(NAME_TAG), TextHash::new(name));
+    let mut recorded = row.attributes.properties.as_deref().into_iter().flatten();
+    recorded.any(|property| (property.name, property.value) == wanted)
 }
 
 fn is_ip_range(value: &Value) -> bool {

@@ -44,6 +44,8 @@ pub enum Loss {
     Content(&'static str),
     /// The value of an argument that Terraform does not compare, so that it may be set by hand.
     OutsideValue(Box<str>),
+    /// No table says that its type loses nothing.
+    Unknown,
 }
 
 /// The action of the new stack on a moved object.

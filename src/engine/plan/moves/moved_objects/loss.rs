@@ -1,5 +1,6 @@
 //! Decides whether a new object lacks something that the old one has.
 
+use gantrycd_identity::mention::has_objects;
 use gantrycd_identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
 
 use crate::evaluation::Evaluations;
@@ -21,7 +22,10 @@ pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<
     if ImportEffects::find(&address.resource_type).is_some_and(|it| it.generates_secret) {
         return Some(Loss::Content("its credentials"));
     }
-    find_outside_value(evaluations, address).map(Loss::OutsideValue)
+    if let Some(argument) = find_outside_value(evaluations, address) {
+        return Some(Loss::OutsideValue(argument));
+    }
+    (has_objects(&address.resource_type) && !known.loses_nothing()).then_some(Loss::Unknown)
 }
 
 /// Whether a new resource gets an existing object intact only through an import. The creation of a

@@ -223,6 +223,9 @@ impl<'a> MoveProblem<'a> {
             (Some(Loss::OutsideValue(argument)), _) => Some(format!(
                 "Terraform does not compare `{argument}`, so a value that was set by hand is lost"
             )),
+            (Some(Loss::Unknown), _) => {
+                Some(format!("the {noun} may hold data that a new one lacks"))
+            }
             (Some(Loss::Data), _) | (None, None) => None,
             (None, Some(holder)) => Some(format!(
                 "the apply of {} fails, because the cloud refuses to delete the {noun} while {} uses it",
@@ -238,7 +241,7 @@ impl<'a> MoveProblem<'a> {
             MoveEvidence::Id => None,
             _ if self.object.mismatch == Some(Mismatch::OtherValues) => None,
             MoveEvidence::Import => Some("imports an object of this type"),
-            MoveEvidence::Arguments => Some("has the arguments of the old one"),
+            MoveEvidence::Arguments => Some("has arguments of the old one"),
             MoveEvidence::Name => Some("has the name of the object"),
             MoveEvidence::Address => Some("has the old address"),
             MoveEvidence::Company => Some("fits a part of a moved object"),
