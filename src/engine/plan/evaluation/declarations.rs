@@ -6,7 +6,9 @@ use gantrycd_identity::{Address, InstanceKey, ModulePath};
 use gantrycd_inputs::config::{MergedBlock, MissingFiles};
 use gantrycd_inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
 
-use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId};
+use crate::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, Evaluations, InstanceId, Repetition,
+};
 use crate::model::{Action, Doubt, Exclusion, ResolvedRow};
 
 use super::moved_blocks::recounted_module;
@@ -199,6 +201,35 @@ impl<'a> Evaluations<'a> {
     }
 
     pub(crate) fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
+        self.find_presence(address, id, has_instance)
+    }
+
+    /// The same, also for a `for_each` over an output, of whose keys only the hashes are known.
+    pub(crate) fn presence_by_keys(&self, address: &Address, id: ResourceId) -> Option<bool> {
+        self.find_presence(address, id, |evaluation, instance, block, key| {
+            has_instance(evaluation, instance, block, key).or_else(|| {
+                let Some(InstanceKey::Name(name)) = key else {
+                    return None;
+                };
+                let each = block.attribute("for_each")?;
+                let each = evaluation.evaluate(instance, &Repetition::Single, each);
+                // A missing key proves nothing, because the owner of the output may still add it.
+                each.entry_value(name).map(|_| true)
+            })
+        })
+    }
+
+    fn find_presence(
+        &self,
+        address: &Address,
+        id: ResourceId,
+        has_instance: fn(
+            &Evaluation,
+            InstanceId,
+            &MergedBlock,
+            &Option<InstanceKey>,
+        ) -> Option<bool>,
+    ) -> Option<bool> {
         let (evaluation, mut module) = (self.with_defaults, InstanceId::ROOT);
         for step @ (name, key) in address.module.steps() {
             let caller = &self.tree.nodes()[evaluation.module_node(module)].module;

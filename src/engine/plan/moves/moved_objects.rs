@@ -267,10 +267,15 @@ impl MoveSearch<'_, '_, '_> {
                 && !self.free.contains_key(address)
                 && let Some(doubt) =
                     explain_unknown_instance(self.new_evaluations, self.new, &new_calls, address)
-                && let Some(object) = compare(self, *row, address)
+                && let Some(mut object) = compare(self, *row, address)
             {
-                let doubt = Some(doubt);
-                self.add(MovedObject { doubt, ..object });
+                let block = self.new_evaluations.find_resource(address);
+                if block.and_then(|id| self.new_evaluations.presence_by_keys(address, id))
+                    != Some(true)
+                {
+                    object.doubt = Some(doubt);
+                }
+                self.add(object);
             }
         }
     }

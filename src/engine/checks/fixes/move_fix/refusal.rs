@@ -139,7 +139,7 @@ fn describe_import_remedy(refusal: &ImportRefusal) -> &'static str {
 fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {
     doubt.remedy(stack).unwrap_or_else(|| match doubt {
         Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
-            format!("write literal values into the block, or set the variables of {stack} in gantrycd.hcl")
+            format!("write literal values into the block, or write its `import` block yourself. If variables decide it, set those of {stack} in gantrycd.hcl")
         }
         Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
         Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
