@@ -48,6 +48,8 @@ pub struct Revision {
     successors: BTreeMap<StackId, Option<StackId>>,
     /// The older version of each stack whose configuration or variables have changed, by today's id.
     pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
+    /// The older stacks without a successor.
+    deleted: BTreeMap<StackId, Arc<LazyStack>>,
     /// The stacks that the revision lacks.
     pub(super) added_stacks: Vec<StackId>,
     pub(crate) edited_files: EditedTexts,
@@ -138,7 +140,11 @@ impl Revision {
     ) -> Self {
         let successors = find_successors([older, current], &diff.stacks);
         let (mut edited, mut abandoned_states) = (BTreeMap::new(), BTreeMap::new());
+        let mut deleted = BTreeMap::new();
         for (&id, &successor) in &successors {
+            if successor.is_none() {
+                deleted.extend(older.stacks.get_lazy(id).map(|old| (id, old.clone())));
+            }
             let old = older.stacks.lazy(id);
             let new = successor.map(|id| current.stacks.lazy(id));
             edited.extend(
@@ -174,6 +180,7 @@ impl Revision {
             cut_pastes,
             successors,
             edited,
+            deleted,
             abandoned_states,
             inherited_states: Vec::new(),
             orphaned_uses: Vec::new(),
@@ -198,8 +205,7 @@ impl Revision {
 
     /// The older stacks that have no successor.
     pub fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
-        let successors = self.successors.iter();
-        successors.filter_map(|(id, successor)| successor.is_none().then_some(*id))
+        self.deleted.keys().copied()
     }
 
     /// The stacks that have the configuration of an older stack now.

@@ -3,10 +3,11 @@
 //! Common [signs](MoveSign) choose the pairs of stacks, and the planner pairs their resources. If an
 //! object fits several stacks, the best evidence wins.
 
+pub(crate) mod matching;
 mod stack_move;
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
+use std::mem::take;
 
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
@@ -23,6 +24,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::abandoned_states::find_abandoned_copy;
 use crate::{CutSearches, Snapshot};
 
+use matching::{Candidate, choose_candidates, pair_neighbours};
+
 pub use stack_move::StackMove;
 
 /// The code of the finding, which a comment in the new stack can allow.
@@ -31,16 +34,7 @@ pub const UNFINISHED_MOVE: &str = "unfinished-move";
 /// Sorted by the old and then by the new stack.
 pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<StackMove> {
     let mut moves = compare_pairs(snapshot, |_| true, cuts);
-    keep_best(
-        &mut moves,
-        |it, object| (it.from, object.old_row),
-        |it| it.to,
-    );
-    keep_best(
-        &mut moves,
-        |it, object| (it.to, object.new_address.clone()),
-        |it| it.from,
-    );
+    keep_best(snapshot, &mut moves);
     moves.retain(|found| found.best_evidence() > MoveEvidence::Company);
     if let Some(revision) = &snapshot.revision {
         cuts.0.extend(revision.cut_pastes.0.iter().cloned());
@@ -119,7 +113,7 @@ fn find_common_signs(
             arriving.entry(sign).or_default().push(stack.id);
         }
     }
-    for (sign, targets) in arriving {
+    for (sign, mut targets) in arriving {
         let sources = &leaving[sign];
         let (limit, count) = if sign.is_type() {
             (Limit::StackPairs, sources.len() * targets.len())
@@ -129,11 +123,17 @@ fn find_common_signs(
         if !limit.allows(count) {
             // A stack that loses and gains a sign replaces its own resource, as after an edit of a
             // shared module.
-            let mut others = targets
-                .iter()
-                .filter(|to| sources.binary_search(to).is_err());
-            if others.any(|to| may_gain(snapshot, *to, sign, |it| leaving.contains_key(it))) {
+            targets.retain(|to| {
+                sources.binary_search(to).is_err()
+                    && may_gain(snapshot, *to, sign, |it| leaving.contains_key(it))
+            });
+            if !targets.is_empty() {
                 sources.iter().for_each(|from| cuts.add_move(*from, limit));
+            }
+            if !sign.is_type() {
+                for pair in pair_neighbours(sources, &targets) {
+                    common.entry(pair).or_default().push(*sign);
+                }
             }
             continue;
         }
@@ -404,41 +404,35 @@ pub(crate) fn has_state_file(stack: &LazyStack) -> Option<bool> {
     is_local.then(|| stack.local_state().is_some())
 }
 
-/// Of the objects with one key, keeps those with the best evidence. If several are left, their moves
-/// get the `other_end` of each other as a rival.
-fn keep_best<Key: Eq + Hash>(
-    moves: &mut [StackMove],
-    key: fn(&StackMove, &MovedObject) -> Key,
-    other_end: fn(&StackMove) -> StackId,
-) {
-    // Two environments have the same addresses. An object goes where its neighbours go.
-    let ranks = Vec::from_iter(moves.iter().map(|it| {
-        (
-            it.best_evidence(),
-            it.objects.len(),
-            it.keeps_environment() == Some(true),
-        )
-    }));
-    let mut candidates = FxHashMap::<_, Vec<_>>::default();
-    for (found, rank) in moves.iter().zip(&ranks) {
+/// Leaves each object in the one move that fits it best.
+fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
+    let mut candidates = Vec::new();
+    for found in &*moves {
+        // Two environments have the same addresses. An object goes where its neighbours go.
+        let keeps_environment = found.keeps_environment() == Some(true);
+        let company = (
+            found.best_evidence(),
+            found.objects.len(),
+            keeps_environment,
+        );
         for object in &found.objects {
-            let candidate = ((object.is_certain(), rank), other_end(found));
-            candidates
-                .entry(key(found, object))
-                .or_default()
-                .push(candidate);
+            let (old, new) = (snapshot.address(found.old_row(object)), &object.new_address);
+            // A resource that gives no warning must not hide an equal one that does.
+            let counts = found.is_credible(object) && !allows_new_object(snapshot, found.to, new);
+            candidates.push(Candidate {
+                ends: [(found.from, old), (found.to, new)],
+                rank: (object.is_certain(), company, object.has_import(), counts),
+            });
         }
     }
-    for (found, rank) in moves.iter_mut().zip(&ranks) {
-        for object in std::mem::take(&mut found.objects) {
-            let others = candidates[&key(found, &object)].iter();
-            let own = (object.is_certain(), rank);
-            match others.filter(|(_, stack)| *stack != other_end(found)).max() {
-                Some((best, _)) if *best > own => continue,
-                Some((best, stack)) if *best == own => found.rival = Some(*stack),
-                _ => {}
+    let chosen = choose_candidates(&candidates);
+    let mut choices = (0..candidates.len()).map(|at| chosen.get(&at));
+    for found in moves {
+        for (object, choice) in take(&mut found.objects).into_iter().zip(&mut choices) {
+            if let Some(rival) = choice {
+                found.rival = found.rival.or(*rival);
+                found.objects.push(object);
             }
-            found.objects.push(object);
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::moves::{BlockLikeness, resources_lacking_import};
+use gantrycd_plan::moves::{MergedObject, merged_objects};
 
 use crate::harm::stack_moves::allows_new_object;
+use crate::harm::stack_moves::matching::{Candidate, choose_candidates};
 
 use super::Snapshot;
 
@@ -19,9 +20,40 @@ pub struct MergedStack {
 
 /// With a state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
 pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
-    let mut merged = Vec::new();
+    let (pairs, mut candidates) = (compare_pairs(snapshot), Vec::new());
+    for (from, to, objects) in &pairs {
+        // An object without a name goes where its neighbours go.
+        let names = objects.iter().filter(|object| object.is_named).count();
+        candidates.extend(objects.iter().map(|object| Candidate {
+            ends: [(*from, &object.old_address), (*to, &object.new_address)],
+            rank: (object.is_named, object.is_same_place, names),
+        }));
+    }
+    let (chosen, mut positions, mut merged) = (choose_candidates(&candidates), 0.., Vec::new());
+    for (from, to, objects) in pairs {
+        let mut created = Vec::new();
+        for (object, at) in objects.into_iter().zip(&mut positions) {
+            if chosen.contains_key(&at)
+                && object.lacks_import
+                && !allows_new_object(snapshot, to, &object.new_address)
+            {
+                created.push(object.new_address);
+            }
+        }
+        created.sort_unstable();
+        created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
+        if !created.is_empty() {
+            merged.push(MergedStack { from, to, created });
+        }
+    }
+    merged
+}
+
+/// The deleted stacks, each with every stack that may have some of its objects.
+fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<MergedObject>)> {
+    let mut pairs = Vec::new();
     let Some(revision) = &snapshot.revision else {
-        return merged;
+        return pairs;
     };
     for (&(from, to), blocks) in &revision.pasted {
         let has_state = snapshot
@@ -30,24 +62,17 @@ pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
             .is_some_and(|it| it.knows_all_rows());
         // A whole stack that moves needs its state, and no imports.
         let is_inherited = revision.heirs(from).contains(&to) && !snapshot.knows_all_rows(to);
-        if revision.successor(from).is_some() || has_state || is_inherited {
-            continue;
-        }
-        let stack = &snapshot.stacks[to];
-        if !stack.completeness.is_deployed() || !stack.completeness.is_root_module() {
-            continue;
-        }
-        let mut created = resources_lacking_import(stack);
-        created.retain(|address| {
-            (blocks.iter()).any(|it| it.likeness >= BlockLikeness::Likely && it.declares(address))
-                && !allows_new_object(snapshot, to, address)
-        });
-        created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
-        if !created.is_empty() {
-            merged.push(MergedStack { from, to, created });
+        let new = snapshot.stacks.lazy(to);
+        if let Some(old) = revision.deleted.get(&from)
+            && !has_state
+            && !is_inherited
+            && new.completeness.is_deployed()
+            && new.completeness.is_root_module()
+        {
+            pairs.push((from, to, merged_objects(old.force(), new.force(), blocks)));
         }
     }
-    merged
+    pairs
 }
 
 impl MergedStack {

@@ -3,6 +3,7 @@
 mod comparison;
 mod instances;
 mod loss;
+mod merged_objects;
 mod renamed_blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +20,9 @@ use super::moved_object::{Mismatch, MoveEvidence, MovedObject};
 use super::pasted_block::PastedBlock;
 use super::signs::{MoveSign, first_unread_call};
 
-use loss::{find_loss, needs_import};
+use loss::find_loss;
+
+pub use merged_objects::{MergedObject, merged_objects};
 
 /// The search between two stacks.
 struct MoveSearch<'a, 'old, 'new> {
@@ -74,15 +77,6 @@ pub fn moved_objects(
 pub fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
     let resources = with_evaluations(stack, |it| list_new_resources(it, stack));
     resources.unwrap_or_default().into_keys()
-}
-
-/// The new resources without an import, except for those whose creation takes an object over intact.
-pub fn resources_lacking_import(stack: &Stack) -> Vec<Address> {
-    let resources = with_evaluations(stack, |it| {
-        let new = list_new_resources(it, stack).into_keys();
-        Vec::from_iter(new.filter(|new| stack.imports_of(new).is_empty() && needs_import(it, new)))
-    });
-    resources.unwrap_or_default()
 }
 
 /// The objects that may move from `old` to `new`, sorted by their old row. `evaluations` belong

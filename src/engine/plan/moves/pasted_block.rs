@@ -34,33 +34,41 @@ impl PastedBlock {
     /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if it
     /// is not in this block.
     pub fn find_new_address(&self, address: &Address) -> Option<Address> {
-        let inner = strip_labels(address, &self.old)?;
-        let labels = Vec::from_iter(self.new.iter().map(|it| &**it).chain(inner));
-        let [calls @ .., _, name] = &labels[..] else {
-            return None;
-        };
-        // The calls below the pasted one are the same, so the keys line up from the inside.
-        let mut keys = address
-            .module
-            .steps()
-            .iter()
-            .rev()
-            .map(|(_, key)| key.clone());
-        let steps = calls
-            .iter()
-            .rev()
-            .map(|call| ((*call).into(), keys.next().flatten()));
-        Some(Address {
-            module: Vec::from_iter(steps).into_iter().rev().collect(),
-            name: (*name).into(),
-            ..address.clone()
-        })
+        replace_labels(address, &self.old, &self.new)
+    }
+
+    pub(super) fn find_old_address(&self, address: &Address) -> Option<Address> {
+        replace_labels(address, &self.new, &self.old)
     }
 
     /// Whether it declares a resource of the new stack.
-    pub fn declares(&self, address: &Address) -> bool {
+    pub(super) fn declares(&self, address: &Address) -> bool {
         strip_labels(address, &self.new).is_some()
     }
+}
+
+fn replace_labels(address: &Address, from: &[Box<str>], to: &[Box<str>]) -> Option<Address> {
+    let inner = strip_labels(address, from)?;
+    let labels = Vec::from_iter(to.iter().map(|it| &**it).chain(inner));
+    let [calls @ .., _, name] = &labels[..] else {
+        return None;
+    };
+    // The calls below the pasted one are the same, so the keys line up from the inside.
+    let mut keys = address
+        .module
+        .steps()
+        .iter()
+        .rev()
+        .map(|(_, key)| key.clone());
+    let steps = calls
+        .iter()
+        .rev()
+        .map(|call| ((*call).into(), keys.next().flatten()));
+    Some(Address {
+        module: Vec::from_iter(steps).into_iter().rev().collect(),
+        name: (*name).into(),
+        ..address.clone()
+    })
 }
 
 pub(crate) fn block_labels(address: &Address) -> Vec<&str> {

@@ -112,7 +112,7 @@ fn spell_keys(address: &Address) -> Vec<String> {
     list_keys(address).map(spell).collect()
 }
 
-fn have_same_kinds_of_keys(old: &Address, new: &Address) -> bool {
+pub(super) fn have_same_kinds_of_keys(old: &Address, new: &Address) -> bool {
     list_keys(old)
         .map(discriminant)
         .eq(list_keys(new).map(discriminant))

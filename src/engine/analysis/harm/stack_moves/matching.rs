@@ -1,0 +1,78 @@
+//! Gives each old object at most one destination, and each new resource at most one origin.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use gantrycd_base::limits::Limit;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use rustc_hash::FxHashMap;
+
+/// An old object, and a new resource that may stand for it.
+pub(crate) struct Candidate<'a, Rank> {
+    /// The old end comes first.
+    pub ends: [(StackId, &'a Address); 2],
+    /// The greatest wins. Among equals, the nearest stacks do.
+    pub rank: Rank,
+}
+
+/// The positions of the chosen candidates, each with a third stack that fits equally well.
+pub(crate) fn choose_candidates(
+    candidates: &[Candidate<impl Ord>],
+) -> FxHashMap<usize, Option<StackId>> {
+    let nearness = Vec::from_iter(candidates.iter().map(|candidate| {
+        let [(old, _), (new, _)] = candidate.ends;
+        let is_shared = |word: &&str| split_name(new).any(|other| other == *word);
+        split_name(old).filter(is_shared).count()
+    }));
+    let mut order = Vec::from_iter(0..candidates.len());
+    order.sort_by_key(|&at| Reverse((&candidates[at].rank, nearness[at])));
+    let keys = |at: usize| [0, 1].map(|side| (side, candidates[at].ends[side]));
+    let (mut chosen, mut winners, mut losers) =
+        (FxHashMap::default(), FxHashMap::default(), Vec::new());
+    for at in order {
+        if keys(at).iter().any(|key| winners.contains_key(key)) {
+            losers.push(at);
+        } else {
+            winners.extend(keys(at).map(|key| (key, at)));
+            chosen.insert(at, None);
+        }
+    }
+    for at in losers {
+        let [old, new] = keys(at);
+        for (shared, other @ (_, (rival, _))) in [(old, new), (new, old)] {
+            // Names of stacks are too weak for a fix, unless they give the rival a partner too.
+            if let Some(&winner) = winners.get(&shared)
+                && candidates[winner].rank == candidates[at].rank
+                && (nearness[winner] <= nearness[at] || !winners.contains_key(&other))
+            {
+                chosen.insert(winner, Some(rival));
+            }
+        }
+    }
+    chosen
+}
+
+/// The words in the name of a stack. Two stacks of one environment mostly share one.
+fn split_name(stack: StackId) -> impl Iterator<Item = &'static str> {
+    stack.name().split(['/', '@', '-', '_'])
+}
+
+/// Pairs each target with the sources that share its rarest word: `prod/db` with `prod/app`.
+pub(super) fn pair_neighbours(sources: &[StackId], targets: &[StackId]) -> Vec<(StackId, StackId)> {
+    let (mut by_word, mut pairs) = (FxHashMap::<_, Vec<_>>::default(), Vec::new());
+    for &from in sources {
+        for word in BTreeSet::from_iter(split_name(from)) {
+            by_word.entry(word).or_default().push(from);
+        }
+    }
+    for &to in targets {
+        let groups = split_name(to).filter_map(|word| by_word.get(word));
+        if let Some(nearest) = groups.min_by_key(|group| group.len())
+            && Limit::MoveOrigins.allows(nearest.len())
+        {
+            pairs.extend(nearest.iter().map(|from| (*from, to)));
+        }
+    }
+    pairs
+}

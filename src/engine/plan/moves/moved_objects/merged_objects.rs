@@ -1,0 +1,103 @@
+//! Pairs the resources of a deleted stack that has no known state with those of another stack.
+
+use gantrycd_identity::mention::OwnName;
+use gantrycd_identity::{Address, ProviderRules};
+
+use crate::evaluation::{Evaluations, Guesses, Instance};
+use crate::model::{Place, PlaceMatch, Stack};
+use crate::moves::likeness::compare_names;
+use crate::moves::pasted_block::{BlockLikeness, PastedBlock};
+use crate::moves::signs::first_unread_call;
+use crate::predict::with_evaluations;
+
+use super::instances::have_same_kinds_of_keys;
+use super::list_new_resources;
+use super::loss::needs_import;
+
+/// A resource of a deleted stack, and a new resource that may have its object.
+pub struct MergedObject {
+    pub old_address: Address,
+    pub new_address: Address,
+    /// Whether both give their object the same name.
+    pub is_named: bool,
+    pub is_same_place: bool,
+    /// Whether the new resource needs an `import` block, and has none.
+    pub lacks_import: bool,
+}
+
+/// Leaves out the resources whose names or places are known to differ.
+pub fn merged_objects(old: &Stack, new: &Stack, pasted: &[PastedBlock]) -> Vec<MergedObject> {
+    let found = with_evaluations(old, |old| {
+        with_evaluations(new, |own| pair_resources(old, own, new, pasted))
+    });
+    found.flatten().unwrap_or_default()
+}
+
+fn pair_resources(
+    old: &Evaluations,
+    new: &Evaluations,
+    stack: &Stack,
+    pasted: &[PastedBlock],
+) -> Vec<MergedObject> {
+    let (old_guesses, new_guesses) = (Guesses::new(old), Guesses::new(new));
+    let (resources, mut found) = (list_new_resources(new, stack), Vec::new());
+    for block in pasted
+        .iter()
+        .filter(|it| it.likeness >= BlockLikeness::Likely)
+    {
+        let (mut objects, mut has_other_name) = (Vec::new(), false);
+        for address in resources.keys() {
+            if let Some(old_address) = block.find_old_address(address)
+                && let Some((old_place, old_names)) = describe(old, &old_guesses, &old_address)
+                && let Some((place, names)) = describe(new, &new_guesses, address)
+                && place.compare(old_place) != PlaceMatch::Apart
+            {
+                let is_named = compare_names(&old_names, &names);
+                has_other_name |= is_named.is_none();
+                objects.extend(is_named.map(|is_named| MergedObject {
+                    old_address,
+                    new_address: address.clone(),
+                    is_named,
+                    is_same_place: place.compare(old_place) == PlaceMatch::Same,
+                    lacks_import: stack.imports_of(address).is_empty()
+                        && needs_import(new, address),
+                }));
+            }
+        }
+        // If a call gives its table another name, the key beside that table is a new one too.
+        if !has_other_name || objects.iter().any(|object| object.is_named) {
+            found.append(&mut objects);
+        }
+    }
+    found
+}
+
+/// The place and the names of an object. `None` if the stack certainly has no such resource.
+fn describe(
+    evaluations: &Evaluations,
+    guesses: &Guesses,
+    address: &Address,
+) -> Option<(Place, Vec<OwnName>)> {
+    let Some(id) = evaluations.find_resource(address) else {
+        first_unread_call(evaluations.tree, address)?;
+        let provider = ProviderRules::for_type(&address.resource_type).name;
+        return Some((evaluations.find_default_place(provider), Vec::new()));
+    };
+    if evaluations.presence_with_defaults(address, id) == Some(false) {
+        // The paste may have turned `count` into `for_each`. Otherwise, the key is a new one.
+        let instances = evaluations.instances(id);
+        let (Instance::Known(other) | Instance::Any(other, _)) = instances.first()?;
+        if have_same_kinds_of_keys(other, address) {
+            return None;
+        }
+    }
+    let block = evaluations.resource(id);
+    let mut names = evaluations.configured_names(guesses, address, block);
+    names.retain(|name| name.path != block.tag_scheme().own);
+    Some((
+        evaluations
+            .find_place(address, block)
+            .for_own_names(address),
+        names,
+    ))
+}
