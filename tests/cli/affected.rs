@@ -81,6 +81,28 @@ fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
     }
 }
 
+#[test]
+fn a_source_with_backslashes_and_a_marked_glob_count() {
+    let workspace = Example::empty();
+    workspace.write("api/main.tf", API.replace("../modules/", r"..\\modules\\"));
+    workspace.write("modules/queue/main.tf", QUEUE);
+    workspace.write("unit/main.tf", "");
+    let unit = "locals {\n  files = mark_glob_as_read(\"../data/*.yaml\")\n}\n";
+    workspace.write("unit/terragrunt.hcl", unit);
+    for (file, expected) in [
+        ("modules/queue/orders.json", "api\n"),
+        ("data/deleted.yaml", "unit\n"),
+        ("data/README.md", ""),
+        ("other/teams.yaml", ""),
+    ] {
+        assert_eq!(
+            run(workspace.root(), &["affected", file]).out,
+            expected,
+            "{file}"
+        );
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn the_target_of_a_link_counts_even_if_it_is_deleted() {

@@ -261,3 +261,64 @@ fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
     repository.run("import-state shop shop.json");
     assert_eq!(repository.new_findings(), WARNINGS);
 }
+
+#[test]
+fn a_description_shows_a_move_with_a_new_label_and_an_edit() {
+    let tagged = KEY.replace(
+        "description         = \"orders\"",
+        "tags = merge({}, { Name = \"orders\" })",
+    );
+    for old in [KEY, &tagged] {
+        let repository = paste(old, &old.replace("main", "new").replace("true", "false"));
+        assert_eq!(repository.new_findings(), WARNINGS);
+        store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        assert!(
+            repository
+                .run("finish-move --since=HEAD")
+                .out
+                .contains(KEY_ID)
+        );
+    }
+}
+
+#[test]
+fn another_name_or_account_is_no_merge() {
+    let call = |name: &str| {
+        format!("module \"t\" {{\n  source = \"../modules/t\"\n  name = \"{name}\"\n}}\n")
+    };
+    let repository = Repository::new(&[("shop", &call("scratch")), ("orders", TOPIC)]);
+    let table = TABLE.replace("local.prefix", "var.name");
+    repository.write(
+        "modules/t/main.tf",
+        format!("variable \"name\" {{}}\n{table}{KEY}"),
+    );
+    repository.commit();
+    repository.delete_directory("shop");
+    repository.write("orders/pasted.tf", call("sales"));
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("orders/pasted.tf", call("scratch"));
+    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    repository.edit("orders/setup.tf", "1111", "4444");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn each_environment_has_its_own_merge() {
+    let (repository, environments) = (Repository::new(&[]), ["dev", "prod", "stage"]);
+    for name in environments {
+        repository.add_stack(&format!("{name}/old"), KEY);
+        repository.add_stack(&format!("{name}/new"), &TOPIC.replace("sales", name));
+    }
+    repository.commit();
+    for name in environments {
+        repository.delete_directory(&format!("{name}/old"));
+        repository.write(&format!("{name}/new/pasted.tf"), KEY);
+    }
+    assert_eq!(repository.new_findings().len(), environments.len());
+    let text = repository.run("check --since=HEAD").out;
+    for name in environments {
+        let title =
+            format!("{name}/new creates this key again, although the deleted stack {name}/old");
+        assert!(text.contains(&title), "{text}");
+    }
+}

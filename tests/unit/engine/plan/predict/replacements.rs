@@ -287,6 +287,58 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
 }
 
 #[test]
+fn a_release_decides_for_all_its_patches() {
+    let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
+    let block = "resource \"google_sql_database_instance\" \"d\" {\nname = \"shop\"\nsettings { disk_type = \"PD_SSD\" }\n}";
+    let predict = |constraint| predict(&(require("google", constraint) + block), state);
+    for constraint in ["7.35.0", "~> 7.33.0", "~> 7.43.0", "~> 6"] {
+        let replaced = "google_sql_database_instance.d: `settings.disk_type` changes";
+        assert_eq!(predict(constraint), [replaced], "{constraint}");
+    }
+    assert!(predict("7.44.0").is_empty() && predict("~> 7").is_empty());
+}
+
+#[test]
+fn a_certificate_records_its_domain_among_its_further_names() {
+    let state = "aws_acm_certificate.c .domain_name=a.test .subject_alternative_names[]=a.test,b.test,c.test";
+    for (names, is_replaced) in [
+        (&["b.test", "c.test"][..], false),
+        (&["a.test", "c.test", "b.test"], false),
+        (&["b.test", "c.test", "d.test"], true),
+        (&["b.test"], true),
+    ] {
+        let block = format!(
+            "resource \"aws_acm_certificate\" \"c\" {{\ndomain_name = \"a.test\"\nsubject_alternative_names = {names:?}\n}}"
+        );
+        let replaced = "aws_acm_certificate.c: `subject_alternative_names` changes";
+        assert_eq!(
+            predict(&block, state) == [replaced],
+            is_replaced,
+            "{names:?}"
+        );
+    }
+}
+
+#[test]
+fn both_spellings_of_the_workspace_are_known() {
+    for tool in ["terraform", "tofu"] {
+        let block =
+            format!("resource \"aws_ebs_volume\" \"e\" {{ availability_zone = {tool}.workspace }}");
+        let predict = |zone| {
+            predict(
+                &block,
+                &format!("aws_ebs_volume.e .availability_zone={zone}"),
+            )
+        };
+        assert_eq!(
+            predict("other"),
+            ["aws_ebs_volume.e: `availability_zone` changes"]
+        );
+        assert!(predict("default").is_empty());
+    }
+}
+
+#[test]
 fn a_constraint_can_demand_a_newer_major_version() {
     let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
     let expected = "aws_vpc.v? cidr_block differs from its recorded value";

@@ -1,5 +1,6 @@
 //! Resources that move from the stack `a` to the stack `b`.
 
+mod destinations;
 mod findings;
 mod fix;
 mod imports;

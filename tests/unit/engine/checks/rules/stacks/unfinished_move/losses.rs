@@ -5,7 +5,7 @@ use gantrycd_views::report::ApplyOrder;
 
 use super::fix::{assert_refused, finish};
 use super::{
-    KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, pasted, stack,
+    KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted, stack,
 };
 
 const LOSS: [&str; 2] = ["warning in a: a destroys", "warning in b"];
@@ -180,4 +180,52 @@ fn an_object_that_the_provider_may_keep_moves_too() {
         written.contains("removed {") && written.contains("import {"),
         "{written}"
     );
+}
+
+#[test]
+fn a_type_without_a_row_may_hold_data() {
+    let block = r#"resource "hcloud_volume" "db" { name = "tenant-data" }"#;
+    let row = "hcloud_volume.db .id=4711 .name=tenant-data";
+    let text = pasted(&[block], &[row]);
+    assert!(!assert_findings(&text, &LOSS).contains("scopes"));
+    let snapshot = Fixture::new(&text).snapshot();
+    assert!(!ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect()).is_safe());
+    assert_refused(&text, "write its `import` block yourself");
+    assert!(
+        finish(&pasted(
+            &[block, &import("hcloud_volume.db", "4711")],
+            &[row]
+        ))
+        .contains("removed {")
+    );
+
+    assert_findings(&pasted(&[&block.replace("db", "other")], &[row]), &LOSS);
+    assert_findings(&pasted(&[&block.replace("tenant", "search")], &[row]), &[]);
+    for (resource_type, expected) in [
+        ("aws_lightsail_disk", LOSS),
+        ("aws_ami", LOSS),
+        ("time_offset", NOTE),
+    ] {
+        let block = format!("resource \"{resource_type}\" \"x\" {{}}");
+        assert_findings(
+            &pasted(&[&block], &[&format!("{resource_type}.x")]),
+            &expected,
+        );
+    }
+}
+
+#[test]
+fn the_name_tag_shows_a_move_under_a_new_label() {
+    let block = r#"resource "aws_efs_file_system" "new" { tags = { Name = "ledger" } }"#;
+    let row = "aws_efs_file_system.old tag:Name=ledger \
+        arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/fs-0123456789abcdef0";
+    assert_findings(&pasted(&[block], &[row]), &LOSS);
+    assert!(finish(&pasted(&[block], &[row])).contains("fs-0123456789abcdef0"));
+    for (own, other) in [
+        ("ledger", "logs"),
+        ("eu-west-1", "eu-west-2"),
+        ("1111", "4444"),
+    ] {
+        assert_findings(&pasted(&[block], &[&row.replace(own, other)]), &[]);
+    }
 }

@@ -1,0 +1,73 @@
+//! Each object has at most one destination, and each new resource at most one origin.
+
+use gantrycd_fixture::Fixture;
+
+use super::fix::{assert_refused, finish, finish_first_move};
+use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack};
+
+#[test]
+fn each_environment_has_its_own_move() {
+    // The second number exceeds the limit of origins.
+    for count in [3, 70] {
+        let text = String::from_iter((0..count).map(|at| {
+            let row = KEY_ROW.replace("1234abcd", &format!("{at:08}"));
+            stack(&format!("e{at}/app"), &[], &[&row]) + &stack(&format!("db/e{at}"), &[KEY], &[])
+        }));
+        let fixture = Fixture::new(&text);
+        let snapshot = fixture.snapshot();
+        assert_eq!(snapshot.stack_moves().len(), count);
+        for found in snapshot.stack_moves() {
+            assert_eq!(
+                found.from.name().strip_suffix("/app"),
+                found.to.name().strip_prefix("db/")
+            );
+        }
+        assert!(finish_first_move(&snapshot).is_ok());
+    }
+}
+
+#[test]
+fn the_nearest_of_two_destinations_is_named_but_gets_no_fix() {
+    let text = |block: &str| {
+        stack("prod/app", &[], &[KEY_ROW])
+            + &stack("dev/db", &[KEY], &[])
+            + &stack("prod/db", &[block], &[])
+    };
+    assert_findings(&text(KEY), &["warning in prod/app", "warning in prod/db"]);
+    assert_refused(&text(KEY), "dev/db fits one of the resources");
+    let allowed = text(&format!("# gantrycd-ls: allow unfinished-move\n{KEY}"));
+    assert_findings(&allowed, &["warning in dev/db", "warning in prod/app"]);
+}
+
+#[test]
+fn the_keys_of_an_output_show_the_new_instances() {
+    let blocks = r#"data "terraform_remote_state" "c" {
+  backend = "local"
+  config  = { path = "../c/terraform.tfstate" }
+}
+resource "aws_iam_role" "team" {
+  for_each = data.terraform_remote_state.c.outputs.teams
+  name     = each.key
+}"#;
+    let row = r#"aws_iam_role.team["red"] arn=arn:aws:iam::111122223333:role/red .name=red"#;
+    let text = |key: &str| {
+        let output = format!("output \"teams\" {{ value = {{ {key} = 1 }} }}");
+        pasted(&[blocks], &[row])
+            + &stack("c", &[&output], &[&format!("output.teams={{\"{key}\":1}}")])
+    };
+    assert!(finish(&text("red")).contains(r#"to = aws_iam_role.team["red"]"#));
+    assert_refused(&text("blue"), "write its `import` block yourself");
+}
+
+#[test]
+fn an_import_id_can_have_the_region_of_the_provider() {
+    let text = |id: &str| {
+        let import = import("aws_vpc.main", &format!("{id}@eu-west-1"));
+        stack("a", &[VPC], &[VPC_ROWS]) + &stack("b", &[VPC.lines().next().unwrap(), &import], &[])
+    };
+    assert_findings(
+        &text("vpc-0123456789abcdef0"),
+        &["error in a", "error in b"],
+    );
+    assert_findings(&text("vpc-0123456789abcdef1"), &[]);
+}
