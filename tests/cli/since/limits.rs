@@ -89,3 +89,25 @@ fn a_cut_search_for_moves_fails_if_data_may_move() {
         "{text}"
     );
 }
+
+#[test]
+fn merges_beyond_the_limit_are_found_between_neighbours() {
+    let key = "resource \"aws_kms_key\" \"main\" {}\n";
+    let repository = Repository::new(&[
+        ("dev/old", key),
+        ("prod/old", key),
+        ("dev/new", ROLE),
+        ("prod/new", PROFILE),
+    ]);
+    for name in ["dev", "prod"] {
+        repository.delete_directory(&format!("{name}/old"));
+        repository.write(&format!("{name}/new/pasted.tf"), key);
+    }
+    let (limits, cache) = (r#"{"MoveOrigins": 1}"#, Example::empty());
+    let (_, text) = run_with_limits(&repository, &cache, limits, "check --since=HEAD");
+    assert_eq!(
+        text.matches("warning[unfinished-move]").count(),
+        2,
+        "{text}"
+    );
+}

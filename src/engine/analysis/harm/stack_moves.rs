@@ -24,7 +24,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::abandoned_states::find_abandoned_copy;
 use crate::{CutSearches, Snapshot};
 
-use matching::{Candidate, choose_candidates, pair_neighbours};
+use matching::{Candidate, Neighbours, choose_candidates};
 
 pub use stack_move::StackMove;
 
@@ -131,8 +131,11 @@ fn find_common_signs(
                 sources.iter().for_each(|from| cuts.add_move(*from, limit));
             }
             if !sign.is_type() {
-                for pair in pair_neighbours(sources, &targets) {
-                    common.entry(pair).or_default().push(*sign);
+                let neighbours = Neighbours::new(sources, |from| from);
+                for to in targets {
+                    for from in neighbours.find(to) {
+                        common.entry((*from, to)).or_default().push(*sign);
+                    }
                 }
             }
             continue;

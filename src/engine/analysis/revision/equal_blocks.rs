@@ -15,6 +15,7 @@ use gantrycd_plan::moves::{BlockLabels, BlockLikeness, PastedBlock};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::CutSearches;
+use crate::harm::stack_moves::matching::Neighbours;
 
 use super::Snapshot;
 
@@ -85,7 +86,7 @@ pub(super) fn find_pasted_blocks(
         // Most changes delete no block, and need no list of their new ones.
         return pasted;
     }
-    let mut crowded = FxHashSet::default();
+    let mut crowded = FxHashMap::default();
     for &id in changed {
         let old = predecessors.get(&id).and_then(|it| find_tree(older, *it));
         for new in &list_own_blocks(id, find_tree(current, id), old) {
@@ -93,19 +94,23 @@ pub(super) fn find_pasted_blocks(
                 continue;
             };
             for key in list_keys(new, search.has_import(new)) {
-                let origins = by_key.get(&key).map_or(&[][..], Vec::as_slice);
+                let mut origins = by_key.get(&key).map_or(&[][..], Vec::as_slice);
                 if !Limit::MoveOrigins.allows(origins.len()) {
                     let mut first = origins.iter().take(Limit::MoveOrigins.maximum() + 1);
                     let may_move = first
                         .any(|old| search.compare(old, new, &key) > Some(BlockLikeness::Common));
-                    if may_move && crowded.insert(origins.as_ptr()) {
+                    if !may_move {
+                        continue;
+                    }
+                    let neighbours = crowded.entry(origins.as_ptr()).or_insert_with(|| {
                         for old in origins {
                             // A deleted stack has no place for a finding.
                             let stack = current.stacks.get_lazy(old.stack).map_or(id, |it| it.id);
                             cuts.add_move(stack, Limit::MoveOrigins);
                         }
-                    }
-                    continue;
+                        Neighbours::new(origins, |old| old.stack)
+                    });
+                    origins = neighbours.find(id);
                 }
                 for old in origins {
                     if let Some(likeness) = search.compare(old, new, &key) {

@@ -58,21 +58,26 @@ fn split_name(stack: StackId) -> impl Iterator<Item = &'static str> {
     stack.name().split(['/', '@', '-', '_'])
 }
 
-/// Pairs each target with the sources that share its rarest word: `prod/db` with `prod/app`.
-pub(super) fn pair_neighbours(sources: &[StackId], targets: &[StackId]) -> Vec<(StackId, StackId)> {
-    let (mut by_word, mut pairs) = (FxHashMap::<_, Vec<_>>::default(), Vec::new());
-    for &from in sources {
-        for word in BTreeSet::from_iter(split_name(from)) {
-            by_word.entry(word).or_default().push(from);
+/// Narrows a list of origins that exceeds the limit, by the words in the names of their stacks.
+pub(crate) struct Neighbours<Origin>(FxHashMap<&'static str, Vec<Origin>>);
+
+impl<Origin: Copy> Neighbours<Origin> {
+    pub(crate) fn new(origins: &[Origin], stack: impl Fn(Origin) -> StackId) -> Self {
+        let mut by_word = FxHashMap::<_, Vec<_>>::default();
+        for &origin in origins {
+            for word in BTreeSet::from_iter(split_name(stack(origin))) {
+                by_word.entry(word).or_default().push(origin);
+            }
+        }
+        Self(by_word)
+    }
+
+    /// The origins that share the rarest word of a stack: those in `prod/app` for `prod/db`.
+    pub(crate) fn find(&self, stack: StackId) -> &[Origin] {
+        let groups = split_name(stack).filter_map(|word| self.0.get(word));
+        match groups.min_by_key(|group| group.len()) {
+            Some(nearest) if Limit::MoveOrigins.allows(nearest.len()) => nearest,
+            _ => &[],
         }
     }
-    for &to in targets {
-        let groups = split_name(to).filter_map(|word| by_word.get(word));
-        if let Some(nearest) = groups.min_by_key(|group| group.len())
-            && Limit::MoveOrigins.allows(nearest.len())
-        {
-            pairs.extend(nearest.iter().map(|from| (*from, to)));
-        }
-    }
-    pairs
 }
