@@ -587,7 +587,9 @@ fn read_input<'a>(
             at_path(&arguments(name), rest)
         }
         KeyInput::Placement(part) => known(placement(part).map(|text| text.to_string())),
-        KeyInput::Provider(_) | KeyInput::Id | KeyInput::Host => KeyValues::new(),
+        KeyInput::Provider(_) | KeyInput::Id | KeyInput::Host | KeyInput::Service => {
+            KeyValues::new()
+        }
     }
 }
 

@@ -45,6 +45,9 @@ pub enum KeyInput {
     Id,
     /// `@host`: the id of the cluster or server that a recorded resource is in.
     Host,
+    /// `@service`: the second word of the type. A path of Google Cloud lacks it, so a GKE cluster and a
+    /// Redis cluster can have one id.
+    Service,
 }
 
 /// One part of an id, of a key or of an entry: its alternatives, each with its terms. Thousands of
@@ -185,6 +188,7 @@ fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
     let input = match (name.strip_prefix('@'), name.strip_prefix("provider.")) {
         (Some("id"), _) => KeyInput::Id,
         (Some("host"), _) => KeyInput::Host,
+        (Some("service"), _) => KeyInput::Service,
         (Some(part), _) => KeyInput::Placement(part.into()),
         (_, Some(path)) => KeyInput::Provider(path),
         (None, None) => name

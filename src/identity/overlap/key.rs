@@ -289,7 +289,9 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     let name = match input {
         KeyInput::Attribute(name) | KeyInput::Provider(name) => name,
         KeyInput::Id => "id",
-        KeyInput::Placement(_) | KeyInput::Written(_) | KeyInput::Host => return None,
+        KeyInput::Placement(_) | KeyInput::Written(_) | KeyInput::Host | KeyInput::Service => {
+            return None;
+        }
     };
     let value = source(input).into_iter().next()??;
     let is_shown = !is_hashed(&value)

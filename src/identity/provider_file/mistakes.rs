@@ -191,7 +191,7 @@ impl ProviderFile {
             KeyInput::Placement(PlacementPart::Account | PlacementPart::Declared) | KeyInput::Host => {
                 require(self.endpoint.is_some(), at, "The rule needs an endpoint, but the file has no `endpoint`")
             }
-            KeyInput::Placement(_) | KeyInput::Id => require(false, at, "Only `@endpoint` and `@declared` start with `@`"),
+            KeyInput::Placement(_) | KeyInput::Id | KeyInput::Service => require(false, at, "Only `@endpoint` and `@declared` start with `@`"),
         })
     }
 

@@ -94,6 +94,8 @@ pub(crate) enum NormalForm {
     Parent,
     /// An Azure id, and all ids above it.
     Ancestors,
+    /// The objects above a path of Google Cloud, without its project and its location.
+    Containers,
     /// The resource group that lists the Azure resource with this id.
     ResourceGroup,
     /// The value can name a person, so only its hash is stored. This must be the last form.
@@ -216,10 +218,22 @@ impl NormalForm {
                     .map(|end| known(&id[..end]))
                     .collect();
             }
+            Self::Containers => return list_containers(text).map(known).collect(),
             Self::ResourceGroup => listing_group(&azure_id()).and_then(known),
         };
         smallvec![value]
     }
+}
+
+/// After the scope, each object adds two segments: `projects/P/locations/L/clusters/C/nodePools/N`.
+fn list_containers(path: &str) -> impl Iterator<Item = &str> {
+    let scope_length = match path.split('/').nth(2) {
+        Some("locations" | "regions" | "zones") => 4,
+        Some("global") => 3,
+        _ => 2,
+    };
+    let ends = path.match_indices('/').skip(scope_length + 1).step_by(2);
+    ends.map(|(end, _)| &path[..end])
 }
 
 /// An IPv6 subnet nearly always has one size, so equal ranges are enough for it.

@@ -230,7 +230,7 @@ impl<'a, 'c> NameReader<'a, 'c> {
             KeyInput::Provider(path) => {
                 return self.configuration.provider_argument(self.address, path);
             }
-            KeyInput::Id | KeyInput::Host => return KeyValues::new(),
+            KeyInput::Id | KeyInput::Host | KeyInput::Service => return KeyValues::new(),
         };
         values::known(self.placement(part).map(|text| text.to_string()))
     }

@@ -458,6 +458,7 @@ impl<'a> RowReader<'a, '_> {
             // Only the state of a cloud repeats the arguments of its provider.
             KeyInput::Provider(_) if !self.provider.has_identities() => self.planned(input),
             KeyInput::Written(path) => self.written_argument(path).unwrap_or(own),
+            KeyInput::Service => self.planned(input),
             KeyInput::Host => self.evaluate_once(input, || {
                 let host = self.configuration.and_then(|it| it.host(self.row.address));
                 values::known(host.as_deref().map(String::from))
@@ -496,6 +497,7 @@ impl<'a> RowReader<'a, '_> {
             KeyInput::Written(path) if self.row.record.is_none() => {
                 self.written_argument(path).unwrap_or_else(values::unknown)
             }
+            KeyInput::Service => values::known(address.resource_type.split('_').nth(1)),
             KeyInput::Placement(_) | KeyInput::Id | KeyInput::Written(_) | KeyInput::Host => {
                 self.recorded(input)
             }

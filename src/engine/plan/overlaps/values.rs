@@ -20,7 +20,7 @@ pub(super) fn recorded<'a>(
             known(behavior.recorded_placement(row, part))
         }
         KeyInput::Id => provider_id(claim),
-        KeyInput::Provider(_) | KeyInput::Host => KeyValues::new(),
+        KeyInput::Provider(_) | KeyInput::Host | KeyInput::Service => KeyValues::new(),
     }
 }
 
