@@ -110,7 +110,7 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
 /// The stacks that may get other values, also through stacks that pass them on.
 fn find_reached_readers(snapshot: &Snapshot, cuts: &mut CutSearches) -> BTreeSet<StackId> {
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let predicted = stacks.filter(|it| is_predicted(snapshot, it));
+    let predicted = stacks.filter(|it| snapshot.claims.has_stack(it.id));
     let readers: Vec<_> = predicted
         .map(|it| (it.id, list_owners(snapshot, it.id)))
         .collect();
@@ -169,11 +169,6 @@ fn find_unfollowed_outputs(snapshot: &Snapshot, stack: &LazyStack) -> BTreeSet<A
         passed_on.unwrap_or_default()
     });
     &all - &followed
-}
-
-/// A real plan has the values of today, whatever the owners do next.
-fn is_predicted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
-    snapshot.claims.has_stack(stack.id) && stack.plan.is_none()
 }
 
 /// Whether the object of a row holds data, or further stacks need it.
@@ -286,7 +281,7 @@ fn list_given_outputs(
             causes.push((name.clone(), OutputRef { owner, state, name }));
         }
         let mut value = None;
-        if depth > 0 && is_predicted(snapshot, stack) {
+        if depth > 0 && snapshot.claims.has_stack(owner) {
             let earlier = list_given_outputs(snapshot, owner, depth - 1, limits);
             let later = plan_later(snapshot, stack, &earlier);
             limits.extend(later.limits.clone());
@@ -326,7 +321,7 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     }
     let usual = stack.force();
     let later = plan_with(snapshot, usual, given);
-    let removed = list_further_removals(usual, &later);
+    let removed = list_further_removals(snapshot, usual, &later);
     let (changes, own) = (
         predict_output_changes(&later),
         find_output_changes(snapshot, stack.id).list_telling(),
@@ -348,7 +343,7 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
 }
 
 fn plan_with(snapshot: &Snapshot, stack: &Stack, given: &[GivenOutputs]) -> Stack {
-    let mut input = stack.input.clone();
+    let mut input = stack.without_plan();
     for outputs in given {
         let value = ReadableOutputs::Planned(outputs.value.clone());
         input
@@ -359,8 +354,19 @@ fn plan_with(snapshot: &Snapshot, stack: &Stack, given: &[GivenOutputs]) -> Stac
 }
 
 /// The rows whose object only the second plan of a stack removes.
-pub(crate) fn list_further_removals(usual: &Stack, later: &Stack) -> Vec<RowId> {
+pub(crate) fn list_further_removals(
+    snapshot: &Snapshot,
+    usual: &Stack,
+    later: &Stack,
+) -> Vec<RowId> {
     let removes = |stack: &Stack, row: RowId| stack.rows.change(row).action.removes_object();
     let recorded = usual.rows.indices().take(usual.record_count());
-    Vec::from_iter(recorded.filter(|row| removes(later, *row) && !removes(usual, *row)))
+    let mut rows =
+        Vec::from_iter(recorded.filter(|row| removes(later, *row) && !removes(usual, *row)));
+    // The second plan is a prediction, which also differs from a real plan with `-target`.
+    if usual.plan.is_some() && !rows.is_empty() {
+        let predicted = plan_with(snapshot, usual, &[]);
+        rows.retain(|row| !removes(&predicted, *row));
+    }
+    rows
 }

@@ -97,11 +97,7 @@ fn list_reads(
     cuts: &mut CutSearches,
 ) -> Vec<(ValueRead, bool)> {
     let mut reads = Vec::new();
-    // A real plan has read the old values.
-    let dependencies = snapshot
-        .dependencies_of(stack.id)
-        .iter()
-        .take_while(|_| stack.plan.is_none());
+    let dependencies = snapshot.dependencies_of(stack.id).iter();
     for dependency in dependencies.filter(|it| it.timing == Timing::Always) {
         let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
             continue;
@@ -209,7 +205,7 @@ fn find_effects(
         .map(|(read, value)| (snapshot.planned_address(read.reader).clone(), value.clone()));
     let input = StackInput {
         read_values: Some(Arc::new(by_address.collect())),
-        ..usual.input.clone()
+        ..usual.without_plan()
     };
     if may_fail && let Some(location) = find_value_failure(&input, limits) {
         return vec![ValueEffect::Fails(
@@ -219,7 +215,7 @@ fn find_effects(
     }
     let later = plan_stack(input, &snapshot.registry, None);
     limits.extend(later.exceeded_limits());
-    let removed = list_further_removals(usual, &later).into_iter();
+    let removed = list_further_removals(snapshot, usual, &later).into_iter();
     Vec::from_iter(removed.map(|row| {
         ValueEffect::Removes(RowRef {
             stack: stack.id,

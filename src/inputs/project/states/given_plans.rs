@@ -82,6 +82,16 @@ impl StackDefinition {
 }
 
 impl StackInput {
+    /// The input for a prediction from the prior state of its plan. The plan itself has read the values
+    /// of today, whatever other stacks do next.
+    pub fn without_plan(&self) -> Self {
+        let mut input = self.clone();
+        if input.plan.is_some() {
+            Arc::make_mut(&mut input.definition).plan = None;
+        }
+        input
+    }
+
     /// The innermost editable `module` block on the way to an address.
     pub fn module_call_location(&self, address: &Address) -> Option<Location> {
         self.module_call_locations(address).pop()
