@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{assert_hidden, case, edit_plan, findings, harms, run_with_plan};
+use crate::cli::run;
 use crate::support::example::Example;
 use crate::support::tools::can_run_slow;
 
@@ -358,4 +359,37 @@ fn a_copied_backend_key_fails_without_any_stored_state() {
             .iter()
             .any(|it| it["code"] == "shared-state" && it["harm"] == "destroys")
     );
+}
+
+#[test]
+fn the_plan_of_a_renamed_directory_meets_no_copy_of_its_own_state() {
+    let (user, bucket) = (
+        user(),
+        resource("aws_s3_bucket", &json!({ "arn": "arn:aws:s3:::logs" })),
+    );
+    let backend = |key: &str| {
+        format!("terraform {{\nbackend \"s3\" {{\nbucket = \"states\"\n{key}\n}}\n}}\n")
+    };
+    // Either the address or all objects must show that it is one state.
+    for (key, stored, exit_code) in [
+        ("key = \"a\"", vec![&user, &bucket], 0),
+        ("", vec![&user], 0),
+        ("key = \"b\"", vec![&user, &bucket], 1),
+    ] {
+        let example = workspace(&user, json!({ "actions": ["no-op"] }));
+        example.remove("live/a/terraform.tfstate");
+        example.write("live/a/backend.tf", backend("key = \"a\""));
+        example.write("live/a/download", state(&stored).to_string());
+        let imported = run(
+            example.root(),
+            &["import-state", "live/a", "live/a/download"],
+        );
+        assert_eq!(imported.code, Some(0), "{imported:?}");
+        std::fs::remove_dir_all(example.path("live/a")).unwrap();
+        example.write("live/b/backend.tf", backend(key));
+
+        let checked = run_with_plan(&example, "check");
+        assert_eq!(checked.code, Some(exit_code), "{key}: {checked:?}");
+        assert_eq!(checked.err, "", "{key}");
+    }
 }

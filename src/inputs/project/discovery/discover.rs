@@ -7,13 +7,13 @@ use std::sync::Arc;
 use gantrycd_base::files::{normalize, relative};
 use rayon::prelude::*;
 
-use crate::config::Module;
+use crate::config::{BackendConfig, Module};
 use crate::github::inputs::SiblingStacks;
 use crate::state::State;
 
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
-use super::state_copies::remove_copies;
+use super::state_copies::{pass_copies_to_plans, remove_copies};
 use crate::project::loading::layout::BackendFiles;
 use crate::project::loading::paths::is_editable;
 use crate::project::states::external;
@@ -56,6 +56,14 @@ impl<'a> FoundStack<'a> {
     /// Whether it has a state, readable or not.
     pub(crate) fn has_state_file(&self) -> bool {
         self.state.is_some() || !self.unreadable.is_empty()
+    }
+
+    /// The backend as it is written, without the options of `init`.
+    pub(super) fn backend(&self, workspace: &'a Workspace) -> Option<&'a BackendConfig> {
+        match workspace.unit(&self.directory) {
+            Some(unit) => unit.backend.as_deref(),
+            None => Some(&self.module?.backend()?.config),
+        }
     }
 
     /// `in_directory` is `None` for a stack without configuration.
@@ -163,6 +171,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     remove_copies(&mut stacks);
     external::use_inventory_names(&mut stacks);
     add_planned_workspaces(workspace, &mut stacks);
+    pass_copies_to_plans(workspace, &mut stacks);
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
@@ -349,10 +358,7 @@ fn attach_inventories<'a>(
         });
         if let Some(stack) = positions.get(&name).map(|position| &mut stacks[*position]) {
             stack.unreadable.extend(unreadable);
-            let backend = match workspace.unit(&stack.directory) {
-                Some(unit) => unit.backend.as_ref(),
-                None => stack.module.and_then(|it| Some(&it.backend()?.config)),
-            };
+            let backend = stack.backend(workspace);
             let is_local = backend.is_none_or(|it| it.is_local()) && stack.module.is_some();
             let own = stack.state.as_ref();
             let is_current = |cached: &StackState| {

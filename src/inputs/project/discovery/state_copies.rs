@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
-use crate::project::{StackOrigin, StateAddress};
-use crate::state::ObjectSet;
+use crate::project::{StackOrigin, StateAddress, Workspace};
+use crate::state::{ObjectSet, State};
 
 use super::discover::FoundStack;
 
@@ -39,6 +39,42 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
     }
     let mut is_copy = is_copy.into_iter();
     stacks.retain(|_| is_copy.next() == Some(false));
+}
+
+/// Gives the inventory of a renamed directory to the stack that has a plan, but no state yet. A plan
+/// has no lineage, so [`remove_copies`] cannot see that both show one state.
+pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
+    for plan in &workspace.plans {
+        let mut names = plan.stack_names.iter();
+        let heir = names.find_map(|name| stacks.iter().position(|stack| stack.name == *name));
+        let Some(heir) = heir.filter(|heir| !stacks[*heir].has_state_file()) else {
+            continue;
+        };
+        let is_former = |stack: &FoundStack| {
+            let mut copies = stack.state.iter().filter(|it| it.file.cached_at.is_some());
+            stack.module.is_none()
+                && stack.origin.directory().is_some()
+                && copies
+                    .any(|it| is_state_of(workspace, &it.file, &stacks[heir], &plan.prior_state))
+        };
+        if let Some(former) = stacks.iter().position(is_former) {
+            stacks[heir].state = stacks[former].state.take();
+            stacks.remove(former);
+        }
+    }
+}
+
+/// Whether a copy is from the address of a stack. With a partial backend, only the objects show that.
+fn is_state_of(workspace: &Workspace, copy: &State, stack: &FoundStack, prior: &State) -> bool {
+    let address = stack.backend(workspace).and_then(|backend| {
+        StateAddress::new(backend, stack.origin.workspace(), &stack.directory)?
+            .to_stored(&workspace.root)
+    });
+    address
+        .zip(copy.address.as_ref())
+        .is_some_and(|(own, stored)| own.digest == stored.digest)
+        || copy.managed_rows().count() == prior.managed_rows().count()
+            && ObjectSet::new(copy).is_covered_by(&[ObjectSet::new(prior)])
 }
 
 /// Whether an inventory is left from a stack whose state was moved. `state push` to an empty address
