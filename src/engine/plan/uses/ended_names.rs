@@ -154,5 +154,8 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
     if unknown.any(|it| **it == *split_path(&name.path).0) {
         return change.action == ResourceAction::Replace;
     }
-    after.row.attributes.names.iter().all(|it| it.id != name.id)
+    // A plan repeats the old name in `id`, although the apply changes both.
+    let is_outdated = |new: &OwnName| new.path == "id" && name.path != "id";
+    let mut names = after.row.attributes.names.iter();
+    names.all(|new| new.id != name.id || is_outdated(new))
 }

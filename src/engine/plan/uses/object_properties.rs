@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub struct ObjectProperties {
     /// `None` is an unknown value.
     pub(crate) values: BTreeMap<TextHash, Option<TextHash>>,
-    /// The tags that the configuration shows. A wildcard needs their texts, which are never stored.
+    /// The tags that the configuration or a plan shows. A wildcard needs their texts, which are never stored.
     #[serde(skip)]
     pub(crate) texts: BTreeMap<TextHash, Arc<str>>,
     /// Whether the object certainly has no further tags.
@@ -104,6 +104,7 @@ fn planned_properties(object: &ChangedObject) -> Option<ObjectProperties> {
     let known = object.row.attributes.properties.as_deref()?;
     let has_tags = known.iter().any(|it| it.kind != PropertyKind::Attribute);
     let mut properties = ObjectProperties::recorded(&object.row);
+    properties.texts.clone_from(&object.tag_texts);
     // The provider plans the map of all tags as unknown if it is empty.
     properties.is_complete = !(is_unknown(scheme.own) || has_tags && is_unknown(scheme.sent));
     for name in search_type.attributes().filter(|name| is_unknown(name)) {

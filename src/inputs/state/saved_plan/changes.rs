@@ -1,10 +1,12 @@
 //! Reads the entries of `resource_changes` and `resource_drift`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::find_lost_ids;
 use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::search::{SearchType, TextHash};
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, IdHash, StateRow, TagScheme};
 use serde::Deserialize;
@@ -94,6 +96,8 @@ pub struct ChangedObject {
     pub sensitive_arguments: Vec<Box<str>>,
     /// The nested attributes of keys that are neither unknown nor sensitive. `row` has their values.
     pub known_paths: Vec<&'static str>,
+    /// The tags that are neither unknown nor sensitive, if a search can find the object by a wildcard.
+    pub tag_texts: BTreeMap<TextHash, Arc<str>>,
 }
 
 #[derive(Deserialize)]
@@ -325,6 +329,7 @@ impl ObjectJson<'_> {
             known_paths: paths
                 .filter(|it| it.contains('.') && is_known(*it))
                 .collect(),
+            tag_texts: self.read_tag_texts(&address.resource_type),
             has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
             unknown_attributes: (self.unknown.as_object().into_iter().flatten())
                 .filter(|(_, marks)| has_mark(marks))
@@ -342,6 +347,31 @@ impl ObjectJson<'_> {
 
     fn argument(&self, name: &str) -> Option<Json> {
         (!has_mark(&self.unknown[name])).then(|| self.values[name].clone())
+    }
+
+    fn read_tag_texts(&self, resource_type: &str) -> BTreeMap<TextHash, Arc<str>> {
+        let mut texts = BTreeMap::new();
+        if SearchType::find(resource_type).is_none() {
+            return texts;
+        }
+        let scheme = TagScheme::for_type(resource_type);
+        let maps = [scheme.sent, scheme.own];
+        for (key, value) in maps
+            .iter()
+            .filter_map(|map| self.values[map].as_object())
+            .flatten()
+        {
+            // The provider copies a sensitive tag into its map of all tags, without the mark.
+            let is_sensitive = |map: &&str| {
+                [self.marks, &self.marks[map], &self.marks[map][key]].contains(&&Json::Bool(true))
+            };
+            if let Some(text) = value.as_str()
+                && !maps.iter().any(is_sensitive)
+            {
+                texts.insert(TextHash::for_tag(key), text.into());
+            }
+        }
+        texts
     }
 
     fn has_unknown_tags(&self, scheme: &TagScheme) -> bool {
