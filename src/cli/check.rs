@@ -1,6 +1,6 @@
 //! `check`: finds problems and prints them in one of several formats.
 
-mod selection;
+pub(crate) mod selection;
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};

@@ -392,3 +392,9 @@ fn print_json(document: &serde_json::Value) -> Result<(), String> {
         &gantrycd_views::report::json::format_json(document),
     )
 }
+
+/// Items that only `tests/unit` uses.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::check::selection::PathSelection;
+}

@@ -14,7 +14,7 @@ use gantrycd_claims::Harm;
 use gantrycd_inputs::project::{StackId, list_all_files};
 use gantrycd_plan::LazyStack;
 
-pub(super) struct PathSelection<'a> {
+pub struct PathSelection<'a> {
     snapshot: &'a Snapshot,
     paths: &'a [PathBuf],
     /// The stacks in the paths.
@@ -27,7 +27,7 @@ pub(super) struct PathSelection<'a> {
 
 impl<'a> PathSelection<'a> {
     /// `paths` are absolute. Only the stacks and files of `findings` are examined.
-    pub(super) fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
+    pub fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
         let stacks = snapshot.stacks.iter_lazy();
         let inside = Vec::from_iter(stacks.filter(|stack| is_in_paths(paths, &stack.directory)));
         let stacks = BTreeSet::from_iter(inside.iter().map(|stack| stack.id));
@@ -39,7 +39,7 @@ impl<'a> PathSelection<'a> {
             if finding.stack().is_none() {
                 other_files.insert(finding.location.path.to_path_buf());
             } else if is_about_apply(snapshot, finding) {
-                other_stacks.extend(finding.responsible_stacks());
+                other_stacks.extend(list_causing_stacks(finding));
             }
         }
         let mut shared_files = BTreeSet::new();
@@ -76,7 +76,7 @@ impl<'a> PathSelection<'a> {
         }
     }
 
-    pub(super) fn contains(&self, finding: &Finding) -> bool {
+    pub fn contains(&self, finding: &Finding) -> bool {
         let path = &finding.location.path;
         // A mistake in gantrycd.hcl affects all paths.
         if finding.code == "workspace-file" || is_in_paths(self.paths, path) {
@@ -89,7 +89,7 @@ impl<'a> PathSelection<'a> {
                 || self.shared_files.contains(&**path);
         }
         let is_about_apply = is_about_apply(self.snapshot, finding);
-        finding.responsible_stacks().any(|stack| {
+        list_causing_stacks(finding).any(|stack| {
             self.stacks.contains(&stack) || is_about_apply && self.changed_stacks.contains(&stack)
         })
     }
@@ -97,6 +97,20 @@ impl<'a> PathSelection<'a> {
 
 pub(crate) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
     paths.iter().any(|part| path.starts_with(part))
+}
+
+/// A stack that starts to use a removed object causes the harm too, but has no finding of its own.
+fn list_causing_stacks(finding: &Finding) -> impl Iterator<Item = StackId> {
+    let is_removal = ["breaks-reader", "destroys-parent"].contains(&finding.code);
+    let conflicts = finding.conflict.iter();
+    // The reader of an output has `missing-output`.
+    let conflicts = conflicts.filter(move |it| is_removal && it.missing_output().is_none());
+    let new = conflicts
+        .flat_map(|it| it.victims.iter())
+        .filter(|it| it.is_new && it.is_harmed());
+    finding
+        .responsible_stacks()
+        .chain(new.map(|victim| victim.party.stack))
 }
 
 /// Whether a finding counts for each file that its stack uses. A plain duplicate or a cycle usually

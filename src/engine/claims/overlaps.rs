@@ -385,7 +385,7 @@ impl<'a> KeyUser<'a> {
                     .then_some(HarmDoubt::EmptyState))
                 .or_else(|| doubt(reader).map(HarmDoubt::Use))
                 .or_else(|| doubt(self).map(HarmDoubt::Successor)),
-                ..Victim::new(reader.row(), false)
+                ..Victim::new(reader.row(), reader.used.is_new())
             }
         }));
         let effects = readers.map(|reader| reader.used.effect);
