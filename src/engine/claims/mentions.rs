@@ -258,7 +258,7 @@ impl ClaimIndex {
         let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
         match key.zip(lost.and_then(|it| it.full_id.clone())) {
             Some((key, id)) if !self.empties_object(owner) => {
-                facts.succession(&key.resource_type, &LookupName::certain(id))
+                facts.succession(owner.row, &key, &LookupName::certain(id))
             }
             _ => Succession::Impossible,
         }

@@ -1,7 +1,8 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
 use gantrycd_identity::ResourceType;
-use gantrycd_inputs::project::StackId;
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{Action, LookupName, NewRead, Successor};
 
 use super::facts::{ObjectUse, UseRole};
@@ -110,7 +111,7 @@ impl ClaimIndex {
             let id = LookupName::certain(key.id.clone());
             claimant.loses_data()
                 && (claimant.is_created_again(&managers)
-                    || claimant.stack.succession(&key.resource_type, &id) == Succession::Certain)
+                    || claimant.stack.succession(owner.row, &key, &id) == Succession::Certain)
         })
     }
 
@@ -118,11 +119,12 @@ impl ClaimIndex {
     /// certainly finds a successor.
     fn as_victim(&self, owner: &Claimant, reader: &Reader) -> Option<Victim> {
         let (stack, wanted) = (self.facts(reader.party.stack), reader.name.as_ref()?);
-        let resource_type = &owner.object.address.resource_type;
         let succession = if self.empties_object(owner.row()) {
             Succession::Impossible
         } else {
-            owner.stack.succession(resource_type, wanted)
+            owner
+                .stack
+                .succession(owner.object.row, &owner.object.key(), wanted)
         };
         if succession == Succession::Certain {
             return None;
@@ -159,10 +161,20 @@ impl Claimant<'_> {
 }
 
 impl StackFacts {
-    pub(super) fn succession(&self, resource_type: &str, wanted: &LookupName) -> Succession {
+    /// Whether a reader finds a new object in place of the `old` one, which `row` removes.
+    pub(super) fn succession(
+        &self,
+        row: RowId,
+        old: &ObjectKey,
+        wanted: &LookupName,
+    ) -> Succession {
         let mut first_doubt = None;
         for successor in self.successors.find(wanted) {
-            if successor.resource_type == resource_type && !self.gets_other_id(successor, wanted) {
+            let mut names = self.ids.names_of_row(row);
+            if successor.resource_type == old.resource_type
+                && !names.any(|name| name.is_apart_from(successor.place, successor.parent))
+                && !self.gets_other_id(row, successor, wanted)
+            {
                 let Some(doubt) = &successor.doubt else {
                     return Succession::Certain;
                 };
@@ -175,17 +187,24 @@ impl StackFacts {
         }
     }
 
-    /// Whether the reader asks for a whole id, and a successor with the right name certainly gets
-    /// another id. For example, its path differs.
-    fn gets_other_id(&self, successor: &Successor, wanted: &LookupName) -> bool {
+    /// Whether a successor with the right name gets an id under which the reader does not look.
+    fn gets_other_id(&self, row: RowId, successor: &Successor, wanted: &LookupName) -> bool {
         let has_provider_id =
             |it: &&ObjectUse| matches!(it.role, UseRole::Manager(role) if role.has_provider_id);
-        let new = self.objects.select(|key| !key.timing.is_recorded());
-        let mut wanted_objects = self
+        let mut old = self.uses_of_row(row).iter().filter(has_provider_id);
+        let mut new = self
             .objects
-            .select(|key| self.objects.id(key) == wanted.text);
-        new.filter(has_provider_id)
-            .any(|it| Some(&it.address) == successor.address.as_ref() && it.id != wanted.text)
-            && wanted_objects.any(|it| has_provider_id(&it))
+            .select(|key| !key.timing.is_recorded())
+            .filter(has_provider_id);
+        let (Some(old), Some(new)) = (
+            old.find(|it| it.removes_object()),
+            new.find(|it| Some(&it.address) == successor.address.as_ref()),
+        ) else {
+            return false;
+        };
+        // The name of a role finds it below any path, and a label may stand for the old account.
+        let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
+        let may_find_name = arguments.any(|name| name == "path") || has_stand_in(&new.id);
+        new.id != old.id && (wanted.text == old.id || !may_find_name)
     }
 }

@@ -27,12 +27,12 @@ pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{
     Action, Change, ChangeEvidence, DataFiles, Doubt, Endpoint, EndpointProof, ExceededLimits,
     GapReason, IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited, LookupName,
-    NewName, NewRead, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch, PlaceScope,
-    PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, ReadTarget,
-    ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint, RowServers,
-    ScopeKey, SearchIndex, SectionTags, ShownScope, Stack, StackOutputs, Successor, Successors,
-    Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey, may_ignore_tag_changes,
-    overlap_uses_of_row, rule_input,
+    NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch,
+    PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin,
+    ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint,
+    RowServers, ScopeKey, SearchIndex, SectionTags, ShownScope, Stack, StackOutputs, Successor,
+    Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
+    may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
     NextOutputs, OutputChanges, PassedValues, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,

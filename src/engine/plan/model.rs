@@ -58,7 +58,7 @@ pub(crate) use outputs::RemoteState;
 pub use outputs::{OutputRead, ReadTarget, StackOutputs};
 pub(super) use overlap_use::UseDetails;
 pub use overlap_use::{OverlapUse, overlap_uses_of_row};
-pub use place::{Place, PlaceMatch, PlaceScope};
+pub use place::{ObjectScope, Place, PlaceMatch, PlaceScope};
 pub(crate) use planned_argument::planned_argument;
 pub use planned_tags::may_ignore_tag_changes;
 pub(super) use planned_tags::{PlannedTags, UpdatedObject, has_gantrycd_tag};

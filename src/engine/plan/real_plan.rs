@@ -9,14 +9,16 @@ mod placement;
 mod successors;
 
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
+use gantrycd_identity::{
+    Address, IdentityRegistry, LOCATION_ARGUMENTS, PlacementPart, ProviderRules, ResourceType,
+};
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::{InputVariables, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange, SavedPlan};
 use gantrycd_language::eval::json_to_value;
 use index_vec::IndexVec;
 
-use crate::evaluation::{find_servers, is_ignored_removal};
+use crate::evaluation::{PlannedObject, find_servers, is_ignored_removal};
 
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
@@ -34,6 +36,8 @@ pub fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
     let behavior = ProviderRules::for_type(resource_type).behavior;
     behavior.used_arguments(resource_type).contains(&argument)
         || OverlapType::find(resource_type).is_some_and(|it| it.reads_argument(argument))
+        || behavior.placement_argument(PlacementPart::Account) == Some(argument)
+        || LOCATION_ARGUMENTS.contains(&argument)
         || successors::is_successor_name(resource_type, argument)
 }
 
@@ -70,6 +74,11 @@ pub(crate) fn resolve_rows(
             rows.push(row)
         });
         positions.push(position);
+        if let Some(object) = resolver.placements.object(entry) {
+            resolved
+                .planned_scopes
+                .insert(entry.address.clone(), object.scope());
+        }
         let row = &mut rows[position];
         // The prior state hides a sensitive name. The harm needs the id, which the output hides.
         if let (Some(Err(_)), Some(before)) = (&row.claim, &entry.before) {

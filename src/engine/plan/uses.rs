@@ -30,5 +30,5 @@ pub use object_names::ObjectName;
 pub use object_properties::ObjectProperties;
 pub use questions::{Question, may_select_entry};
 pub use search_criteria::{Criterion, find_search};
-pub use searchable_objects::{SearchScope, SearchableObject, recorded_scope, searchable_objects};
+pub use searchable_objects::{SearchableObject, recorded_scope, searchable_objects};
 pub use second_matches::{ExactSearch, GainedObject, list_exact_searches, list_gained_objects};

@@ -3,10 +3,14 @@
 
 use std::sync::Arc;
 
+use gantrycd_identity::mention::{ReferringType, read_parent};
 use gantrycd_identity::{
-    Address, IdHash, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
+    Address, IdHash, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules,
+    ResourceType, RowAttributes,
 };
 use gantrycd_language::eval::Value;
+
+use crate::model::ObjectScope;
 
 use super::{BlockInstance, Evaluation};
 
@@ -24,6 +28,27 @@ pub(crate) trait PlannedObject {
 
     /// The provider that gives the object its id. `None` if it is unknown, or may use an emulator.
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior>;
+
+    /// Its account and its region. Its own arguments win over those of its provider.
+    fn scope(&self) -> ObjectScope {
+        let behavior = ProviderRules::for_type(self.resource_type()).behavior;
+        [PlacementPart::Account, PlacementPart::Region].map(|part| {
+            match behavior
+                .placement_argument(part)
+                .map(|name| self.argument(name))
+            {
+                Some(own) if !own.is_null() => own.to_visible_text(),
+                _ => self.placement(part),
+            }
+        })
+    }
+
+    /// The name of the object within which its own name is unique.
+    fn parent(&self) -> Option<IdHash> {
+        let names = ReferringType::new(Mode::Managed, self.resource_type()).list_parent_arguments();
+        let mut values = names.into_iter().map(|name| self.argument(name));
+        read_parent(&values.find(|value| !value.is_null())?.to_visible_text()?)
+    }
 
     /// The attributes with the id of a new or renamed object, if that id is certain.
     fn predict_id(&self) -> Option<RowAttributes> {

@@ -1,9 +1,14 @@
 //! The account and the region within which a plain name means one object.
 
+use std::sync::Arc;
+
 use gantrycd_identity::mention::WordHash;
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, CLOUDS, LOCATION_ARGUMENTS, ProviderRules, ResourceType};
 use serde::{Deserialize, Serialize};
+
+/// The account and the region of an object. A search sees only one of each.
+pub type ObjectScope = [Option<Arc<str>>; 2];
 
 /// Where a resource is, as far as that is known. Each part is a hash, because each name has a place.
 #[derive(
@@ -48,6 +53,22 @@ impl Place {
         let rules = ProviderRules::for_type(resource_type);
         let (name, _) = resource_type.split_once('_').unwrap_or((resource_type, ""));
         Self::for_provider(rules.endpoint().map_or(name, |_| rules.scope_name()))
+    }
+
+    /// Takes the known parts of the account and the region of a new object.
+    pub(crate) fn with_scope(
+        mut self,
+        resource_type: &str,
+        [account, region]: ObjectScope,
+    ) -> Self {
+        let behavior = ProviderRules::for_type(resource_type).behavior;
+        if let Some(id) = account.filter(|id| behavior.is_scope_id(id)) {
+            self.scope = Some(PlaceScope::Id(TextHash::new(&id)));
+        }
+        if let Some(region) = region.filter(|_| behavior.has_regional_names()) {
+            self.region = WordHash::new(&region);
+        }
+        self
     }
 
     pub fn is_in_cloud(self) -> bool {

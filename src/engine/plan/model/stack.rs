@@ -23,7 +23,7 @@ use super::lookup_name::LookupName;
 use super::new_read::NewRead;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
-use super::place::Place;
+use super::place::{ObjectScope, Place};
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
@@ -51,6 +51,8 @@ pub struct Stack {
     pub(crate) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
     pub successors: Successors,
+    /// For each object that a change of a real plan leaves behind.
+    pub(crate) planned_scopes: Arc<HashMap<Address, ObjectScope>>,
     pub servers: RowServers,
     /// The places that the provider blocks of the root module and the settings name.
     pub(crate) provider_places: Box<[Place]>,
@@ -96,6 +98,7 @@ pub(crate) struct StackPlan {
     pub key_gaps: KeyGaps,
     pub shown_scopes: Vec<ShownScope>,
     pub successors: Vec<Successor>,
+    pub planned_scopes: HashMap<Address, ObjectScope>,
     pub servers: RowServers,
     pub provider_places: Vec<Place>,
     pub ended_names: Vec<(RowId, IdHash)>,
@@ -198,6 +201,7 @@ impl Stack {
             key_gaps: plan.key_gaps,
             shown_scopes: plan.shown_scopes.into(),
             successors: Successors::new(plan.successors),
+            planned_scopes: plan.planned_scopes.into(),
             servers: plan.servers,
             provider_places: plan.provider_places.into(),
             ended_names: plan.ended_names.into(),

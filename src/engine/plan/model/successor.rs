@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
-use gantrycd_identity::Address;
 use gantrycd_identity::naming::{hash_name, id_has_name, id_segments};
+use gantrycd_identity::{Address, IdHash};
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::TextPattern;
 use index_vec::IndexSlice;
@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::doubt::Doubt;
 use super::lookup_name::LookupName;
+use super::place::Place;
 use super::row::ResolvedRow;
 
 /// A new or renamed object that may take the place of one that the same apply removes.
@@ -23,6 +24,9 @@ pub struct Successor {
     /// `None` if the instances of its block are unknown.
     pub address: Option<Address>,
     pub(crate) name: SuccessorName,
+    pub place: Place,
+    /// The name of the object within which its own name is unique.
+    pub parent: Option<IdHash>,
     /// The reason why the object may get another name, or may not exist.
     pub doubt: Option<Doubt>,
 }

@@ -4,13 +4,18 @@ use std::collections::BTreeSet;
 
 use gantrycd_identity::naming::id_segments;
 use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules};
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::RecordedRow;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, Instance};
-use crate::model::{Doubt, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types};
+use crate::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, Evaluations, Instance, PlannedObject,
+};
+use crate::model::{
+    Doubt, Place, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
+};
 
 use super::Planner;
 use super::object_names::{name_argument, unknown_name};
@@ -21,11 +26,25 @@ type PossibleName = (SuccessorName, Option<Doubt>);
 /// Recorded rows, by their address after `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
 
-/// Whether the new object of a row is in another region, where no reader of the old one looks.
-fn leaves_region(row: &ResolvedRow) -> bool {
-    let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
-    let argument = behavior.placement_argument(PlacementPart::Region);
-    argument.is_some_and(|name| row.change.reason() == Some(PlanReason::Replaced(name)))
+/// A block that chooses its own provider or region probably means another one than its neighbours.
+fn doubt_place(block: &MergedBlock, place: Place) -> Option<Doubt> {
+    let (_, resource_type, name) = block.base().resource()?;
+    let behavior = ProviderRules::for_type(resource_type).behavior;
+    // In other clouds, most blocks repeat their project and region.
+    if !behavior.has_regional_names() {
+        return None;
+    }
+    let region = behavior.placement_argument(PlacementPart::Region)?;
+    let mut parts = [
+        ("provider", place.scope.is_none()),
+        (region, place.region.is_none()),
+    ]
+    .into_iter();
+    let (argument, _) =
+        parts.find(|(it, is_unknown)| *is_unknown && block.attribute(it).is_some())?;
+    Some(Doubt::UnknownArgument(
+        format!("{resource_type}.{name}.{argument}").into(),
+    ))
 }
 
 impl Planner<'_> {
@@ -67,7 +86,12 @@ impl Planner<'_> {
             let is_current = !self.tree.nodes()[id.module_node].is_outdated;
             is_current.then_some(SuccessorName::Pattern(pattern))
         };
+        let find_doubt = |successor: &Successor| {
+            let block = evaluation.resource_at(successor.address.as_ref()?)?.block;
+            doubt_place(block, successor.place)
+        };
         let narrowed = successors.into_iter().map(|successor| Successor {
+            doubt: successor.doubt.clone().or_else(|| find_doubt(&successor)),
             name: narrow(&successor).unwrap_or(successor.name),
             ..successor
         });
@@ -82,15 +106,31 @@ impl Planner<'_> {
         recorded: &RecordsByAddress,
         successors: &mut Vec<Successor>,
     ) {
-        let mut add =
-            |address: Option<&Address>, names: Vec<PossibleName>, doubt: Option<Doubt>| {
-                successors.extend(names.into_iter().map(|(name, name_doubt)| Successor {
+        let mut add = |address: Option<&Address>,
+                       names: Vec<PossibleName>,
+                       doubt: Option<Doubt>| {
+            let instance = find_instance(self.without_defaults, id, address);
+            let object = self.without_defaults.object(instance);
+            let place = match address {
+                Some(address) => self.evaluations.find_place(address, object.resource.block),
+                None => Place::for_type(resource_type).with_scope(resource_type, object.scope()),
+            };
+            // The facts know a moved row by its recorded address.
+            let address = address.map(|new| recorded.get(new).map_or(new, |(row, _)| &row.address));
+            successors.extend(names.into_iter().map(|(name, name_doubt)| {
+                Successor {
                     resource_type: resource_type.into(),
                     address: address.cloned(),
                     name,
-                    doubt: doubt.clone().or(name_doubt),
-                }));
-            };
+                    place,
+                    parent: object.parent(),
+                    doubt: doubt
+                        .clone()
+                        .or(name_doubt)
+                        .or_else(|| doubt_place(object.resource.block, place)),
+                }
+            }));
+        };
         let mut has_unknown_instances = false;
         for instance in self.evaluations.instances(id) {
             let Instance::Known(address) = instance else {
@@ -98,9 +138,7 @@ impl Planner<'_> {
                 continue;
             };
             let replaced = recorded.get(&address).copied();
-            if replaced
-                .is_some_and(|(row, _)| !row.change.action.removes_object() || leaves_region(row))
-            {
+            if replaced.is_some_and(|(row, _)| !row.change.action.removes_object()) {
                 continue;
             }
             let resource = address.to_string();
@@ -110,9 +148,7 @@ impl Planner<'_> {
             }
             let exists = replaced.is_some() || self.evaluations.is_certainly_created(&address);
             let doubt = (!exists).then(|| Doubt::UnknownInstances(resource.into()));
-            // The facts know a moved row by its recorded address.
-            let address = replaced.map_or(&address, |(row, _)| &row.address);
-            add(Some(address), names, doubt);
+            add(Some(&address), names, doubt);
         }
         if has_unknown_instances {
             let resource = format!("{resource_type}.{block_name}");
@@ -225,6 +261,8 @@ pub(crate) fn successors_in_unread_modules(
             resource_type: (*resource_type).into(),
             address: None,
             name: SuccessorName::any(),
+            place: Place::default(),
+            parent: None,
             doubt: Some(doubts.remove(resource_type)?),
         })
     });

@@ -1,15 +1,13 @@
 //! Finds the names of the objects that a real plan creates in place of removed ones.
 
+use gantrycd_identity::Address;
 use gantrycd_identity::naming::is_name_argument;
-use gantrycd_identity::{Address, PlacementPart, ProviderRules};
 use gantrycd_inputs::project::RowId;
-use gantrycd_inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
+use gantrycd_inputs::state::saved_plan::ID_ATTRIBUTES;
 use index_vec::IndexSlice;
 
 use crate::evaluation::PlannedObject;
-use crate::model::{
-    Action, Doubt, ResolvedRow, Successor, SuccessorName, planned_argument, removed_types,
-};
+use crate::model::{Action, Doubt, Place, ResolvedRow, Successor, SuccessorName, removed_types};
 
 use super::new_objects::ObjectResolver;
 
@@ -38,7 +36,6 @@ impl ObjectResolver<'_> {
                 Action::Keep | Action::Update | Action::Import
             );
             if is_new
-                && !leaves_region(entry)
                 && types.contains(resource_type)
                 && let Some(object) = self.placements.object(entry)
             {
@@ -56,16 +53,6 @@ impl ObjectResolver<'_> {
     }
 }
 
-/// Whether the new object is in another region, where no reader of the old one looks.
-fn leaves_region(entry: &ResourceChange) -> bool {
-    let behavior = ProviderRules::for_type(&entry.address.resource_type).behavior;
-    let regions = [&entry.before, &entry.after].map(|object| {
-        let argument = behavior.placement_argument(PlacementPart::Region)?;
-        planned_argument(object.as_ref()?, argument).to_visible_text()
-    });
-    matches!(regions, [Some(old), Some(new)] if old != new)
-}
-
 /// The object with the name in an argument. `None` if the argument is not set.
 fn to_successor(
     object: &impl PlannedObject,
@@ -78,6 +65,9 @@ fn to_successor(
     Some(Successor {
         resource_type: address.resource_type.clone(),
         address: Some(address.clone()),
+        place: Place::for_type(&address.resource_type)
+            .with_scope(&address.resource_type, object.scope()),
+        parent: object.parent(),
         doubt: name.is_none().then(doubt),
         name: name.map_or_else(SuccessorName::any, SuccessorName::Known),
     })

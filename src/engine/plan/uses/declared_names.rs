@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::evaluation::{ANY_ACCOUNT, Evaluations, Guesses, PlannedObject};
 use crate::model::{Action, Place, Stack};
 
-use super::object_names::{ObjectName, RecordedPlaces, list_recorded_names};
+use super::object_names::{ObjectName, RecordedPlaces, complete_by_plan, list_recorded_names};
 use super::using_blocks::{UsingBlock, UsingInstance};
 
 /// A name or an id that an object has only after the next apply. Without a state, these are all.
@@ -165,9 +165,7 @@ pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
         let Some(after) = &change.after else {
             continue;
         };
-        let place = places
-            .find_for_own_names(&after.row)
-            .completed_by(&stack.provider_places);
+        let place = complete_by_plan(places.find_for_own_names(&after.row), stack, after);
         let block = Arc::new(LinkedBlock {
             address: change.address.to_string().into(),
             location: None,

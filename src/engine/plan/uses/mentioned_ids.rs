@@ -22,7 +22,9 @@ use serde::{Deserialize, Serialize};
 use super::ended_names::ends_name;
 use crate::model::{Action, IdentityAfter, Place, ResolvedRow, Stack, overlap_uses_of_row};
 
-use super::object_names::{ObjectName, OwnNames, RecordedPlaces, list_recorded_names};
+use super::object_names::{
+    ObjectName, OwnNames, RecordedPlaces, complete_by_plan, list_recorded_names,
+};
 
 /// The ids that a stack owns, mentions and loses.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -310,7 +312,7 @@ fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> 
             row,
             mention: mention.clone(),
             action: Action::Create,
-            place: places.find(&after.row).completed_by(&stack.provider_places),
+            place: complete_by_plan(places.find(&after.row), stack, after),
             is_read: false,
             is_hint: is_hint(&after.row.address.resource_type, &mention.attribute),
         }));

@@ -5,12 +5,14 @@ use std::cell::LazyCell;
 use gantrycd_identity::mention::{Fit, NameForm, OwnName, PlainName, TypeWords, WordHash};
 use gantrycd_identity::search::{NAME_TAG, TextHash};
 use gantrycd_identity::{
-    Address, IdHash, Mention, PlacementPart, ProviderRules, ResourceType, StateRow,
+    Address, IdHash, LOCATION_ARGUMENTS, Mention, PlacementPart, ProviderRules, ResourceType,
+    StateRow,
 };
+use gantrycd_inputs::state::saved_plan::ChangedObject;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Place, PlaceMatch, PlaceScope};
+use crate::model::{Place, PlaceMatch, PlaceScope, Stack, planned_argument};
 
 /// A name of an object, with everything that decides whether an equal text means this object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -38,12 +40,17 @@ impl ObjectName {
 
     /// Whether a user of this name would find the object of the other one just as well.
     pub fn is_served_by(&self, other: &Self) -> bool {
-        let has_other_parent = self.parent.zip(other.parent).is_some_and(|(a, b)| a != b);
         self.id == other.id
             && (self.form == NameForm::Generated
-                || self.words == other.words
-                    && !has_other_parent
-                    && self.place.compare(other.place) != PlaceMatch::Apart)
+                || self.words == other.words && !self.is_apart_from(other.place, other.parent))
+    }
+
+    /// Whether an equal name certainly means another object in this place and parent.
+    pub fn is_apart_from(&self, place: Place, parent: Option<IdHash>) -> bool {
+        self.parent
+            .zip(parent)
+            .is_some_and(|(own, other)| own != other)
+            || self.place.compare(place) == PlaceMatch::Apart
     }
 }
 
@@ -167,6 +174,24 @@ impl<'a> RecordedPlaces<'a> {
         }
         place
     }
+}
+
+/// A new object has no id that shows its place, and a plan names no provider block in its rows.
+pub(super) fn complete_by_plan(mut place: Place, stack: &Stack, object: &ChangedObject) -> Place {
+    let address = &object.row.address;
+    if let Some(scope) = stack.planned_scopes.get(address) {
+        place = place.with_scope(&address.resource_type, scope.clone());
+    }
+    let behavior = ProviderRules::behavior_for(&object.row.provider);
+    for location in LOCATION_ARGUMENTS.map(|name| planned_argument(object, name)) {
+        if let Some(region) = location
+            .as_text()
+            .and_then(|it| behavior.find_own_region(it))
+        {
+            place.region = WordHash::new(region);
+        }
+    }
+    place.completed_by(&stack.provider_places)
 }
 
 fn find_unknown_place(row: &StateRow) -> Place {

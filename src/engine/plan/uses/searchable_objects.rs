@@ -14,15 +14,12 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ServingBlock,
 };
-use crate::model::{Action, ExceededLimits, ResolvedRow, Stack};
+use crate::model::{Action, ExceededLimits, ObjectScope, ResolvedRow, Stack};
 use crate::predict::{successors_in_unread_modules, with_evaluations};
 
 use super::object_properties::{ObjectProperties, new_properties, properties_after_update};
 
-/// The account and the region of an object. A search sees only one of each.
-pub type SearchScope = [Option<Arc<str>>; 2];
-
-pub(crate) const SCOPE_PARTS: [PlacementPart; 2] = [PlacementPart::Account, PlacementPart::Region];
+const SCOPE_PARTS: [PlacementPart; 2] = [PlacementPart::Account, PlacementPart::Region];
 
 /// An object that exists after the next apply, and that a search can find.
 #[derive(Debug)]
@@ -31,7 +28,7 @@ pub struct SearchableObject {
     pub row: Option<RowId>,
     /// The usual resource type of such objects.
     pub object_type: &'static str,
-    pub scope: SearchScope,
+    pub scope: ObjectScope,
     pub properties: ObjectProperties,
 }
 
@@ -45,7 +42,7 @@ pub struct SearchableObjects {
     pub limits: ExceededLimits,
 }
 
-pub fn recorded_scope(row: &StateRow) -> SearchScope {
+pub fn recorded_scope(row: &StateRow) -> ObjectScope {
     let behavior = ProviderRules::behavior_for(&row.provider);
     SCOPE_PARTS.map(|part| behavior.recorded_placement(row, part).map(Arc::from))
 }
@@ -111,12 +108,11 @@ fn changes_in_plan(stack: &Stack) -> ObjectChanges {
     };
     let updated = entries()
         .filter_map(|entry| Some((RowId::new(entry.row?), properties_after_update(entry)?)));
-    let scope = common_scope(stack);
     let new = entries().filter_map(|entry| {
         Some(SearchableObject {
             row: None,
             object_type: SearchType::find(&entry.address.resource_type)?.finds,
-            scope: scope.clone(),
+            scope: stack.planned_scopes.get(&entry.address)?.clone(),
             properties: new_properties(entry)?,
         })
     });
@@ -124,15 +120,6 @@ fn changes_in_plan(stack: &Stack) -> ObjectChanges {
         new: new.collect(),
         ..ObjectChanges::new(stack, updated.collect())
     }
-}
-
-/// The scope of all recorded objects that show one. A plan has no account for a new object.
-pub(super) fn common_scope(stack: &Stack) -> SearchScope {
-    let scopes = stack.records().map(|record| recorded_scope(&record.row));
-    let mut scopes = scopes.filter(|scope| scope.iter().all(Option::is_some));
-    let first = scopes.next();
-    let common = first.filter(|first| scopes.all(|scope| scope == *first));
-    common.unwrap_or_default()
 }
 
 /// The effect of an apply on the objects that searches can find.
@@ -243,7 +230,7 @@ fn new_object(
     SearchableObject {
         row: None,
         object_type: search_type.finds,
-        scope: SCOPE_PARTS.map(|part| object.placement(part)),
+        scope: object.scope(),
         properties,
     }
 }
@@ -260,7 +247,7 @@ fn objects_in_unread_modules(
         Some(SearchableObject {
             row: None,
             object_type: SearchType::find(&successor.resource_type)?.finds,
-            scope: SearchScope::default(),
+            scope: ObjectScope::default(),
             properties: ObjectProperties::default(),
         })
     });

@@ -11,22 +11,20 @@ use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluations, Instance, PlannedObject};
-use crate::model::{Action, IdentityAfter, Limited, Stack};
+use crate::model::{Action, IdentityAfter, Limited, ObjectScope, Stack};
 use crate::predict::search_stack;
 
 use super::declared_names::LinkedBlock;
 use super::object_properties::{ObjectProperties, new_properties};
 use super::search_criteria::{Criterion, MOST_RECENT, read_search};
-use super::searchable_objects::{
-    SCOPE_PARTS, SearchScope, common_scope, configured_properties, find_searchable_objects,
-};
+use super::searchable_objects::{configured_properties, find_searchable_objects};
 
 /// A recorded data source that fails with a second result, and whose criteria are all known.
 #[derive(Serialize, Deserialize)]
 pub struct ExactSearch {
     pub row: RowId,
     pub object_type: ArcStr,
-    pub scope: SearchScope,
+    pub scope: ObjectScope,
     pub(crate) criteria: Vec<Criterion>,
     /// One for each of [`SearchType::switches`].
     switches: Vec<bool>,
@@ -37,7 +35,7 @@ pub struct ExactSearch {
 pub struct GainedObject {
     pub block: Arc<LinkedBlock>,
     pub object_type: ArcStr,
-    pub scope: SearchScope,
+    pub scope: ObjectScope,
     /// `None` for a new object.
     pub(crate) before: Option<ObjectProperties>,
     pub(crate) after: ObjectProperties,
@@ -122,7 +120,7 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
             .collect::<Option<_>>()?,
         row: at,
         object_type: search_type.finds.into(),
-        scope: SCOPE_PARTS.map(|part| object.placement(part)),
+        scope: object.scope(),
         criteria: search.criteria,
     })
 }
@@ -161,7 +159,7 @@ pub fn list_gained_objects(stack: &Stack) -> Limited<Vec<GainedObject>> {
 }
 
 fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObject> {
-    let (mut objects, scope) = (Vec::new(), common_scope(stack));
+    let mut objects = Vec::new();
     let mut add = |address: &Address, search_type: &SearchType, scope, after| {
         objects.push(GainedObject {
             block: link_block(evaluations, address),
@@ -174,8 +172,9 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
     };
     if let Some(plan) = stack.saved_plan() {
         for entry in plan.changes.iter().filter(|entry| !entry.is_import) {
-            if let Some((search_type, after)) =
-                SearchType::find(&entry.address.resource_type).zip(new_properties(entry))
+            if let Some(scope) = stack.planned_scopes.get(&entry.address)
+                && let Some((search_type, after)) =
+                    SearchType::find(&entry.address.resource_type).zip(new_properties(entry))
             {
                 add(&entry.address, search_type, scope.clone(), after);
             }
@@ -198,12 +197,7 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
                 let mut properties = configured_properties(evaluation, &resource, search_type);
                 properties.generate_id();
                 let object = evaluation.object(resource);
-                add(
-                    &address,
-                    search_type,
-                    SCOPE_PARTS.map(|part| object.placement(part)),
-                    properties,
-                );
+                add(&address, search_type, object.scope(), properties);
             }
         }
     }

@@ -12,10 +12,9 @@ use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::uses::{
-    Criterion, ObjectProperties, SearchScope, SearchableObject, find_search, recorded_scope,
-    searchable_objects,
+    Criterion, ObjectProperties, SearchableObject, find_search, recorded_scope, searchable_objects,
 };
-use gantrycd_plan::{LazyStack, Limited};
+use gantrycd_plan::{LazyStack, Limited, ObjectScope};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
@@ -173,7 +172,7 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     };
     let criteria = || question.criteria.iter();
     let may_match = |object: &SearchableObject| {
-        (object.row.is_none() || !differs_in_scope(&object.scope, &scope))
+        !differs_in_scope(&object.scope, &scope)
             && criteria().all(|it| it.matches(&object.properties) != Some(false))
     };
     let matches = |object: &SearchableObject| {
@@ -191,13 +190,13 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
         || is_exact && others.any(|stack| any_object(stack, &matches))
 }
 
-pub(super) fn differs_in_scope(one: &SearchScope, other: &SearchScope) -> bool {
+pub(super) fn differs_in_scope(one: &ObjectScope, other: &ObjectScope) -> bool {
     let mut parts = one.iter().zip(other);
     parts.any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
 
 /// Decides without a plan whether a stack may have objects of a type in a scope.
-fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -> bool {
+fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -> bool {
     let records = stack.temporary_records();
     let rows = || records.unpack_all().iter().map(|record| &record.row);
     let has_type = has_blocks_of_type(stack, object_type)
