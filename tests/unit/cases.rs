@@ -1,5 +1,15 @@
+mod advice_law;
+mod case;
 mod case_files;
+mod evidence_laws;
+mod filter_law;
+mod law;
 mod limit_law;
 mod link_laws;
+mod namesake_laws;
+mod predicted_plan;
+mod recordings;
 mod secret_laws;
+mod spelling_laws;
+mod verdict;
 mod verdict_laws;

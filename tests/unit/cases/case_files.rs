@@ -2,84 +2,33 @@
 
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
-use std::time::SystemTime;
-use std::{env, fs, panic};
+use std::{fs, panic};
 
-use gantrycd_analysis::{Analyzer, Snapshot, count_reviewed_coverage};
+use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, REPOSITORY, assert_findings, unrelated_resources};
+use gantrycd_fixture::{Fixture, assert_findings};
 use gantrycd_inputs::settings::Settings;
 
-/// Selects the files whose names contain its value.
-const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
-
-const GAPS_HEADING: &str = "\n#- GAPS";
+use super::case::{CASES, Case};
+use super::verdict::list_gaps;
 
 /// A line of the description, for a case that destroys data but is about something else.
 const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
 
-/// The parts of a case file after its description.
-struct Case<'a> {
-    fixture: &'a str,
-    /// `None` if the case does not compare the gaps.
-    gaps: Option<&'a str>,
-    counts_data_loss: bool,
+fn list_marked_cases() -> impl Iterator<Item = &'static Case> {
+    CASES
+        .iter()
+        .filter(|case| case.name.starts_with("findings/"))
 }
 
-impl<'a> Case<'a> {
-    fn parse(text: &'a str) -> Self {
-        let counts_data_loss = !text.contains(WITHOUT_DATA_LOSS);
-        let lines = text.split_inclusive('\n');
-        let description = lines.take_while(|line| !line.starts_with("#- "));
-        let text = &text[description.map(str::len).sum()..];
-        assert!(!text.is_empty(), "the case has no line `#- PATH`");
-        match text.find(GAPS_HEADING) {
-            Some(at) => Self {
-                fixture: &text[..=at],
-                gaps: Some(&text[at + GAPS_HEADING.len()..]),
-                counts_data_loss,
-            },
-            None => Self {
-                fixture: text,
-                gaps: None,
-                counts_data_loss,
-            },
-        }
+fn assert_marks(case: &Case, fixture: &Fixture) {
+    let snapshot = assert_findings(fixture, &Settings::default(), |finding| {
+        finding.code != "data-loss" || !case.description.contains(WITHOUT_DATA_LOSS)
+    });
+    if let Some(expected) = &case.gaps {
+        assert_gaps(&snapshot, expected);
     }
-
-    fn check(&self, fixture: &Fixture) {
-        let snapshot = assert_findings(fixture, &Settings::default(), |finding| {
-            self.counts_data_loss || finding.code != "data-loss"
-        });
-        if let Some(expected) = self.gaps {
-            assert_gaps(&snapshot, expected);
-        }
-    }
-}
-
-/// Each gap as `REASON STACK` or `REASON`, with the causes of all gaps for that reason.
-pub(super) fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
-    let coverage = count_reviewed_coverage(
-        snapshot,
-        snapshot,
-        None,
-        &Default::default(),
-        SystemTime::now(),
-    );
-    let mut gaps = Vec::new();
-    for gap in &coverage.gaps {
-        let reason = gap.reason.name();
-        let causes = Vec::from_iter(gap.extent.causes.iter().map(|cause| &**cause)).join(", ");
-        for stack in &gap.stacks {
-            gaps.push((format!("{reason} {stack}"), causes.clone()));
-        }
-        if gap.stacks.is_empty() {
-            gaps.push((reason.to_owned(), causes));
-        }
-    }
-    gaps.sort();
-    gaps
 }
 
 fn assert_gaps(snapshot: &Snapshot, expected: &str) {
@@ -99,48 +48,16 @@ fn assert_gaps(snapshot: &Snapshot, expected: &str) {
     assert!(unmatched.is_empty(), "gaps not expected: {unmatched:#?}");
 }
 
-/// The name and the text of the selected files in a folder of `tests/cases`.
-fn read_cases(folder: &str) -> Vec<(String, String)> {
-    let cases = Path::new(REPOSITORY).join("tests/cases");
-    let filter = env::var(FILTER_VARIABLE).unwrap_or_default();
-    let mut selected = Vec::new();
-    for file in fs::read_dir(cases.join(folder)).unwrap() {
-        let file = file.unwrap();
-        let name = file.file_name().into_string().unwrap();
-        assert!(name.ends_with(".txt"), "{folder}/{name} must end in .txt");
-        if name.contains(&filter) {
-            selected.push((name, fs::read_to_string(file.path()).unwrap()));
-        }
-    }
-    selected.sort();
-    selected
-}
-
-fn write_incident(text: &str) -> Fixture {
-    let (files, _) = Case::parse(text).fixture.split_once("#- EXPECT").unwrap();
-    Fixture::new(&format!("#- gantrycd.hcl\n{files}"))
-}
-
-/// The name and the workspace of each case with findings, and of each incident.
-pub(super) fn list_workspaces() -> impl Iterator<Item = (String, Fixture)> {
-    let cases = read_cases("findings").into_iter();
-    let cases = cases.map(|(name, text)| (name, Fixture::new(Case::parse(&text).fixture)));
-    let incidents = read_cases("incidents").into_iter();
-    cases.chain(incidents.map(|(name, text)| (name, write_incident(&text))))
-}
-
 /// The runs of a case that fail. The message of each failure is printed above its name.
-fn find_failures(name: &str, text: &str) -> Vec<String> {
+fn find_failures(case: &Case) -> Vec<String> {
+    let name = &case.name;
     let runs = [
         ("plain", Fixture::new as fn(&str) -> Fixture),
         ("noisy", Fixture::noisy),
     ];
     let mut failures = Vec::new();
     for (run, write) in runs {
-        let check = || {
-            let case = Case::parse(text);
-            case.check(&write(case.fixture));
-        };
+        let check = || assert_marks(case, &write(&case.files));
         if panic::catch_unwind(AssertUnwindSafe(check)).is_err() {
             println!("FAILED: {name} ({run})\n");
             failures.push(format!("{name} ({run})"));
@@ -151,12 +68,7 @@ fn find_failures(name: &str, text: &str) -> Vec<String> {
 
 #[test]
 fn each_case_has_its_marked_findings_and_gaps() {
-    let cases = read_cases("findings");
-    assert!(!cases.is_empty(), "{FILTER_VARIABLE} selects no case");
-    let mut failures = Vec::new();
-    for (name, text) in cases {
-        failures.extend(find_failures(&name, &text));
-    }
+    let failures = Vec::from_iter(list_marked_cases().flat_map(find_failures));
     assert!(failures.is_empty(), "these cases fail: {failures:#?}");
 }
 
@@ -173,21 +85,6 @@ fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     lines
 }
 
-#[test]
-fn an_unrelated_resource_changes_no_verdict_of_an_incident() {
-    let mut differences = Vec::new();
-    for (name, text) in read_cases("incidents") {
-        let fixture = write_incident(&text);
-        let before = describe_verdict(&fixture.snapshot());
-        unrelated_resources::add_to(&fixture);
-        let after = describe_verdict(&fixture.snapshot());
-        if after != before {
-            differences.push((name, before, after));
-        }
-    }
-    assert!(differences.is_empty(), "{differences:#?}");
-}
-
 /// The verdict of an editor in which a file first has another text, and then that on disk.
 fn describe_verdict_after_edit(fixture: &Fixture, path: &Path, before: &str) -> Vec<String> {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -201,8 +98,10 @@ fn describe_verdict_after_edit(fixture: &Fixture, path: &Path, before: &str) -> 
 #[test]
 fn a_case_has_the_same_verdict_if_any_block_is_typed_last() {
     let mut differences = Vec::new();
-    for (name, text) in read_cases("findings") {
-        let text = Case::parse(&text).fixture;
+    for Case {
+        name, files: text, ..
+    } in list_marked_cases()
+    {
         let fixture = Fixture::new(text);
         let fresh = describe_verdict(&Analyzer::default().update(&mut fixture.workspace()).0);
         let files = text.lines().filter_map(|line| line.strip_prefix("#- "));
@@ -235,7 +134,7 @@ fn a_case_fails_unless_it_lists_exactly_its_gaps() {
         ("#- GAPS\nmodule-not-installed a\nno-state a\n", false),
         ("#- a/more.tf\nlocals {}\n^^^^^^ syntax\n", false),
     ] {
-        let failures = find_failures("case", &format!("{stack}{gaps}"));
+        let failures = find_failures(&Case::parse("case", &format!("{stack}{gaps}")));
         assert_eq!(failures.len(), if is_right { 0 } else { 2 }, "{gaps}");
     }
 }

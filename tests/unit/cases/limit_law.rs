@@ -18,7 +18,8 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_views::setup::{Advisor, CoverageReport};
 
-use super::case_files::list_workspaces;
+use super::case::CASES;
+use super::law::assert_law;
 
 /// Has the path of a file with the lowered limits and the cases.
 const TASK_VARIABLE: &str = "GANTRYCD_LIMIT_TASK";
@@ -82,7 +83,7 @@ fn run_task(task: &Path) {
         report.extend(CoverageReport::new(&Advisor::new(&snapshot)).messages());
         let is_named = limits.iter().any(|it| report.contains(&it.to_string()));
         let verdict = if is_named { "NAMED" } else { "SILENT" };
-        println!("\n{verdict} {limits:?}: {} loses {lost:?}", case.name);
+        println!("\n{} {verdict} {limits:?}: loses {lost:?}", case.name);
     }
 }
 
@@ -91,7 +92,11 @@ fn a_case_has_its_findings_or_names_the_limit() {
     if let Some(task) = env::var_os(TASK_VARIABLE) {
         return run_task(task.as_ref());
     }
-    let workspaces = Vec::from_iter(list_workspaces());
+    let workspaces = Vec::from_iter(
+        CASES
+            .iter()
+            .map(|case| (case.name.clone(), case.write_without_plans())),
+    );
     let mut cases = Vec::new();
     for (name, fixture) in &workspaces {
         let (name, root) = (
@@ -122,7 +127,18 @@ fn a_case_has_its_findings_or_names_the_limit() {
         assert!(output.status.success(), "{lowered:?}: {output:?}");
         lines += &String::from_utf8_lossy(&output.stdout);
     }
-    let silent = Vec::from_iter(lines.lines().filter(|line| line.starts_with("SILENT")));
-    assert!(silent.is_empty(), "{silent:#?}");
-    assert!(lines.contains("NAMED"), "no lowered limit has an effect");
+    assert_law("limit", 50, |case| {
+        let prefix = format!("{} ", case.name);
+        let mut losses = lines
+            .lines()
+            .filter_map(|line| line.strip_prefix(&prefix))
+            .peekable();
+        losses.peek()?;
+        Some(
+            losses
+                .filter(|line| line.starts_with("SILENT"))
+                .map(str::to_owned)
+                .collect(),
+        )
+    });
 }

@@ -1,7 +1,6 @@
 //! Laws about the links between stacks, which hold for each case file.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks as checks;
@@ -13,7 +12,8 @@ use gantrycd_plan::{Action, Stack};
 use gantrycd_views::graph::{Graph, Selection};
 use serde_json::Value;
 
-use super::case_files::list_workspaces;
+use super::case::{list_instances, read_state};
+use super::law::assert_law;
 
 /// The attributes that only describe a resource.
 const DESCRIPTIONS: [&str; 4] = ["description", "labels", "tags", "tags_all"];
@@ -46,11 +46,11 @@ fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
 
 #[test]
 fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph() {
-    let (mut count, mut missing) = (0, Vec::new());
-    for (name, fixture) in list_workspaces() {
+    assert_law("graph", 90, |case| {
+        let fixture = case.write();
         let snapshot = fixture.snapshot();
         let Ok(graph) = Graph::new(&snapshot, &Selection::default()) else {
-            panic!("{name} has no graph");
+            panic!("{} has no graph", case.name);
         };
         let ends = |at: usize| graph.stacks[at].stack;
         let lines = graph
@@ -58,29 +58,18 @@ fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph() {
             .iter()
             .map(|it| (ends(it.reader), ends(it.owner)));
         let (lines, pairs) = (BTreeSet::from_iter(lines), list_pairs(&find(&snapshot)));
-        count += pairs.len();
-        missing.extend(
-            pairs
-                .difference(&lines)
-                .map(|pair| format!("{name}: {pair:?}")),
-        );
-    }
-    assert!(count > 40 && missing.is_empty(), "of {count}: {missing:#?}");
+        let missing = pairs.difference(&lines).map(|pair| format!("{pair:?}"));
+        (!pairs.is_empty()).then(|| missing.collect())
+    });
 }
 
 /// The attributes of each resource in the file of a state. It knows no type.
 fn read_resources(stack: &Stack) -> Vec<Value> {
-    let text = stack
-        .state
-        .as_ref()
-        .and_then(|it| fs::read_to_string(&it.path).ok());
-    let state: Value = text.and_then(|text| text.parse().ok()).unwrap_or_default();
-    let resources = state["resources"].as_array().into_iter().flatten();
-    let instances = resources.flat_map(|resource| {
-        let instances = resource["instances"].as_array().into_iter().flatten();
-        instances.map(|instance| instance["attributes"].clone())
-    });
-    instances.collect()
+    let state = read_state(stack).unwrap_or_default();
+    let instances = list_instances(&state).into_iter();
+    instances
+        .map(|(.., instance)| instance["attributes"].clone())
+        .collect()
 }
 
 fn has_text(value: &Value, text: &str) -> bool {
@@ -117,8 +106,12 @@ fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
 
 #[test]
 fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name() {
-    let (mut count, mut missing) = (0, Vec::new());
-    for (name, fixture) in list_workspaces().filter(|(name, _)| !is_harmless_twin(name)) {
+    assert_law("destroyed-text", 50, |case| {
+        if is_harmless_twin(&case.name) {
+            return None;
+        }
+        let (mut count, mut missing) = (0, Vec::new());
+        let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let findings = find(&snapshot);
         let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
@@ -137,11 +130,11 @@ fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name() {
                         .iter()
                         .any(|it| it.contains(&owner.id) && it.contains(&user.id))
                     {
-                        missing.push(format!("{name}: {} has {text} of {}", user.id, owner.id));
+                        missing.push(format!("{} has {text} of {}", user.id, owner.id));
                     }
                 }
             }
         }
-    }
-    assert!(count > 40 && missing.is_empty(), "of {count}: {missing:#?}");
+        (count > 0).then_some(missing)
+    });
 }

@@ -6,14 +6,16 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
+use gantrycd_fixture::Fixture;
 use gantrycd_fixture::elsewhere::published_rows;
-use gantrycd_fixture::{Fixture, REPOSITORY};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::state;
 use gantrycd_inputs::state::{InventoryWriter, RowVerdict};
 use serde_json::{Value, json};
 
-use super::case_files::list_workspaces;
+use super::case::{in_repository, list_files, read_json};
+use super::law::assert_law;
+use super::recordings::{children, unpack};
 
 /// One looks like a generated id, and the other like a name.
 const SECRETS: [&str; 2] = ["Winter2024", "correct-horse"];
@@ -22,28 +24,9 @@ const SECRETS: [&str; 2] = ["Winter2024", "correct-horse"];
 static SENSITIVE: LazyLock<Value> =
     LazyLock::new(|| read_json(&in_repository("src/identity/sensitive_attributes.json")).unwrap());
 
-fn in_repository(path: &str) -> PathBuf {
-    Path::new(REPOSITORY).join(path)
-}
-
-fn read_json(path: &Path) -> Option<Value> {
-    serde_json::from_slice(&fs::read(path).ok()?).ok()
-}
-
 fn list_json_files(root: &Path) -> impl Iterator<Item = (PathBuf, Value)> {
-    let files = ignore::WalkBuilder::new(root)
-        .standard_filters(false)
-        .build()
-        .flatten();
-    files.filter_map(|file| Some((file.path().to_owned(), read_json(file.path())?)))
-}
-
-fn children(value: &mut Value) -> Vec<&mut Value> {
-    match value {
-        Value::Array(elements) => elements.iter_mut().collect(),
-        Value::Object(members) => members.values_mut().collect(),
-        _ => Vec::new(),
-    }
+    let paths = list_files(root).into_iter();
+    paths.filter_map(|path| Some((path.clone(), read_json(&path)?)))
 }
 
 /// Sets the value at a path, and adds the missing blocks on the way.
@@ -108,7 +91,7 @@ fn list_stored_resources(text: &str) -> Vec<String> {
 }
 
 /// Returns the number of compared resources and rows.
-fn assert_law(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) -> usize {
+fn assert_no_secret(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) -> usize {
     let root = fixture.path("");
     let [first, second] = SECRETS.map(|secret| {
         let mut kept = BTreeSet::new();
@@ -140,16 +123,6 @@ fn write_state(mut resources: Vec<Value>) -> Fixture {
     fixture
 }
 
-/// In a recording, `{"@": N}` stands for its element N.
-fn unpack(value: &mut Value, recording: &Value) {
-    if let Some(position) = value["@"].as_u64() {
-        *value = recording[position as usize].clone();
-    }
-    for child in children(value) {
-        unpack(child, recording);
-    }
-}
-
 fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
     if value["type"].is_string() && !value["instances"].is_null() {
         return resources.push(value.take());
@@ -161,9 +134,11 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
 
 #[test]
 fn no_case_depends_on_a_secret() {
-    let counts =
-        list_workspaces().map(|(name, fixture)| assert_law(&name, &fixture, |it| json!(it)));
-    assert!(counts.sum::<usize>() > 1000);
+    // This law allows no exception. The next test has the recordings.
+    assert_law("secret", 250, |case| {
+        let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
+        (case.plans.is_empty() && count() > 0).then(Vec::new)
+    });
 }
 
 #[test]
@@ -177,7 +152,7 @@ fn no_recorded_state_depends_on_a_secret() {
                 unpack(resource, &recording);
             }
             if !resources.is_empty() {
-                count += assert_law(&path.to_string_lossy(), &write_state(resources), |it| {
+                count += assert_no_secret(&path.to_string_lossy(), &write_state(resources), |it| {
                     json!(it)
                 });
             }
@@ -210,6 +185,6 @@ fn no_type_depends_on_a_sensitive_text_map_or_document() {
         |secret| json!(json!({ "role_name": secret }).to_string()),
     ];
     for form in forms {
-        assert!(assert_law("all types", &fixture, form) > 1000);
+        assert!(assert_no_secret("all types", &fixture, form) > 1000);
     }
 }

@@ -8,7 +8,9 @@ use gantrycd_checks::{Check, Finding, FindingCache, Findings, join_findings};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
 
-use super::case_files::{list_gaps, list_workspaces};
+use super::case::{CASES, Case};
+use super::law::assert_law;
+use super::verdict::list_gaps;
 
 /// Whether the editor shows a finding or a copy of it, alone or in the story of its line.
 fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool {
@@ -32,8 +34,9 @@ fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool
 
 #[test]
 fn the_editor_shows_each_finding_of_check_in_a_source_file() {
-    let (mut count, mut missing) = (0, Vec::new());
-    for (name, fixture) in list_workspaces() {
+    assert_law("editor", 200, |case| {
+        let (mut count, mut missing) = (0, Vec::new());
+        let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let in_editor = Findings::new(&snapshot, &Settings::default());
         for finding in Findings::for_command(&snapshot, None).into_vec() {
@@ -43,14 +46,11 @@ fn the_editor_shows_each_finding_of_check_in_a_source_file() {
                 || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
             count += usize::from(has_text);
             if has_text && !is_shown(&snapshot, &in_editor, &finding) {
-                missing.push(format!("{name}: {}", finding.message()));
+                missing.push(finding.message());
             }
         }
-    }
-    assert!(
-        count > 100 && missing.is_empty(),
-        "of {count}: {missing:#?}"
-    );
+        (count > 0).then_some(missing)
+    });
 }
 
 /// The findings with their copies, and the gaps.
@@ -97,11 +97,11 @@ fn store_states(snapshot: &Snapshot) -> usize {
 
 #[test]
 fn local_stored_and_cached_states_give_one_verdict() {
-    let workspaces = Vec::from_iter(list_workspaces());
+    let mut fixtures = Vec::from_iter(CASES.iter().map(Case::write)).into_iter();
     // The cache takes no file that is younger than two seconds.
     thread::sleep(Duration::from_secs(3));
-    let (mut count, mut differences) = (0, Vec::new());
-    for (name, fixture) in workspaces {
+    assert_law("stored", 250, |_| {
+        let (fixture, mut differences) = (fixtures.next().unwrap(), Vec::new());
         let snapshot = fixture.snapshot();
         let (local, cached) = (
             describe_verdict(&snapshot, None),
@@ -110,16 +110,13 @@ fn local_stored_and_cached_states_give_one_verdict() {
                 describe_verdict(snapshot, keys.as_ref())
             }),
         );
-        count += store_states(&snapshot);
+        let count = store_states(&snapshot);
         let stored = describe_verdict(&fixture.snapshot(), None);
         for (kind, verdict) in [("cached", cached), ("stored", stored)] {
             if verdict != local {
-                differences.push(format!("{name}: local {local:?}, {kind} {verdict:?}"));
+                differences.push(format!("local {local:?}, {kind} {verdict:?}"));
             }
         }
-    }
-    assert!(
-        count > 100 && differences.is_empty(),
-        "of {count}: {differences:#?}"
-    );
+        (count > 0 || !differences.is_empty()).then_some(differences)
+    });
 }

@@ -1,0 +1,215 @@
+//! An object with the same name in another account, region or parent is another object.
+
+use std::fs;
+
+use gantrycd_identity::mention::{NameForm, ReferringType};
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::{PlacementPart, ProviderRules, ResourceType, StateRow};
+use gantrycd_plan::{Action, Stack};
+use serde_json::{Value, json};
+
+use super::case::{append, list_instances, list_plain_stacks, read_state};
+use super::law::{assert_law, join};
+use super::predicted_plan::write_plan;
+use super::verdict::{Verdict, compare};
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Difference {
+    Account,
+    Region,
+    Parent,
+}
+
+/// The text in a row that shows its place, and the text of a namesake. `None` if no namesake can exist.
+fn find_other_place<'a>(
+    row: &'a StateRow,
+    attributes: &'a Value,
+    difference: Difference,
+) -> Option<[&'a str; 2]> {
+    let resource_type = &row.address.resource_type;
+    let rules = ProviderRules::for_type(resource_type);
+    if ResourceType::find(resource_type).has_global_name {
+        return None;
+    }
+    let account = rules.behavior.recorded_scope(row)?;
+    Some(match (difference, rules.name) {
+        (Difference::Account, "aws") => [account, "999988887777"],
+        (Difference::Account, "google") => [account, "namesake-project"],
+        (Difference::Account, "azurerm") => [account, "99999999-8888-7777-6666-555555555555"],
+        (Difference::Region, "aws") => [
+            rules
+                .behavior
+                .recorded_placement(row, PlacementPart::Region)?,
+            "sa-east-1",
+        ],
+        (Difference::Parent, _) => {
+            let parents =
+                ReferringType::new(row.address.mode, resource_type).list_parent_arguments();
+            let parent = parents.iter().find_map(|name| attributes[name].as_str())?;
+            [parent.rsplit('/').next()?, "namesake-parent"]
+        }
+        _ => return None,
+    })
+}
+
+/// The arguments that name the object of a row, or by which a search finds it.
+fn list_naming_arguments<'a>(
+    row: &StateRow,
+    attributes: &'a Value,
+) -> Vec<(&'a String, &'a Value)> {
+    let (resource_type, own_names) = (&row.address.resource_type, row.own_names());
+    let mut arguments = Vec::from_iter(attributes.as_object().unwrap());
+    arguments.retain(|(name, value)| {
+        !value.is_null()
+            && own_names
+                .iter()
+                .all(|own| own.path != **name || own.form != NameForm::Generated)
+            && !["id", "arn", "self_link"].contains(&name.as_str())
+            && (*name == "tags"
+                || is_name_argument(resource_type, name)
+                || own_names.iter().any(|own| own.path == **name)
+                || ResourceType::find(resource_type)
+                    .used_arguments()
+                    .any(|used| used == *name))
+    });
+    arguments
+}
+
+/// The block of a namesake, with a provider block of its own.
+fn write_block(
+    row: &StateRow,
+    attributes: &Value,
+    difference: Difference,
+    label: &str,
+) -> Option<String> {
+    let [old, new] = find_other_place(row, attributes, difference)?;
+    let resource_type = &row.address.resource_type;
+    let rules = ProviderRules::for_type(resource_type);
+    let (provider, account) = (rules.name, rules.behavior.recorded_scope(row)?);
+    let region = rules
+        .behavior
+        .recorded_placement(row, PlacementPart::Region)
+        .unwrap_or("eu-west-1");
+    let mut settings = match provider {
+        "aws" => format!("region = \"{region}\"\nallowed_account_ids = [\"{account}\"]"),
+        "google" => format!("project = \"{account}\""),
+        _ => format!("subscription_id = \"{account}\""),
+    };
+    if difference != Difference::Parent {
+        settings = settings.replace(old, new);
+    }
+    let mut arguments = String::new();
+    for (name, value) in list_naming_arguments(row, attributes) {
+        let text = format!("{name} = {value}\n");
+        arguments += &if is_name_argument(resource_type, name) {
+            text
+        } else {
+            text.replace(old, new)
+        };
+    }
+    Some(format!(
+        "provider \"{provider}\" {{\nalias = \"{label}\"\n{settings}\n}}\n\
+         resource \"{resource_type}\" \"{label}\" {{\nprovider = {provider}.{label}\n{arguments}}}\n"
+    ))
+}
+
+/// Each managed row with its action, its resource and its attributes in the state file.
+fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
+    let (state, mut objects) = (read_state(stack).unwrap_or_default(), Vec::new());
+    for (address, resource, instance) in list_instances(&state) {
+        if resource["mode"] == "managed"
+            && let Some((id, record)) = stack
+                .records_enumerated()
+                .find(|(_, it)| it.row.address == address)
+        {
+            objects.push((
+                &record.row,
+                stack.rows[id].change.action,
+                resource.clone(),
+                instance["attributes"].clone(),
+            ));
+        }
+    }
+    objects
+}
+
+#[test]
+fn a_new_namesake_is_no_successor() {
+    assert_law("new-namesake", 140, |case| {
+        let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+        let snapshot = fixture.snapshot();
+        for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
+            let mut blocks = String::new();
+            for (row, action, _, attributes) in list_objects(stack) {
+                for difference in [Difference::Account, Difference::Region, Difference::Parent] {
+                    let label = format!("namesake{}", blocks.len());
+                    blocks.extend(
+                        write_block(row, &attributes, difference, &label)
+                            .filter(|_| action.removes_object()),
+                    );
+                }
+            }
+            if blocks.is_empty() {
+                continue;
+            }
+            let path = stack.directory.join("zz_namesakes.tf");
+            append(&path, &blocks);
+            let edited = fixture.snapshot();
+            trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
+            if let Some(plan) = write_plan(&edited, &edited.stacks[stack.id]) {
+                let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
+                let differences = compare(&case.predict().harms, &planned.harms);
+                trials.push(Vec::from_iter(
+                    differences.iter().map(|it| format!("a plan {it}")),
+                ));
+            }
+            fs::remove_file(path).unwrap();
+        }
+        join(trials)
+    });
+}
+
+#[test]
+fn a_recorded_namesake_changes_no_harm() {
+    assert_law("old-namesake", 250, |case| {
+        let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
+        let snapshot = fixture.snapshot();
+        for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
+            // No second object has a generated id.
+            if !ResourceType::find(&row.address.resource_type).has_predictable_id() {
+                continue;
+            }
+            let mut names = Value::from_iter(
+                list_naming_arguments(row, &attributes)
+                    .into_iter()
+                    .map(|(name, value)| (name, value.clone())),
+            );
+            names["tags"].take();
+            for key in ["id", "arn"] {
+                names[key] = attributes[key].clone();
+            }
+            for difference in [Difference::Account, Difference::Region] {
+                if let Some([old, new]) = find_other_place(row, &attributes, difference) {
+                    let namesake: Value = names.to_string().replace(old, new).parse().unwrap();
+                    resources.push(json!({
+                        "mode": "managed", "type": resource["type"], "name": format!("namesake{}", resources.len()),
+                        "provider": resource["provider"], "instances": [{ "attributes": namesake }],
+                    }));
+                }
+            }
+        }
+        if resources.is_empty() {
+            return None;
+        }
+        let state =
+            json!({ "version": 4, "serial": 1, "lineage": "namesakes", "resources": resources });
+        append(
+            &fixture.path("namesakes/terraform.tfstate"),
+            &state.to_string(),
+        );
+        Some(compare(
+            &case.predict().harms,
+            &Verdict::new(&fixture.snapshot()).harms,
+        ))
+    });
+}

@@ -1,0 +1,193 @@
+//! Writes the output of `show -json` for a plan that does exactly what the prediction says.
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::project::NodeId;
+use gantrycd_language::eval::value_to_json;
+use gantrycd_plan::{
+    Action, IdentityAfter, InspectedExpression, LazyStack, ResolvedRow, Stack,
+    argument_or_blocks_value,
+};
+use serde_json::{Value, json};
+
+use super::case::{list_instances, read_state};
+
+/// `None` if a real plan would know more: the result of a new data source, an imported object, or a
+/// new value that the configuration does not show.
+pub fn write_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
+    let state = read_state(stack)?;
+    let instances = list_instances(&state);
+    let (mut modules, mut changes) = (Vec::new(), Vec::new());
+    for row in stack.rows.unpack_all() {
+        let address = row.planned_address();
+        // The outputs come from the state of their owner.
+        if address.resource_type == "terraform_remote_state" {
+            continue;
+        }
+        let Some((_, resource, instance)) = instances.iter().find(|it| it.0 == row.address) else {
+            if row.change.action != Action::Create || address.mode == Mode::Data {
+                return None;
+            }
+            changes.push(write_creation(stack, address)?);
+            continue;
+        };
+        let provider = resource["provider"].as_str()?.split('"').nth(1)?;
+        let is_marked = instance["sensitive_attributes"].get(0).is_some();
+        match (address.mode, &row.change.identity_after) {
+            _ if is_marked || *address != row.address => return None,
+            (Mode::Data, IdentityAfter::Gone) => continue,
+            (Mode::Data, IdentityAfter::Unchanged)
+                if apply_block(stack, address, &instance["attributes"])?
+                    == instance["attributes"] => {}
+            (Mode::Data, _) => return None,
+            (Mode::Managed, _) => changes.push(write_entry(
+                address,
+                provider,
+                write_change(stack, row, instance)?,
+            )),
+        }
+        let mut prior = json!({
+            "address": address.to_string(), "mode": resource["mode"], "type": resource["type"],
+            "name": resource["name"], "provider_name": provider, "values": instance["attributes"],
+        });
+        for (from, to) in [("index_key", "index"), ("identity", "identity")] {
+            if let Some(value) = instance.get(from) {
+                prior[to] = value.clone();
+            }
+        }
+        modules.push(json!({ "address": address.module.to_string(), "resources": [prior] }));
+    }
+    for address in list_blocks_without_rows(stack)? {
+        changes.push(write_creation(stack, &address)?);
+    }
+    Some(json!({
+        "format_version": "1.2",
+        "prior_state": { "values": { "root_module": { "child_modules": modules } } },
+        "resource_changes": changes,
+        "output_changes": write_outputs(snapshot.stacks.lazy(stack.id), &state)?,
+    }))
+}
+
+/// A new resource has a row only if a rule needs it.
+fn list_blocks_without_rows(stack: &Stack) -> Option<Vec<Address>> {
+    let (root, mut addresses) = (stack.module()?, Vec::new());
+    if root.calls.names().next().is_some() {
+        return None;
+    }
+    for block in root.resources() {
+        let (mode, resource_type, name) = block.base().resource()?;
+        let mut rows = stack.rows.unpack_all().iter().map(|row| &row.address);
+        if rows.any(|it| (it.mode, &*it.resource_type, &*it.name) == (mode, resource_type, name)) {
+            continue;
+        }
+        if mode == Mode::Data || !block.is_certainly_single() {
+            return None;
+        }
+        addresses.push(Address::parse(&format!("{resource_type}.{name}"))?);
+    }
+    Some(addresses)
+}
+
+fn write_entry(address: &Address, provider: &str, change: Value) -> Value {
+    json!({ "address": address.to_string(), "mode": "managed", "provider_name": provider, "change": change })
+}
+
+fn write_creation(stack: &Stack, address: &Address) -> Option<Value> {
+    let provider = stack
+        .module()?
+        .provider_source(address.resource_type.split('_').next()?)?;
+    let after = apply_block(stack, address, &json!({}))?;
+    let change = json!({ "actions": ["create"], "after": after, "after_unknown": { "id": true, "arn": true } });
+    Some(write_entry(address, &provider, change))
+}
+
+fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Value> {
+    let before = &instance["attributes"];
+    let mut change = json!({ "before": before, "before_identity": instance["identity"] });
+    change["actions"] = match row.change.action {
+        Action::Destroy => json!(["delete"]),
+        Action::Forget if row.change.identity_after == IdentityAfter::Gone => json!(["forget"]),
+        Action::Replace => {
+            change["after"] = apply_block(stack, &row.address, &json!({}))?;
+            for (name, _) in before
+                .as_object()?
+                .iter()
+                .filter(|(_, old)| old.as_str().is_some_and(|it| !it.is_empty()))
+            {
+                if change["after"].get(name).is_none() {
+                    change["after_unknown"][name] = json!(true);
+                }
+            }
+            json!(["delete", "create"])
+        }
+        // Like most providers, it keeps the old ids of a renamed object.
+        Action::Keep | Action::Update | Action::Rename => {
+            change["after"] = apply_block(stack, &row.address, before)?;
+            json!([if change["after"] == *before {
+                "no-op"
+            } else {
+                "update"
+            }])
+        }
+        _ => return None,
+    };
+    Some(change)
+}
+
+/// The attributes of an object with the arguments of its block.
+fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value> {
+    let block = stack
+        .module()?
+        .resource(address.mode, &address.resource_type, &address.name)?;
+    let mut after = before.clone();
+    for name in block.provider_arguments() {
+        if before.get(&*name).is_none() || !block.may_ignore_path(&name) {
+            let configured = value_to_json(&argument_or_blocks_value(stack, address, &name)?);
+            // Like the prediction, it takes an unknown value from the state.
+            let value = configured.or_else(|| before.get(&*name).cloned())?;
+            if &*name == "tags" && address.mode == Mode::Managed {
+                after["tags_all"] = value.clone();
+            }
+            after[&*name] = value;
+        }
+    }
+    Some(after)
+}
+
+fn write_outputs(stack: &LazyStack, state: &Value) -> Option<Value> {
+    let (blocks, mut changes) = (&stack.module()?.outputs, json!({}));
+    let recorded = state["outputs"]
+        .as_object()
+        .into_iter()
+        .flat_map(|it| it.keys());
+    for name in recorded.map(String::as_str).chain(blocks.names()) {
+        let mut after = Value::Null;
+        if let Some(block) = blocks.get(name) {
+            let argument = block.attribute("value")?;
+            let expression = InspectedExpression {
+                file: argument.file,
+                expression: &argument.value,
+                repeated_block: None,
+                dynamic_blocks: Vec::new(),
+            };
+            after = value_to_json(
+                &stack
+                    .inspect(NodeId::ROOT, &expression, None, 1)
+                    .pop()?
+                    .value,
+            )?;
+        }
+        let before = &state["outputs"][name]["value"];
+        let action = match (before, &after) {
+            _ if *before == after => "no-op",
+            (Value::Null, _) => "create",
+            (_, Value::Null) => "delete",
+            _ => "update",
+        };
+        changes[name] = json!({
+            "actions": [action], "before": before, "after": after,
+            "before_sensitive": false, "after_sensitive": false,
+        });
+    }
+    Some(changes)
+}
