@@ -170,10 +170,8 @@ impl StackFacts {
     ) -> Succession {
         let mut first_doubt = None;
         for successor in self.successors.find(wanted) {
-            let mut names = self.ids.names_of_row(row);
             if successor.resource_type == old.resource_type
-                && !names.any(|name| name.is_apart_from(successor.place, successor.parent))
-                && !self.gets_other_id(row, successor, wanted)
+                && self.is_in_reach(row, successor, wanted)
             {
                 let Some(doubt) = &successor.doubt else {
                     return Succession::Certain;
@@ -187,8 +185,8 @@ impl StackFacts {
         }
     }
 
-    /// Whether a successor with the right name gets an id under which the reader does not look.
-    fn gets_other_id(&self, row: RowId, successor: &Successor, wanted: &LookupName) -> bool {
+    /// Whether a successor with the right name may be where the reader looks.
+    fn is_in_reach(&self, row: RowId, successor: &Successor, wanted: &LookupName) -> bool {
         let has_provider_id =
             |it: &&ObjectUse| matches!(it.role, UseRole::Manager(role) if role.has_provider_id);
         let mut old = self.uses_of_row(row).iter().filter(has_provider_id);
@@ -196,15 +194,20 @@ impl StackFacts {
             .objects
             .select(|key| !key.timing.is_recorded())
             .filter(has_provider_id);
-        let (Some(old), Some(new)) = (
-            old.find(|it| it.removes_object()),
-            new.find(|it| Some(&it.address) == successor.address.as_ref()),
-        ) else {
+        let old = old.find(|it| it.removes_object());
+        let new = new.find(|it| Some(&it.address) == successor.address.as_ref());
+        let other_ids = old.zip(new).filter(|(old, new)| old.id != new.id);
+        if other_ids.is_some_and(|(old, _)| wanted.text == old.id) {
             return false;
-        };
+        }
+        let mut names = self.ids.names_of_row(row);
+        if let Some(name) = names.find(|name| name.is_apart_from(successor.place, successor.parent))
+        {
+            return wanted.place.follows(name.place, successor.place);
+        }
         // The name of a role finds it below any path, and a label may stand for the old account.
         let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
-        let may_find_name = arguments.any(|name| name == "path") || has_stand_in(&new.id);
-        new.id != old.id && (wanted.text == old.id || !may_find_name)
+        other_ids
+            .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_stand_in(&new.id))
     }
 }

@@ -66,6 +66,7 @@ fn list_naming_arguments<'a>(
                 .all(|own| own.path != **name || own.form != NameForm::Generated)
             && !["id", "arn", "self_link"].contains(&name.as_str())
             && (*name == "tags"
+                || name.ends_with("_name")
                 || is_name_argument(resource_type, name)
                 || own_names.iter().any(|own| own.path == **name)
                 || ResourceType::find(resource_type)

@@ -8,6 +8,7 @@ use gantrycd_inputs::state::RecordedRow;
 use serde::{Deserialize, Serialize};
 
 use super::doubt::Doubt;
+use super::place::Place;
 
 /// The name or id by which a data source asks for its object after the next apply.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -17,6 +18,8 @@ pub struct LookupName {
     pub doubt: Option<Doubt>,
     /// The configured name, if only root variables make it unknown: `${var.env}-pages`.
     pub template: Option<ArcStr>,
+    /// The place in which it asks.
+    pub place: Place,
 }
 
 impl LookupName {
@@ -25,6 +28,7 @@ impl LookupName {
             text: text.into(),
             doubt: None,
             template: None,
+            place: Place::default(),
         }
     }
 

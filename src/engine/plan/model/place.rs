@@ -115,6 +115,11 @@ impl Place {
         }
     }
 
+    /// Whether a data source here has left the place of its `old` object for that of a `new` one.
+    pub fn follows(self, old: Self, new: Self) -> bool {
+        self.compare(old) == PlaceMatch::Apart && self.compare(new) != PlaceMatch::Apart
+    }
+
     /// Takes an unknown scope from the provider block or the settings.
     pub fn completed_by(mut self, providers: &[Self]) -> Self {
         if self.scope.is_none() {

@@ -39,7 +39,7 @@ impl Planner<'_> {
             identity,
             record: record.filter(|_| row.lookup.as_deref() == Some(identity)),
         };
-        let name = match self.evaluations.find_unread_block(row) {
+        let mut name = match self.evaluations.find_unread_block(row) {
             Some(_) if self.evaluations.is_module_excluded(object.address) => return None,
             Some(doubt) => object.doubtful_name(doubt),
             None => {
@@ -47,6 +47,11 @@ impl Planner<'_> {
                 confirmed.or_else(|| self.possible_name(&object))?
             }
         };
+        if let Some(id) = row.resource_id {
+            name.place = self
+                .evaluations
+                .find_place(object.address, self.evaluations.resource(id));
+        }
         Some(name.into())
     }
 

@@ -9,14 +9,15 @@ use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashSet;
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance};
-use crate::model::{Action, ResolvedRow, Stack};
+use crate::model::{Action, Place, PlaceMatch, ResolvedRow, Stack};
 use crate::predict::with_evaluations;
 
 use super::found_ids::{find_ids_in, to_mentions};
+use super::object_names::RecordedPlaces;
 
-/// The names in the top-level arguments of a data source.
+/// The names in the top-level arguments of a data source, and the place in which it asks.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Question(Box<[IdHash]>);
+pub struct Question(Box<[IdHash]>, Place);
 
 /// `None` if the block is gone, or has a name that its last apply did not have.
 pub(crate) fn find_unchanged_question(
@@ -46,7 +47,8 @@ pub(crate) fn find_unchanged_question(
         }
         asked.extend(known);
     }
-    Some(Question(asked.into()))
+    let place = evaluations.find_place(row.planned_address(), data.block);
+    Some(Question(asked.into(), place))
 }
 
 impl Question {
@@ -59,17 +61,23 @@ impl Question {
         let old_names = list_recorded_texts(old);
         let asked = Vec::from_iter(self.0.iter().filter(|id| old_names.contains(id)));
         let fits = |names: &FxHashSet<IdHash>| asked.iter().all(|id| names.contains(id));
+        let places = RecordedPlaces::new(owner.records().map(|record| &record.row));
+        let old_place = places.find_for_own_names(old).for_own_names(&old.address);
+        let is_in_reach = |place| {
+            old_place.compare(place) != PlaceMatch::Apart || self.1.follows(old_place, place)
+        };
         let mut kept = owner.records_enumerated().filter(|(id, record)| {
             let (address, row) = (&record.row.address, &owner.rows[*id]);
             (address.mode, &address.resource_type) == (Mode::Managed, &old.address.resource_type)
                 && !row.change.action.removes_object()
+                && is_in_reach(places.find(&record.row))
         });
         // Without a name, the data source would have found a kept object before.
         if !asked.is_empty() && kept.any(|(_, record)| fits(&list_recorded_texts(&record.row))) {
             return true;
         }
         let new = with_evaluations(owner, |it| {
-            list_new_objects(it, owner, &old.address.resource_type)
+            list_new_objects(it, owner, &old.address.resource_type, is_in_reach)
         });
         new.unwrap_or_default().iter().any(fits)
     }
@@ -87,6 +95,7 @@ fn list_new_objects(
     evaluations: &Evaluations,
     stack: &Stack,
     wanted: &str,
+    is_in_reach: impl Fn(Place) -> bool,
 ) -> Vec<FxHashSet<IdHash>> {
     let (evaluation, mut objects) = (evaluations.with_defaults, Vec::new());
     for (node, module_node) in evaluations.tree.current_nodes() {
@@ -105,6 +114,7 @@ fn list_new_objects(
             let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
             for Instance::Known(address) | Instance::Any(address, _) in evaluations.instances(id) {
                 if !kept.contains(&address)
+                    && is_in_reach(evaluations.find_place(&address, block))
                     && let Some(resource) = evaluation.instance_at(&address, block)
                 {
                     objects.push(list_written_texts(evaluation, &resource));

@@ -11,8 +11,8 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::{TextPattern, Value};
 use serde::{Deserialize, Serialize};
 
-use crate::evaluation::{BlockInstance, Evaluation, Evaluations};
-use crate::model::{Doubt, ResolvedRow, Stack};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
+use crate::model::{Doubt, ObjectScope, ResolvedRow, Stack};
 use crate::predict::{is_instantiated, name_argument, searches, with_evaluations};
 
 use super::object_properties::ObjectProperties;
@@ -41,6 +41,8 @@ struct ConfiguredCriterion {
 #[derive(Debug)]
 pub struct Search {
     pub criteria: Vec<Criterion>,
+    /// The account and the region in which it searches next.
+    pub scope: ObjectScope,
     /// The reason why the data source may be gone, or may ask for something else.
     pub doubt: Option<Doubt>,
 }
@@ -122,7 +124,12 @@ pub(super) fn read_search(
         Some(Doubt::UnknownInstances(address.to_string().into()))
     };
     let criteria = configured.confirm(recorded)?;
-    (doubt.is_some() || !criteria.is_empty()).then_some(Search { criteria, doubt })
+    let scope = evaluation.object(instance).scope();
+    (doubt.is_some() || !criteria.is_empty()).then_some(Search {
+        criteria,
+        scope,
+        doubt,
+    })
 }
 
 impl Search {
@@ -130,6 +137,7 @@ impl Search {
     pub(crate) fn recorded(properties: &[Property], doubt: Doubt) -> Self {
         Self {
             criteria: recorded_criteria(properties).collect(),
+            scope: ObjectScope::default(),
             doubt: Some(doubt),
         }
     }

@@ -26,6 +26,7 @@ struct SearchQuestion {
     owners: Vec<RowRef>,
     object_type: &'static str,
     criteria: Vec<Criterion>,
+    scope: ObjectScope,
 }
 
 /// Gives the index the changed rows of each stack in which a search has found an object. Returns
@@ -86,6 +87,7 @@ pub(super) fn add_broken_searches(
             owners: owners.clone(),
             object_type: search_type.finds,
             criteria: search.criteria,
+            scope: search.scope,
         };
         let answer = answers.entry(question);
         let Some(lost) = answer.or_insert_with_key(|it| find_lost_part(snapshot, it)) else {
@@ -172,7 +174,10 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     };
     let criteria = || question.criteria.iter();
     let may_match = |object: &SearchableObject| {
-        !differs_in_scope(&object.scope, &scope)
+        // The data source may move to another region together with its object.
+        let is_followed = differs_in_scope(&question.scope, &scope)
+            && !differs_in_scope(&question.scope, &object.scope);
+        (is_followed || !differs_in_scope(&object.scope, &scope))
             && criteria().all(|it| it.matches(&object.properties) != Some(false))
     };
     let matches = |object: &SearchableObject| {
