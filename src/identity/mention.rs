@@ -32,8 +32,8 @@ use super::tables::TABLES;
 
 pub use attributes::{can_mention, has_objects, is_echo, is_hint, is_kept_if_unset};
 pub use document::{FoundId, IdFinder, is_unrepresentable};
-pub use keys::KeyMeaning;
-pub use names::{find_names_in_ids, is_ignored_start, replace_accounts};
+pub use keys::{KeyMeaning, is_policy_key};
+pub use names::{is_ignored_start, replace_accounts};
 pub(super) use own_ids::FurtherId;
 pub use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,

@@ -91,6 +91,10 @@ pub struct ResourceType {
     pub parts: Vec<ObjectPart>,
     /// The arguments of its resource whose value its data source returns, under each of these names.
     pub passed_values: Vec<&'static str>,
+    /// The argument and its text that make the passed value a secret.
+    pub secret_if: Option<(&'static str, &'static str)>,
+    /// Whether its full name can be that of a host.
+    pub(super) is_dns_record: bool,
     /// The arguments of its data source that locate another state, and have no login.
     pub state_address: Vec<&'static str>,
     /// Whether its data source only builds a policy, and asks no cloud.

@@ -121,6 +121,8 @@ pub struct RowAttributes {
     /// The hashes of the addresses of a cluster or a server. Empty once the outputs of the state are
     /// read.
     pub address_hashes: Box<[String]>,
+    /// The value that a data source for its object returns. `None` once its state is read.
+    pub passed_value: Option<ArcStr>,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }

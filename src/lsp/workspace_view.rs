@@ -171,6 +171,7 @@ impl WorkspaceView {
             if let Some((old, new)) = snapshot.source(path).zip(source) {
                 added.move_between(old, new);
             }
+            shown.retain(|own| !added.finding.ends_uses_of(&own.finding));
             // The added one can know further victims, but an assumption never weakens a proof.
             match shown
                 .iter()

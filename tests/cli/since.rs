@@ -6,12 +6,14 @@ mod edited_users;
 mod editor;
 mod git;
 mod limits;
+mod links;
 mod moved_stacks;
 mod moves;
 mod new_findings;
 mod renamed_moves;
 mod replacements;
 mod reports;
+mod retirements;
 mod used_files;
 
 use std::fs;
@@ -100,6 +102,12 @@ provider "aws" {{
 
     /// Stores a state with these addresses and attributes.
     fn import_state(&self, stack: &str, rows: &[(&str, Value)]) {
+        let (outputs, rows): (Vec<_>, Vec<_>) =
+            rows.iter().partition(|it| it.0.starts_with("output."));
+        let outputs = outputs
+            .iter()
+            .map(|(address, value)| (&address["output.".len()..], json!({ "value": value })));
+        let outputs = Value::from_iter(outputs);
         let resources = rows.iter().map(|(address, attributes)| {
             let parts = Vec::from_iter(address.trim_end_matches("[0]").rsplit('.'));
             let mut instance = json!({ "attributes": attributes });
@@ -114,7 +122,7 @@ provider "aws" {{
             })
         });
         let resources = Vec::from_iter(resources);
-        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": resources });
+        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources });
         self.write("imported.tfstate", state.to_string());
         let imported = self.run(&format!("import-state {stack} imported.tfstate"));
         assert_eq!(imported.code, Some(0), "{imported:?}");

@@ -61,8 +61,7 @@ pub fn is_secret_option(text: &str) -> bool {
 
 /// Like [`is_secret_name`], but not for a name that only describes a secret, such as `secret_arn`.
 pub fn has_secret_word(name: &str) -> bool {
-    let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
-    let last_word = last_word.to_ascii_lowercase();
+    let last_word = split_words(name).pop().unwrap_or_default();
     let descriptions = [
         "arn",
         "name",

@@ -13,6 +13,7 @@ mod missing_modules;
 mod orphans;
 mod pasted_blocks;
 mod readers;
+mod retirements;
 mod successors;
 pub(crate) mod touched;
 
@@ -36,6 +37,7 @@ use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
+use retirements::{Retirements, find_retirements};
 use successors::{find_successors, has_configuration};
 
 pub use merges::{MergedStack, find_merged_stacks};
@@ -62,6 +64,7 @@ pub struct Revision {
     /// The stacks whose blocks `pasted` may lack.
     pub(crate) cut_pastes: CutSearches,
     pub orphaned_uses: Vec<OrphanedUse>,
+    pub retirements: Retirements,
     /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
     pub(super) deleted_without_ids: Vec<StackId>,
 }
@@ -184,11 +187,13 @@ impl Revision {
             abandoned_states,
             inherited_states: Vec::new(),
             orphaned_uses: Vec::new(),
+            retirements: Retirements::default(),
             deleted_without_ids: Vec::new(),
         };
         revision.inherited_states =
             find_inherited_states(&revision, [older, current], &diff.stacks);
         revision.orphaned_uses = find_orphaned_uses(&revision, [older, current]);
+        revision.retirements = find_retirements(&revision, [older, current]);
         revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision
     }

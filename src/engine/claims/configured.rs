@@ -6,13 +6,18 @@ use std::sync::Arc;
 
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::uses::{ArgumentIds, DeclaredName, IdArgument};
+use gantrycd_plan::uses::{ArgumentIds, DeclaredName, IdArgument, Reference};
 use rustc_hash::FxHashMap;
+
+use super::RowOrStack;
+use super::references::{CarriedUse, join_references};
 
 #[derive(Default)]
 pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
     names: HashIndex<DeclaredName>,
+    /// Sorted by owner.
+    pub carried: Vec<CarriedUse>,
 }
 
 /// Shares the lists of the stacks, so that it is cheap to build after each edit.
@@ -61,15 +66,28 @@ impl<T> HashIndex<T> {
 }
 
 impl ConfiguredUses {
-    pub fn new<'a>(stacks: impl IntoIterator<Item = (StackId, &'a ArgumentIds)>) -> Self {
-        let mut all = Self::default();
-        for (stack, ids) in stacks {
+    /// `is_applied` says whether the last apply of a stack had a reference.
+    pub fn new(
+        stacks: &[(StackId, &ArgumentIds)],
+        is_applied: impl Fn(StackId, &Reference) -> bool,
+    ) -> Self {
+        let mut all = Self {
+            carried: join_references(stacks, is_applied),
+            ..Self::default()
+        };
+        for &(stack, ids) in stacks {
             all.arguments.add(stack, &ids.known, |it| it.mention.id);
             all.names.add(stack, &ids.declared, |it| it.name.id);
         }
         all.arguments.entries.sort_unstable();
         all.names.entries.sort_unstable();
         all
+    }
+
+    /// The uses of the object of a row, or of all objects of a stack that no state has.
+    pub fn carried_from(&self, owner: RowOrStack) -> &[CarriedUse] {
+        let rest = &self.carried[self.carried.partition_point(|it| it.owner < owner)..];
+        &rest[..rest.partition_point(|it| it.owner == owner)]
     }
 
     pub(super) fn arguments_with(

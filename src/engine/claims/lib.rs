@@ -30,6 +30,7 @@ mod overlaps;
 mod packed_uses;
 mod published;
 mod readers;
+mod references;
 mod searches;
 mod short_ids;
 mod state_owners;

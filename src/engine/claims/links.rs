@@ -156,7 +156,22 @@ impl ClaimIndex {
 
     /// The links from some stacks to others, sorted by user. It visits all owned ids.
     pub fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
-        self.merge(self.links_by_ids(stacks, configured, |_| true))
+        let (mut links, users) = (
+            self.links_by_ids(stacks, configured, |_| true),
+            FxHashSet::from_iter(stacks),
+        );
+        for used in configured
+            .carried
+            .iter()
+            .filter(|it| users.contains(&it.user.stack))
+        {
+            if let Some(owner) = used.owner.row().filter(|it| self.has_stack(it.stack))
+                && let Some(user) = self.as_user(used, self.facts(owner.stack), owner.row)
+            {
+                links.extend(self.to_links(vec![user], &owner.into(), false));
+            }
+        }
+        self.merge(links)
     }
 
     /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order. They
@@ -231,7 +246,7 @@ impl ClaimIndex {
                 LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
                 &it.mention,
                 it.is_read,
-                !is_new(stack) || it.row.is_none() && !it.is_new,
+                !is_new(stack) || it.is_carried || it.row.is_none() && !it.is_new,
                 true,
             ),
         };

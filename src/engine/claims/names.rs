@@ -3,9 +3,10 @@
 //! Each object with the name is a candidate. The best one wins, and a tie is only possible. An own
 //! object of the user wins each tie.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_identity::mention::{Fit, Guess, NameForm};
+use gantrycd_identity::mention::{Fit, Guess, NameForm, WordHash};
 use gantrycd_identity::{IdHash, Mention};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
@@ -362,8 +363,14 @@ impl ClaimIndex {
         };
         // The search for the parent is slow, and knowing it refuses no candidate.
         find_grade(used, name, place, fit, true)?;
-        let has_parent =
-            (name.parent).is_none_or(|it| self.knows_parent(used.user.stack, it, configured));
+        let has_parent = match name.parent {
+            None => true,
+            Some(parent) if used.place.parent.is_none() => {
+                self.is_own(used, owner) || self.knows_parent(used.user.stack, parent, configured)
+            }
+            Some(parent) if self.is_same_parent(used.place.parent, parent, configured) => true,
+            Some(_) => return None,
+        };
         let grade = find_grade(used, name, place, fit, has_parent)?;
         let rank = Rank {
             can_warn: !grade.is_possible(),
@@ -377,6 +384,18 @@ impl ClaimIndex {
             is_in_place: place == PlaceMatch::Same,
         };
         Some((rank, grade))
+    }
+
+    /// One block can know a parent by its name, and the other by its generated id.
+    fn is_same_parent(&self, asked: WordHash, parent: IdHash, configured: &ConfiguredUses) -> bool {
+        asked == parent.into()
+            || self.list_candidates(parent, configured).any(|owner| {
+                let mut names = owner
+                    .row
+                    .into_iter()
+                    .flat_map(|row| owner.facts.ids.names_of_row(row));
+                names.any(|name| asked == name.id.into())
+            })
     }
 
     /// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
@@ -429,8 +448,6 @@ fn find_grade(
     };
     let Some(pointer) = used.mention.pointer else {
         return match (guesses, place) {
-            // The name at the end of an id says something only about an object whose id is unknown.
-            ([Some(Guess::NameInId), _], _) if name.words.is_known() => None,
             ([None, None], _) => Some(Grade::Proven),
             // The guess has put a stand-in in place of the account, so the id can be in any other.
             ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
@@ -449,19 +466,29 @@ fn find_grade(
             possible(Uncertainty::OnlyText)
         };
     }
+    // A host has one address in all accounts. Among private zones, that of the same place ranks first.
+    if name.form == NameForm::Host && fit != Fit::Excluded {
+        return match used.guess {
+            None => Some(Grade::Named),
+            Some(_) => possible(Uncertainty::UnknownValues),
+        };
+    }
     if fit == Fit::Excluded || place == PlaceMatch::Apart {
+        return None;
+    }
+    // Nothing confirms the type, the parent or the account.
+    let has_type = fit == Fit::Type && used.place.provider == name.place.provider;
+    if !has_type && (!has_parent || name.has_unknown_parent) && place != PlaceMatch::Same {
         return None;
     }
     let is_common = name.form == NameForm::Common;
     if fit == Fit::None {
         let says_enough = match name.form {
-            _ if !name.words.is_known() && pointer.is_complete() => true,
+            _ if !name.words.is_known() => pointer.is_complete(),
+            // An argument of a provider takes no object that its name does not show.
+            _ if !pointer.has_user_key() => false,
             NameForm::Common => false,
-            // A small provider has few types, and its scope is seldom known.
-            NameForm::Word => {
-                place == PlaceMatch::Same
-                    || used.place.provider == name.place.provider && !name.place.is_in_cloud()
-            }
+            NameForm::Word => place == PlaceMatch::Same,
             _ => true,
         };
         return if says_enough {
@@ -492,37 +519,43 @@ fn find_grade(
 /// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside a
 /// recorded one is no tie, because it can be its successor.
 fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
-    let new_count = winners.iter().filter(|it| it.0.block.is_some()).count();
-    let is_tie = |owner: &NameOwner, total: usize| match owner.block {
+    let (total, new_count) = (
+        winners.len(),
+        winners.iter().filter(|it| it.0.block.is_some()).count(),
+    );
+    let is_tie = |owner: &NameOwner| match owner.block {
         Some(_) => new_count > 1,
         None => total - new_count > 1,
     };
-    let total = winners.len();
-    if !winners.iter().any(|(owner, _)| is_tie(owner, total)) {
+    if !winners.iter().any(|(owner, _)| is_tie(owner)) {
         return;
     }
-    for (owner, grade) in winners.iter_mut() {
+    let stacks = BTreeSet::from_iter(winners.iter().map(|it| it.0.facts.id));
+    let nearest = stacks.iter().map(|it| measure_nearness(user, *it)).max();
+    let is_nearest = |stack: StackId| Some(measure_nearness(user, stack)) == nearest;
+    // Only the paths of parallel directories, such as environments, can be compared.
+    let depths = BTreeSet::from_iter(stacks.iter().map(|it| it.name().matches('/').count()));
+    let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
+    winners.retain_mut(|(owner, grade)| {
+        // Each block alone is a guess, and at most one of them is right.
+        if !is_decided && grade.is_possible() && owner.block.is_some() {
+            return false;
+        }
         // Several stacks that create one id have a duplicate, and each of them is meant.
-        if is_tie(owner, total) && *grade == Grade::Named && owner.name.form != NameForm::Generated
-        {
+        if is_tie(owner) && *grade == Grade::Named && owner.name.form != NameForm::Generated {
             *grade = Grade::Possible(Uncertainty::SeveralObjects);
         }
-    }
-    let nearest = winners
-        .iter()
-        .map(|it| count_shared_words(user, it.0.facts.id))
-        .max();
-    winners.retain(|(owner, grade)| {
-        !grade.is_possible() || Some(count_shared_words(user, owner.facts.id)) == nearest
+        !grade.is_possible() || is_nearest(owner.facts.id)
     });
 }
 
-/// `prod/web` is nearer to `prod/network` than to `dev/network`.
-fn count_shared_words(user: StackId, owner: StackId) -> usize {
+/// The number of shared words, and of those at the start. `prod/web` is nearer to `prod/network` than
+/// to `dev/network`, or to `dev/web`.
+fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
     let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
-    split(owner)
-        .filter(|word| split(user).any(|own| own == *word))
-        .count()
+    let shared = split(owner).filter(|word| split(user).any(|own| own == *word));
+    let at_start = split(owner).zip(split(user)).take_while(|(a, b)| a == b);
+    [shared.count(), at_start.count()]
 }
 
 fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {

@@ -85,7 +85,7 @@ impl IndexSubject {
 fn remote_values(address: &StateAddress) -> Option<Box<[Box<str>]>> {
     match address {
         StateAddress::Remote(values) => Some(values.clone()),
-        StateAddress::File(_) | StateAddress::Unit(_) => None,
+        StateAddress::File(_) | StateAddress::Unit(_) | StateAddress::Parameter(_) => None,
     }
 }
 

@@ -27,7 +27,7 @@ pub enum User<'a> {
     Search(RowRef),
     /// A resource or a data source whose state or real plan has an id or a name of the object.
     Mention(RowRef, &'a RowMention, Grade),
-    /// A block that has one only in its configuration.
+    /// A block that has one only in its configuration, or gets one through an output or a parameter.
     Argument(RowOrStack, &'a IdArgument, Grade),
     /// A resource that the object contains.
     Content(RowRef, &'a OverlapUse),
@@ -124,6 +124,10 @@ impl ClaimIndex {
         for name in &object.names {
             users.extend(self.users_of_name(*name, configured));
         }
+        let carried = configured
+            .carried_from(object.owner.row(object.row).into())
+            .iter();
+        users.extend(carried.filter_map(|used| self.as_user(used, object.owner, object.row)));
         let uses = overlap_uses_of_row(&object.owner.overlap_uses, object.row).iter();
         for parent in uses.filter(|used| used.role() == OverlapRole::Parent) {
             for user in self.key_users(parent.key) {

@@ -11,6 +11,7 @@ mod computed;
 mod config_reader;
 mod declarations;
 mod defaults;
+mod definitions;
 mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
@@ -27,6 +28,7 @@ mod nested_blocks;
 mod object_references;
 mod output_sources;
 mod own_names;
+mod parameters;
 mod patterns;
 mod placement;
 mod places;
@@ -49,6 +51,7 @@ mod tag_support;
 mod triggers;
 mod unknown_references;
 mod unread_modules;
+mod value_flow;
 mod value_sources;
 
 use std::cell::{Cell, RefCell};
@@ -82,6 +85,7 @@ pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
+pub(crate) use definitions::{ModuleSymbol, named_symbol};
 pub(super) use guesses::{ANY_ACCOUNT, Guesses};
 pub(super) use ignored_removals::is_ignored_removal;
 pub use inspection::{InspectedExpression, InspectedValue};
@@ -91,7 +95,6 @@ pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
 pub(super) use object_references::LastingObjects;
 pub use output_sources::OutputSource;
-pub(super) use patterns::named_symbol;
 pub(super) use placement::PlacedProvider;
 pub(super) use planned_object::PlannedObject;
 pub(super) use read_files::find_read_files;
@@ -105,6 +108,7 @@ pub use tag_support::{
     Evidence, find_support, gets_identity, known_resource_types, missing_support, takes_tags,
 };
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
+pub(super) use value_flow::Flow;
 pub(super) use value_sources::SourceAttribute;
 
 /// A block in a module instance: the instance, the address of the file, and the block.
@@ -136,8 +140,10 @@ pub struct Evaluation<'a> {
     followed_addresses: Option<AddressTime>,
     /// Whether a stand-in takes the place of a result, although the stack has a state.
     shows_questions: bool,
-    /// Whether the outputs of other stacks are unknown.
+    /// Whether the outputs and parameters of other stacks are unknown.
     hides_outputs: bool,
+    /// Whether all attributes of its own resources are unknown.
+    hides_resources: bool,
     /// If set, some unknown inputs get a stand-in.
     guess: Option<Guess>,
     /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
@@ -184,14 +190,6 @@ pub struct Evaluation<'a> {
     rehearsed_inputs: Option<Value>,
 }
 
-/// A name that is defined in a module.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) enum ModuleSymbol {
-    Variable(CompactString),
-    Local(CompactString),
-    Output(CompactString),
-}
-
 impl<'a> Evaluation<'a> {
     pub fn new(tree: &'a ModuleTree, inputs: &'a InputVariables, stack: &'a StackContext) -> Self {
         let root = ModuleInstance {
@@ -211,6 +209,7 @@ impl<'a> Evaluation<'a> {
             followed_addresses: None,
             shows_questions: false,
             hides_outputs: false,
+            hides_resources: false,
             guess: None,
             key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
@@ -345,11 +344,9 @@ impl<'a> Evaluation<'a> {
         self.symbol_values.borrow_mut().insert(key.clone(), None);
         let value = match &key.1 {
             ModuleSymbol::Variable(name) => self.variable_value(instance, name),
-            ModuleSymbol::Local(name) => {
-                let module = &self.tree.nodes()[self.module_node(instance)].module;
-                let local = module.local(name);
-                local.map(|it| self.evaluate(instance, &Repetition::Single, it))
-            }
+            ModuleSymbol::Local(_) => self
+                .find_definition(instance, &key.1)
+                .map(|local| local.evaluate()),
             ModuleSymbol::Output(name) => self.output_value(instance, name),
         };
         let mut value = value.map(|value| self.keep(value));

@@ -2,7 +2,9 @@
 
 mod argument_contents;
 mod backend_uses;
+mod carried_objects;
 mod declared_names;
+mod edited_uses;
 mod ended_names;
 mod found_ids;
 mod future_uses;
@@ -13,13 +15,16 @@ mod new_reads;
 mod object_names;
 mod object_properties;
 mod questions;
+mod references;
 mod search_criteria;
 mod searchable_objects;
 mod second_matches;
 mod unknown_ids;
 mod using_blocks;
 
+pub use carried_objects::{CarriedObject, Carrier};
 pub use declared_names::{DeclaredName, LinkedBlock};
+pub use edited_uses::{UseEdit, find_use_edit};
 pub(super) use ended_names::find_ended_names;
 pub use found_ids::bound_ids;
 pub use future_uses::{FutureUse, future_use};
@@ -28,7 +33,8 @@ pub use mentioned_ids::{LostIds, OwnedIds, RowMention, StackIds};
 pub(super) use new_reads::find_new_reads;
 pub use object_names::ObjectName;
 pub use object_properties::ObjectProperties;
-pub use questions::{Question, may_select_entry};
+pub use questions::{Question, selects_entry};
+pub use references::Reference;
 pub use search_criteria::{Criterion, find_search};
 pub use searchable_objects::{SearchableObject, recorded_scope, searchable_objects};
 pub use second_matches::{ExactSearch, GainedObject, list_exact_searches, list_gained_objects};

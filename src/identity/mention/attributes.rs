@@ -53,9 +53,11 @@ pub fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
 
 /// Whether a top-level attribute of a managed resource can mention an object.
 pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
+    let key = KeyMeaning::find(attribute);
     attribute != "id"
         && !is_computed(resource_type, attribute)
-        && !KeyMeaning::find(attribute).is_ignored
+        && !key.is_ignored
+        && !key.may_exclude
         && has_objects(resource_type)
 }
 

@@ -9,7 +9,7 @@ use gantrycd_base::text::secrets::NAMED_VALUES;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use smallvec::SmallVec;
 
-use super::names::{KindByKey, Name};
+use super::names::{KindByKey, Name, find_url_host};
 use super::plain_name::is_address;
 use super::{IdHash, KeyMeaning, MentionKind, NameShape, PlainName, hash_mentioned_id};
 use crate::ResourceType;
@@ -37,8 +37,20 @@ pub struct FoundId {
     pub is_secret: bool,
     /// Whether it is a plain name with the form of an IP address or a host name.
     pub(super) is_address: bool,
+    /// Whether it is only the host of a longer URL.
+    pub(super) is_part: bool,
+    /// Whether the user has chosen its key, as that of a variable.
+    pub(super) has_user_key: bool,
+    /// Whether a key above it [may exclude](KeyMeaning::may_exclude) it.
+    pub(super) may_be_excluded: bool,
     /// All keys between its top-level attribute and itself.
     outer_keys: SmallVec<[TextHash; 4]>,
+}
+
+impl From<PlainName> for FoundId {
+    fn from(name: PlainName) -> Self {
+        Self::new(name.id, KindByKey::Plain(name.shape))
+    }
 }
 
 impl FoundId {
@@ -50,6 +62,9 @@ impl FoundId {
             last_key_start: 0,
             is_secret: false,
             is_address: false,
+            is_part: false,
+            has_user_key: false,
+            may_be_excluded: false,
             outer_keys: SmallVec::new(),
         }
     }
@@ -65,9 +80,10 @@ impl FoundId {
         }
     }
 
+    /// `None` also for the host of a longer URL, which many objects share.
     pub(crate) fn as_name(&self) -> Option<PlainName> {
         let (id, shape) = (self.id, self.name_shape()?);
-        Some(PlainName { id, shape })
+        (!self.is_part).then_some(PlainName { id, shape })
     }
 
     pub(super) fn last_key(&self) -> &str {
@@ -150,10 +166,24 @@ impl<'a> IdFinder<'a> {
         if text.len() >= MIN_LENGTH && self.add_ids(text) {
             return;
         }
-        if let Some(name) = PlainName::find(text) {
+        let (whole, host) = (
+            PlainName::find(text),
+            find_url_host(text).and_then(PlainName::find),
+        );
+        if let Some(host) = host {
+            let is_part = whole.is_none_or(|whole| whole.id != host.id);
+            self.found.push(FoundId {
+                is_address: true,
+                is_part,
+                ..FoundId::from(host)
+            });
+        }
+        if let Some(whole) = whole
+            && host.is_none_or(|host| host.id != whole.id)
+        {
             self.found.push(FoundId {
                 is_address: is_address(text),
-                ..FoundId::new(name.id, KindByKey::Plain(name.shape))
+                ..FoundId::from(whole)
             });
         }
     }
@@ -188,7 +218,10 @@ impl<'a> IdFinder<'a> {
             match found.kind_below("") {
                 Some(kind) => self.add(found.id, KindByKey::Always(kind)),
                 None if found.is_id() => {}
-                None => self.found.push(found),
+                None => self.found.push(FoundId {
+                    may_be_excluded: false,
+                    ..found
+                }),
             }
         }
     }
@@ -214,6 +247,8 @@ impl<'a> IdFinder<'a> {
         }
         for found in &mut self.found[start..] {
             found.is_secret |= meaning.is_secret;
+            found.has_user_key |= meaning.is_user_map;
+            found.may_be_excluded |= meaning.may_exclude;
             found.outer_keys.push(meaning.hash);
             found.add_key(key);
         }
@@ -226,6 +261,7 @@ impl<'a> IdFinder<'a> {
             found.is_secret |= is_secret;
             if is_value_key(&found.key) {
                 found.key.clone_from(&label.text);
+                found.has_user_key = true;
             }
         }
         if let Some(position) = label.position {

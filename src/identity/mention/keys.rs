@@ -24,9 +24,18 @@ const DESCRIBING_WORDS: [&str; 8] = [
     "triggers",
 ];
 
-/// A key with one of these words excludes its objects: `NotResource`, `ArnNotLike`, `anything-but`.
-const EXCLUDING_WORDS: [&str; 10] = [
-    "but",
+/// The keys of policies and event patterns with one of these parts exclude their objects.
+const EXCLUDING_OPERATORS: [&str; 7] = [
+    "NotAction",
+    "NotEquals",
+    "NotIpAddress",
+    "NotLike",
+    "NotPrincipal",
+    "NotResource",
+    "anything-but",
+];
+/// So does an argument of a provider with one of these words, such as `excluded_accounts`.
+const EXCLUDING_WORDS: [&str; 9] = [
     "denied",
     "deny",
     "exception",
@@ -56,6 +65,8 @@ pub(super) struct WordLists {
     open_setting_words: FxHashSet<&'static str>,
     /// A key that ends with one of these takes the name of an object, even if the user has chosen it.
     pub object_nouns: FxHashSet<&'static str>,
+    /// The user chooses the keys of the maps with these names.
+    user_maps: Vec<&'static str>,
     /// The last parts of host names.
     pub top_level_domains: FxHashSet<&'static str>,
     /// Alone, these fit too many types: a `user` is mostly no user of the cloud.
@@ -75,7 +86,11 @@ pub struct KeyMeaning {
     /// The positions of its [nouns](Self::nouns) in `words`.
     noun_starts: [usize; 2],
     /// Whether the ids and names at any depth below it are no mentions.
-    pub(crate) is_ignored: bool,
+    pub is_ignored: bool,
+    /// The same, but only if it is an argument of a provider. A variable `NOT_FOUND_TOPIC` excludes nothing.
+    pub(super) may_exclude: bool,
+    /// Whether the user chooses the keys below it.
+    pub(super) is_user_map: bool,
     /// Whether the texts at any depth below it are secrets.
     pub is_secret: bool,
     /// Whether its own text can be a secret. As a type or a block, `signing_key` has ordinary names.
@@ -90,6 +105,8 @@ pub struct KeyMeaning {
     pub(super) takes_any_text: bool,
     /// Whether it has a capital letter. No provider spells its arguments so, but users spell variables so.
     pub(super) is_free: bool,
+    /// Whether it has only capital letters, like a variable of the environment.
+    pub(super) is_variable: bool,
 }
 
 impl KeyMeaning {
@@ -121,9 +138,14 @@ impl KeyMeaning {
         let ends_in =
             |list: &FxHashSet<&'static str>| words.last().is_some_and(|it| list.contains(&**it));
         let joined = CompactString::from(words.join("_"));
+        let is_free = key.bytes().any(|byte| byte.is_ascii_uppercase());
         Self {
             is_ignored: DESCRIBING_WORDS.contains(&last)
-                || all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
+                || EXCLUDING_OPERATORS
+                    .iter()
+                    .any(|operator| key.contains(operator)),
+            may_exclude: !is_free && all.iter().any(|word| EXCLUDING_WORDS.contains(&&**word)),
+            is_user_map: WORDS.user_maps.contains(&key),
             is_secret: has_secret_word(key),
             may_be_secret: holds_secret(key),
             hash: TextHash::new(key),
@@ -131,7 +153,8 @@ impl KeyMeaning {
             is_setting: ends_in(&WORDS.setting_words) || ends_in(&WORDS.open_setting_words),
             may_hold_id: takes_name || !ends_in(&WORDS.setting_words),
             takes_name,
-            is_free: key.bytes().any(|byte| byte.is_ascii_uppercase()),
+            is_free,
+            is_variable: is_free && !key.bytes().any(|byte| byte.is_ascii_lowercase()),
             noun_starts: find_noun_starts(&joined),
             words: joined,
         }
@@ -163,6 +186,11 @@ fn to_singular(word: &str) -> CompactString {
         (None, Some(stem)) if !stem.is_empty() && !stem.ends_with(['s', 'u', 'a']) => stem.into(),
         _ => word.into(),
     }
+}
+
+/// Whether the value of an argument or a key is a policy, and not the id of one.
+pub fn is_policy_key(key: &str) -> bool {
+    key == "Statement" || key.contains("polic") && !key.contains("arn")
 }
 
 #[cfg(test)]

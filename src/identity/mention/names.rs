@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde::Deserialize;
 
-use super::{IdHash, MentionKind, NameShape, PlainName};
+use super::{IdHash, MentionKind, NameShape};
 
 /// A longer text is a script or a document.
 const MAX_LENGTH: usize = 2048;
@@ -149,18 +149,6 @@ pub fn replace_accounts(text: &str, account: &str) -> Option<String> {
     )
 }
 
-/// The names of the objects in the ids of a text: `logs` of `arn:aws:s3:::logs/2024` and of `s3://logs`.
-pub fn find_names_in_ids(text: &str) -> impl Iterator<Item = PlainName> {
-    static NAMES: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:s3:::|s3://|gs://|arn:[a-z-]+:[a-z0-9-]+:[a-z0-9*-]*:[0-9*]+:(?:[A-Za-z-]+[:/])?)([A-Za-z0-9._-]+)")
-            .expect("the pattern is valid")
-    });
-    let names = NAMES
-        .captures_iter(text)
-        .filter_map(|found| PlainName::find(&found[1]));
-    names.filter(|name| name.shape >= NameShape::Compound)
-}
-
 fn is_guid(text: &str) -> bool {
     let fits = |(at, byte): (usize, u8)| match at {
         8 | 13 | 18 | 23 => byte == b'-',
@@ -194,6 +182,16 @@ fn find_host(text: &str) -> Option<Name> {
             KindByKey::BindingOrUse(&form.binding_keys)
         },
     })
+}
+
+/// The host of a text that is a URL.
+pub(super) fn find_url_host(text: &str) -> Option<&str> {
+    if text.len() > MAX_LENGTH || !text.contains("://") || text.contains(char::is_whitespace) {
+        return None;
+    }
+    let (host, path) = split_url(text);
+    // A password with a slash would make the login look like the host.
+    (host.contains('.') && !path.contains('@')).then_some(host)
 }
 
 fn strip_ignored_start(text: &str) -> &str {

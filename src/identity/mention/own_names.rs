@@ -15,6 +15,9 @@ use super::document::FoundId;
 use super::references::to_path;
 use super::{IdHash, KeyMeaning, Mention, NameShape, PlainName, ReferringType};
 
+/// A record of another type, such as `TXT`, does not serve the users of a host.
+const HOST_RECORDS: [&str; 3] = ["A", "AAAA", "CNAME"];
+
 /// A name of an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct OwnName {
@@ -36,6 +39,8 @@ pub enum NameForm {
     Word,
     /// `orders-api`
     Compound,
+    /// The full name of a DNS record that leads to a host. A state has it as a compound name.
+    Host,
     /// The provider has generated it, so no other object has it.
     Generated,
     /// A predicted id of a new object.
@@ -53,8 +58,6 @@ pub enum Guess {
     EqualInputs,
     /// An object with one of the wanted tags also has the others.
     OneTag,
-    /// An id belongs to the object whose name it ends with.
-    NameInId,
 }
 
 impl NameForm {
@@ -65,7 +68,7 @@ impl NameForm {
         match self {
             Self::Common | Self::Guessed(_) => "common",
             Self::Word => "word",
-            Self::Compound => "compound",
+            Self::Compound | Self::Host => "compound",
             Self::Generated | Self::Id => "generated",
         }
     }
@@ -87,6 +90,29 @@ impl OwnName {
                 NameShape::Compound | NameShape::Random => NameForm::Compound,
             },
             parent: None,
+        }
+    }
+}
+
+impl ResourceType {
+    /// Marks the full names of a DNS record that leads to a host. `text` finds an attribute.
+    pub fn mark_host_names<T: AsRef<str>>(
+        &self,
+        names: &mut [OwnName],
+        text: impl Fn(&str) -> Option<T>,
+    ) {
+        if !self.is_dns_record
+            || text("type").is_some_and(|kind| !HOST_RECORDS.contains(&kind.as_ref()))
+        {
+            return;
+        }
+        for name in names {
+            if name.path == "fqdn"
+                || name.path == "name"
+                    && text("name").is_some_and(|text| text.as_ref().contains('.'))
+            {
+                name.form = NameForm::Host;
+            }
         }
     }
 }

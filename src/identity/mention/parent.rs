@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 use super::{IdHash, KeyMeaning, PlainName, ReferringType};
 use crate::naming::id_segments;
 use crate::overlap::{OverlapRole, OverlapType};
-use crate::{PlacementPart, ProviderRules, ResourceType, StateRow};
+use crate::{Mode, PlacementPart, ProviderRules, ResourceType, StateRow};
 
 /// Users leave a parent with this name out.
 const IMPLIED_PARENT: &str = "default";
@@ -33,8 +33,12 @@ impl ReferringType<'_> {
         let behavior = ProviderRules::for_type(self.resource_type).behavior;
         let placement = PlacementPart::ALL.map(|part| behavior.placement_argument(part));
         arguments.retain(|name| {
-            let meaning = KeyMeaning::find(name);
-            (meaning.takes_name || self.find_listed(name).is_some())
+            let meaning = KeyMeaning::find(name.rsplit('.').next().unwrap_or(name));
+            (meaning.takes_name
+                || self
+                    .find_listed(name)
+                    .or(self.find_general(&meaning))
+                    .is_some())
                 && !meaning.is_scope()
                 && !self.is_own_name(name)
                 && !placement.contains(&Some(name))
@@ -54,11 +58,10 @@ pub fn read_parent(text: &str) -> Option<IdHash> {
 }
 
 impl StateRow {
-    /// The parent that the id or the keys of a managed row show.
+    /// The parent that the id or the keys of a row show.
     pub fn find_parent(&self) -> Option<IdHash> {
         let resource_type = &self.address.resource_type;
-        let arguments =
-            ReferringType::new(self.address.mode, resource_type).list_parent_arguments();
+        let arguments = ReferringType::new(Mode::Managed, resource_type).list_parent_arguments();
         arguments.into_iter().find_map(|argument| {
             let names = ResourceType::find(resource_type).recorded_names(self);
             let in_id = names.iter().find(|name| name.argument == argument);

@@ -4,12 +4,16 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::IdHash;
 use super::keys::{KeyMeaning, WORDS};
 use crate::ResourceType;
 use crate::search::TextHash;
 
 /// Ends a list of `references.json` that may lack some types.
 const ANY_TYPE: &str = "*";
+/// The last target of a key that the user has chosen. Nouns leave that place free, and older
+/// releases take it for a type that does not exist.
+const USER_KEY: WordHash = WordHash(u16::MAX);
 
 /// 16 bits of the hash of a type or a noun, or zero for none. Inventories store it, so it must never
 /// change. Keys can name people, and this shows little of them.
@@ -67,6 +71,12 @@ pub enum Fit {
     Type,
 }
 
+impl From<IdHash> for WordHash {
+    fn from(name: IdHash) -> Self {
+        Self(((u64::from(name) >> 48) as u16).max(1))
+    }
+}
+
 impl fmt::Display for WordHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:x}", self.0)
@@ -101,8 +111,25 @@ impl Pointer {
         }
     }
 
+    pub(super) fn completed(self) -> Self {
+        Self {
+            is_complete: true,
+            ..self
+        }
+    }
+
+    pub(super) fn with_user_key(mut self) -> Self {
+        self.targets[2] = USER_KEY;
+        self
+    }
+
+    /// Whether the user has chosen the key, so that its text can name an object of any type.
+    pub fn has_user_key(self) -> bool {
+        self.targets[2] == USER_KEY
+    }
+
     pub fn is_empty(self) -> bool {
-        self.targets.iter().all(|target| target.is_none())
+        self.targets[..2].iter().all(|target| target.is_none())
     }
 
     pub fn is_complete(self) -> bool {

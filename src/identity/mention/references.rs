@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use compact_str::CompactString;
+use compact_str::{CompactString, format_compact};
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
@@ -92,6 +92,10 @@ impl<'a> ReferringType<'a> {
         attribute: &str,
         found: &FoundId,
     ) -> Option<(MentionKind, Option<Pointer>)> {
+        if found.may_be_excluded && !found.has_user_key && !KeyMeaning::find(attribute).is_user_map
+        {
+            return None;
+        }
         let mention = match found.name_shape() {
             Some(shape) => (MentionKind::Use, Some(self.point(attribute, found, shape)?)),
             None => (found.kind_in(self.resource_type, attribute)?, None),
@@ -148,7 +152,7 @@ impl<'a> ReferringType<'a> {
     }
 
     /// The pointer of a key that has one meaning in all types of its provider.
-    fn find_general(&self, key: &KeyMeaning) -> Option<Pointer> {
+    pub(super) fn find_general(&self, key: &KeyMeaning) -> Option<Pointer> {
         let ListedTypes(pointer) = self.general?.arguments.get(&*key.words)?;
         (!key.is_free).then_some(*pointer)
     }
@@ -169,7 +173,7 @@ impl<'a> ReferringType<'a> {
         }
         if !has_objects(self.resource_type) {
             // The user has chosen the keys of a trigger, and nothing shows what it does with a name.
-            return (shape >= NameShape::Compound).then(Pointer::default);
+            return (shape >= NameShape::Compound).then(|| Pointer::default().with_user_key());
         }
         let last = match &*found.key {
             "" => outer.clone(),
@@ -195,7 +199,19 @@ impl<'a> ReferringType<'a> {
             }
             NameShape::Compound | NameShape::Random => true,
         };
-        may_be_name.then(|| Pointer::to_nouns(key))
+        let mut pointer = Pointer::to_nouns(key);
+        // The host of a URL means a DNS record or an address, and no bucket with that name.
+        if (key.is_variable || found.has_user_key || outer.is_user_map) && !found.is_part {
+            pointer = pointer.with_user_key();
+        } else if self.has_no_table()
+            && found.key.is_empty()
+            && WORDS.vague_nouns.contains(&*key.words)
+        {
+            // A small provider has few types, so `database` can only mean one of them.
+            let provider = self.resource_type.split('_').next().unwrap_or_default();
+            pointer = Pointer::to_types(&[&format_compact!("{provider}_{attribute}"), "*"]);
+        }
+        may_be_name.then_some(pointer)
     }
 
     fn has_no_table(&self) -> bool {
@@ -204,21 +220,23 @@ impl<'a> ReferringType<'a> {
 
     /// The pointer of a path that certainly takes the name of another object.
     pub fn find_listed(&self, path: &str) -> Option<Pointer> {
-        let listed = self.own.and_then(|own| own.arguments.get(path));
-        if let Some(ListedTypes(pointer)) = listed {
-            return Some(*pointer);
+        let listed = self
+            .own
+            .and_then(|own| own.arguments.get(path))
+            .map(|types| types.0);
+        if self.mode == Mode::Managed
+            || !is_found_object(path) && !is_name_argument(self.resource_type, path)
+        {
+            return listed;
         }
-        let is_own = is_found_object(path) || is_name_argument(self.resource_type, path);
-        if self.mode == Mode::Managed || !is_own {
-            return None;
-        }
+        // A data source asks only for its own types.
         let read = ResourceType::find(self.resource_type).reads;
         let object_type = read.map_or(self.resource_type, |(object_type, _)| object_type);
-        Some(Pointer::to_types(&[object_type]))
+        Some(listed.map_or_else(|| Pointer::to_types(&[object_type]), Pointer::completed))
     }
 
     /// Whether a path has a name of the resource's own object, or an id of one of its parts.
-    pub(crate) fn is_own_name(&self, path: &str) -> bool {
+    pub fn is_own_name(&self, path: &str) -> bool {
         self.mode == Mode::Managed
             && (self.listed_names().contains(&path)
                 || path == NAME_IN_METADATA
@@ -260,6 +278,14 @@ impl<'a> ReferringType<'a> {
             && is_name_argument(strip_version(self.resource_type), attribute)
             && self.find_listed(attribute).is_none()
             && (attribute == "name" || !self.has_no_table() || !self.joins_objects())
+    }
+
+    /// Whether an attribute with an own id can also get the id of another object, as the identity of
+    /// a cluster's nodes can.
+    pub fn may_copy_ids(&self) -> bool {
+        self.listed_names()
+            .iter()
+            .any(|path| self.find_listed(path).is_some())
     }
 
     pub fn listed_names(&self) -> &'static [&'static str] {

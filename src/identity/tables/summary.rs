@@ -59,6 +59,8 @@ mod tests {
         paths.extend(row.keys.stored_attributes(Mode::Managed));
         paths.extend(row.keys.stored_attributes(Mode::Data));
         paths.extend(row.import.iter().flat_map(|rule| rule.attributes()));
+        paths.extend(&row.passed_values);
+        paths.extend(row.secret_if.map(|(argument, _)| argument));
         paths.extend(row.parts.iter().map(|part| part.attribute()));
         paths
     }

@@ -120,6 +120,7 @@ impl StateAttributes {
         if let Some(sensitive) = SensitiveAttributes::find(&address.resource_type) {
             hide(address, &mut attributes, |path| sensitive.covers(path));
         }
+        attributes.passed_value = self.candidates.find_passed_value(address);
         if let Some(object) = EndpointObject::find(&address.resource_type) {
             let addresses = object.addresses();
             let addresses = addresses.flat_map(|path| self.candidates.key_texts(path));
@@ -175,6 +176,22 @@ impl CandidateAttributes {
             .unwrap_or_default();
         self.mentions.add(FILTER_BLOCK, &mut ids);
         self.filters = filters;
+    }
+
+    fn find_passed_value(&self, address: &Address) -> Option<ArcStr> {
+        let known = ResourceType::find(&address.resource_type);
+        // Even a reference would show that a password equals a name.
+        let is_secret = known
+            .secret_if
+            .is_some_and(|(argument, text)| self.key_texts(argument).eq([text]));
+        if is_secret || address.mode == Mode::Data {
+            return None;
+        }
+        let mut texts = known
+            .passed_values
+            .iter()
+            .flat_map(|name| self.key_texts(name));
+        texts.next().map(ArcStr::from)
     }
 
     fn find_properties(&self, address: &Address) -> Option<Arc<[Property]>> {

@@ -45,6 +45,7 @@ struct BinaryHeader {
     lacks_digests: bool,
     outputs: Option<Box<[ArcStr]>>,
     output_shapes: OutputShapes,
+    passed_values: OutputShapes,
 }
 
 /// The locations of the rows.
@@ -137,6 +138,7 @@ pub(super) fn encode_with_rows<'a>(
         lacks_digests: state.lacks_digests,
         outputs: state.outputs.clone(),
         output_shapes: state.output_shapes.clone(),
+        passed_values: state.passed_values.clone(),
     };
     let (rows, mut bytes, mut chunks) = (Vec::from_iter(rows), Vec::new(), Vec::new());
     for chunk in rows.chunks(ROWS_PER_CHUNK) {
@@ -295,6 +297,7 @@ impl BinaryHeader {
             lacks_digests: self.lacks_digests,
             outputs: self.outputs,
             output_shapes: self.output_shapes,
+            passed_values: self.passed_values,
             digest: None,
             header_digest: None,
         }
@@ -341,6 +344,7 @@ fn decode_row(
         properties: row.properties,
         arguments: row.arguments,
         address_hashes: Box::default(),
+        passed_value: None,
         missing: row.missing,
     };
 

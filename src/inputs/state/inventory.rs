@@ -71,6 +71,7 @@ json_object! {
         resources: Field<Vec<Field<Box<InventoryRow>>>> = "resources",
         outputs: Field<ListedOutputs> = "outputs",
         output_shapes: serde_json::Value = "output_shapes",
+        passed_values: serde_json::Value = "passed_values",
         kept_attributes: serde_json::Value = "kept_attributes",
         argument_tables: Field<u64> = "argument_tables",
         argument_paths: serde_json::Value = "argument_paths",
@@ -255,6 +256,10 @@ impl Inventory {
             outputs: self.outputs.get().map(ListedOutputs::into_names),
             output_shapes: OutputShapes::from_json(
                 &self.output_shapes,
+                rows.rows.iter().map(|it| &it.row),
+            ),
+            passed_values: OutputShapes::from_json(
+                &self.passed_values,
                 rows.rows.iter().map(|it| &it.row),
             ),
             missing_facts,

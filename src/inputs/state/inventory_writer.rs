@@ -135,14 +135,15 @@ impl<'a> InventoryWriter<'a> {
             inventory["no_state"] = true.into();
             inventory["state"] = Value::Null;
         }
-        let output_shapes = self
-            .state
-            .output_shapes
-            .to_json(self.state.rows.unpack_all());
+        let [output_shapes, passed_values] = [&self.state.output_shapes, &self.state.passed_values]
+            .map(|shapes| shapes.to_json(self.state.rows.unpack_all()));
         let mut json = Vec::with_capacity(rows.len() * USUAL_ROW_BYTES);
         let (date, first_date) = (self.cached_at, self.state.first_cached_at);
         inventory_header::write_lines(&mut json, date, first_date, &inventory, |to| {
             write_value(to, r#""output_shapes":"#, &output_shapes)?;
+            if !self.state.passed_values.is_empty() {
+                write_value(to, r#","passed_values":"#, &passed_values)?;
+            }
             let paths = ArgumentPaths::new(rows.iter().map(|it| &it.row.address));
             write_value(to, r#","argument_paths":"#, paths)?;
             write_items(to, [r#","resources":["#, "]}"], &rows, |to, row| {
@@ -153,6 +154,7 @@ impl<'a> InventoryWriter<'a> {
             json,
             rows,
             output_shapes,
+            passed_values,
         })
     }
 }
@@ -162,6 +164,7 @@ pub struct WrittenInventory<'a> {
     pub json: Vec<u8>,
     rows: Vec<StoredRow<'a>>,
     output_shapes: Value,
+    passed_values: Value,
 }
 
 impl WrittenInventory<'_> {
@@ -175,6 +178,7 @@ impl WrittenInventory<'_> {
         let state = State {
             has_sensitive_names: rows().any(|row| row.attributes.has_sensitive_name),
             output_shapes: OutputShapes::from_json(&self.output_shapes, rows()),
+            passed_values: OutputShapes::from_json(&self.passed_values, rows()),
             ..InventoryHeader::read(&self.json)?.state
         };
         let bytes = binary::encode_with_rows(

@@ -105,6 +105,8 @@ pub struct State {
     pub outputs: Option<Box<[ArcStr]>>,
     /// The shapes of those outputs that are not sensitive.
     pub output_shapes: OutputShapes,
+    /// The parameters whose value is the id or the name of another row, by their own id.
+    pub passed_values: OutputShapes,
     /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
     /// the stamp is too new to trust.
     pub(crate) digest: Option<Digest>,
@@ -114,9 +116,10 @@ pub struct State {
 }
 
 impl State {
-    pub(crate) fn new(format: StateFormat, rows: Vec<RecordedRow>) -> Self {
+    pub(crate) fn new(format: StateFormat, mut rows: Vec<RecordedRow>) -> Self {
         Self {
             format,
+            passed_values: OutputShapes::take_passed_values(&mut rows),
             serial: None,
             lineage: None,
             name: None,

@@ -57,6 +57,27 @@ impl OutputShapes {
         shapes.collect()
     }
 
+    /// Takes the passed values out of the rows. The result has those that name another row, each under the
+    /// id of its own row.
+    pub(super) fn take_passed_values(rows: &mut [RecordedRow]) -> Self {
+        let mut values = Vec::new();
+        for (position, RecordedRow { row, .. }) in rows.iter_mut().enumerate() {
+            if let (Some(value), Some(id), None) = (
+                row.attributes.passed_value.take(),
+                row.attributes.full_id(),
+                &row.deposed,
+            ) {
+                values.push((position, id.clone(), value));
+            }
+        }
+        let references = RowReferences::new(values.iter().map(|(.., value)| value.as_str()), rows);
+        let shapes = values.iter().filter_map(|(position, id, value)| {
+            let reference = references.get(value).filter(|it| it.row != *position)?;
+            Some((id.clone(), OutputShape::Reference(reference)))
+        });
+        shapes.collect()
+    }
+
     pub fn get(&self, output: &str) -> Option<&OutputShape> {
         let position = self.0.binary_search_by_key(&output, |(name, _)| name);
         Some(&self.0[position.ok()?].1)
@@ -88,16 +109,10 @@ impl OutputShapes {
 fn list_references<'a>(
     shapes: impl IntoIterator<Item = &'a OutputShape>,
 ) -> impl Iterator<Item = &'a RowReference> {
-    let (mut references, mut pending) = (Vec::new(), Vec::from_iter(shapes));
-    while let Some(shape) = pending.pop() {
-        match shape {
-            OutputShape::Reference(reference) => references.push(reference),
-            OutputShape::Sequence(_, shapes) => pending.extend(shapes),
-            OutputShape::Keyed(entries) => pending.extend(entries.iter().map(|(_, it)| it)),
-            _ => {}
-        }
-    }
-    references.into_iter()
+    shapes
+        .into_iter()
+        .flat_map(OutputShape::list_references)
+        .map(|(_, reference)| reference)
 }
 
 impl FromIterator<(ArcStr, OutputShape)> for OutputShapes {

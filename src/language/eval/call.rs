@@ -53,9 +53,14 @@ impl Evaluator<'_> {
                 return Ok(self.unsupported());
             }
             let result = join_peers(name, self.apply_function(function, arguments)?);
+            // The locations in a template file are of no use, but its outline is.
+            if name == "templatefile" && result.outline().is_some() {
+                return Ok(self.add_outline(result.clone(), result.outline_text(), false, span));
+            }
             Ok(self.fill_origins(result, span))
         };
-        let inspected = self.scope.is_inspection().then(|| arguments.clone());
+        let is_explained = self.scope.is_inspection() || matches!(name, "jsonencode" | "format");
+        let inspected = is_explained.then(|| arguments.clone());
         let result = match large_encoded_text(call, &arguments) {
             Some((name, text)) => {
                 let (decoder, source) = ((name, Some(self.location(span))), shared_source(text));

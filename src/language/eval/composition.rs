@@ -5,17 +5,29 @@
 
 use std::sync::Arc;
 
+use super::outline::Outline;
 use super::value::{Location, Value, ValueData};
 use crate::syntax::{Template, TemplatePart};
 
 /// Branches with more pieces are dropped. Nested conditions can double their number.
 const MAX_BRANCH_PIECES: usize = 500;
 
-/// The pieces of a text, in order.
+/// The parts of a computed text.
 #[derive(PartialEq, Debug)]
-pub struct Composition {
-    /// Pieces of nested templates are part of this list.
-    pub(crate) pieces: Vec<TextPiece>,
+pub enum Composition {
+    /// In order. Pieces of nested templates are part of this list.
+    Pieces(Vec<TextPiece>),
+    /// For an unknown text whose pieces need no locations.
+    Outline(Outline),
+}
+
+impl Value {
+    pub(super) fn pieces(&self) -> Option<&[TextPiece]> {
+        match self.origin.as_ref()?.composition.as_deref()? {
+            Composition::Pieces(pieces) => Some(pieces),
+            Composition::Outline(_) => None,
+        }
+    }
 }
 
 /// A part of a text.
@@ -56,8 +68,9 @@ impl Branches {
 
 /// Whether a part of a text has [`Branches`].
 pub(super) fn has_branches(value: &Value) -> bool {
-    let composition = value.origin.as_ref().and_then(|it| it.composition.as_ref());
-    composition.is_some_and(|it| it.pieces.iter().any(|piece| piece.branches.is_some()))
+    value
+        .pieces()
+        .is_some_and(|pieces| pieces.iter().any(|piece| piece.branches.is_some()))
 }
 
 /// The content of a [`TextPiece`].
@@ -77,9 +90,9 @@ impl TextPiece {
     /// The pieces of a text. `location` is the expression that gives it.
     pub fn split(value: &Value, location: &Location) -> Vec<Self> {
         let origin = value.origin.as_ref();
-        let text = match (&value.data, origin.and_then(|it| it.composition.as_ref())) {
+        let text = match (&value.data, value.pieces()) {
             _ if value.is_sensitive() => PieceText::UnknownValue,
-            (_, Some(composition)) => return composition.pieces.clone(),
+            (_, Some(pieces)) => return pieces.to_vec(),
             (ValueData::Text(text), None) => {
                 PieceText::Value(text.clone(), origin.map(|it| it.location.clone()))
             }

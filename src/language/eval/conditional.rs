@@ -139,7 +139,7 @@ impl Evaluator<'_> {
             ..TextPiece::new(PieceText::UnknownValue, location.clone())
         }];
         result.with_origin(ValueOrigin {
-            composition: Some(Arc::new(Composition { pieces })),
+            composition: Some(Arc::new(Composition::Pieces(pieces))),
             ..ValueOrigin::computed(location)
         })
     }

@@ -17,6 +17,7 @@ mod hashed_keys;
 mod number;
 mod opaque;
 mod operators;
+mod outline;
 mod preview;
 mod repetition;
 pub mod scope;

@@ -72,7 +72,7 @@ impl Value {
 
     /// The known parts of an unknown text. `None` if there are none.
     fn preview_pieces(&self) -> Option<String> {
-        let pieces = &self.origin.as_ref()?.composition.as_ref()?.pieces;
+        let pieces = self.pieces()?;
         let texts = pieces.iter().map(TextPiece::known_text);
         if texts.clone().all(|it| it.is_some()) || texts.clone().all(|it| it.is_none()) {
             return None;

@@ -135,7 +135,7 @@ impl Value {
 
     /// A partly known text, with `*` for each unknown piece.
     fn join_pieces(&self) -> Option<String> {
-        let pieces = self.origin.as_ref()?.composition.as_ref()?.pieces.iter();
+        let pieces = self.pieces()?.iter();
         Some(
             pieces
                 .map(|piece| piece.known_text().unwrap_or("*"))

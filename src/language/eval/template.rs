@@ -13,6 +13,7 @@ use super::composition::{Branches, Composition, PieceText, TextPiece, has_branch
 use super::conditional::sensitive_mark;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
+use super::outline::{self, GAP};
 use super::scope::{ResolvedReference, Scope};
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
@@ -21,6 +22,7 @@ use crate::syntax::{Template, TemplatePart, parse_template};
 /// The text that a template has produced so far.
 #[derive(Default)]
 struct TemplateText {
+    /// If it is unknown, this is its outline.
     text: CompactString,
     marks: Marks,
     is_unknown: bool,
@@ -72,9 +74,11 @@ impl Evaluator<'_> {
         };
         if let Some(pieces) = text.pieces {
             value.origin = Some(ValueOrigin {
-                composition: Some(Arc::new(Composition { pieces })),
+                composition: Some(Arc::new(Composition::Pieces(pieces))),
                 ..ValueOrigin::computed(self.location(span))
             });
+        } else if text.is_unknown {
+            value = self.add_outline(value, &text.text, false, span);
         }
         Ok(value.with_marks(text.marks))
     }
@@ -169,7 +173,7 @@ impl Evaluator<'_> {
         match &converted.data {
             ValueData::Text(part) => self.append_text(part, text),
             ValueData::Null(_) => return Err(EvalError),
-            _ => self.set_unknown(text),
+            _ => self.append_to_outline(converted.outline_text(), text),
         }
         if let Some(pieces) = &mut text.pieces {
             let added = TextPiece::split(converted, &self.location(span));
@@ -198,7 +202,7 @@ impl Evaluator<'_> {
 
     /// Leaves out an `if` or a `for` whose result is unknown.
     fn skip_directive(&self, span: Span, text: &mut TemplateText) {
-        self.set_unknown(text);
+        self.append_to_outline(GAP, text);
         self.add_piece(|| PieceText::UnknownDirective, span, text);
     }
 
@@ -211,13 +215,21 @@ impl Evaluator<'_> {
         {
             text.text.push_str(part);
         } else {
-            self.set_unknown(text);
+            self.append_to_outline(part, text);
         }
     }
 
-    fn set_unknown(&self, text: &mut TemplateText) {
+    /// Makes the text unknown.
+    fn append_to_outline(&self, part: &str, text: &mut TemplateText) {
         self.note_possible_error();
         text.is_unknown = true;
+        if text.text.len() <= outline::MAX_LENGTH {
+            text.text.push_str(if part.len() > outline::MAX_LENGTH {
+                GAP
+            } else {
+                part
+            });
+        }
     }
 
     /// The result of `file`. Code keeps its location in that file.
@@ -259,7 +271,7 @@ impl Evaluator<'_> {
         if value.is_null() {
             return Err(EvalError);
         }
-        if keeps_locations {
+        if keeps_locations || value.outline().is_some() {
             return Ok(value);
         }
         Ok(value.map_all(&mut |value| strip_template_origin(value, &path)))

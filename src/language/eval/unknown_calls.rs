@@ -9,7 +9,7 @@ use super::evaluate::Evaluator;
 use super::value::{Location, Value, ValueOrigin};
 
 impl Evaluator<'_> {
-    /// Adds the function as the cause, or the known pieces of `format`.
+    /// Adds the function as the cause, or the known parts of its text.
     pub(super) fn explain_call(
         &self,
         name: &str,
@@ -17,8 +17,11 @@ impl Evaluator<'_> {
         span: Span,
         result: Value,
     ) -> Value {
-        if result.is_known() || !self.scope.is_inspection() {
+        if result.is_known() {
             return result;
+        }
+        if !self.scope.is_inspection() {
+            return self.outline_call(name, arguments, span, result);
         }
         if arguments.iter().all(Value::is_wholly_known) {
             return result.with_marks(self.scope.mark_unknown_call(name, span));
@@ -28,7 +31,7 @@ impl Evaluator<'_> {
             && let Some(pieces) = split_format(arguments, &location)
         {
             return result.with_origin(ValueOrigin {
-                composition: Some(Arc::new(Composition { pieces })),
+                composition: Some(Arc::new(Composition::Pieces(pieces))),
                 ..ValueOrigin::computed(location)
             });
         }
@@ -37,7 +40,7 @@ impl Evaluator<'_> {
 }
 
 /// `None` if a verb has options, which can change its text or select another argument.
-fn split_format(arguments: &[Value], location: &Location) -> Option<Vec<TextPiece>> {
+pub(super) fn split_format(arguments: &[Value], location: &Location) -> Option<Vec<TextPiece>> {
     let mut arguments = arguments.iter();
     let mut rest = arguments.next()?.as_text()?;
     let piece = |text| TextPiece::new(text, location.clone());

@@ -11,14 +11,14 @@ use crate::support::client::{self, Client};
 
 const HARM: &str = "warning breaks-reader: The next apply destroys a topic that orders reads";
 
-fn start(repository: &Repository, settings: Value) -> Client {
+pub(super) fn start(repository: &Repository, settings: Value) -> Client {
     let watches =
         json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
     Client::start_with(repository.root(), watches, settings)
 }
 
 /// The first line of each error and warning.
-fn list_problems(client: &mut Client) -> Vec<String> {
+pub(super) fn list_problems(client: &mut Client) -> Vec<String> {
     let is_problem = |it: &String| matches!(it.split(' ').nth(1), Some("error" | "warning"));
     let problems = client.all_diagnostics().into_iter().filter(is_problem);
     problems

@@ -72,12 +72,16 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
 
 /// The rows that lose an id which other stacks mention only until their own next apply.
 fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
-    // Only a recorded use can end, so the other losses need no search.
+    // Only an applied use can end, so the other losses need no search.
     let mentioned = snapshot.claims.losses().filter(|(owner, lost)| {
         let mut users = lost
             .ids_and_names()
             .flat_map(|id| snapshot.claims.rows_mentioning(id));
         users.any(|(user, _)| user.stack != owner.stack)
+            || snapshot
+                .revision
+                .as_ref()
+                .is_some_and(|it| it.retirements.users.contains_key(owner))
     });
     let mut conflicts =
         Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));

@@ -13,7 +13,8 @@ use gantrycd_identity::{Mode, ResourceType};
 use gantrycd_inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
 use gantrycd_language::eval::{Value, ValueEntry};
 use gantrycd_plan::{
-    ExceededLimits, LazyStack, Limited, NextOutputs, Stack, plan_stack, predict_output_changes,
+    Action, ExceededLimits, GapReason, LazyStack, Limited, NextOutputs, Stack, plan_stack,
+    predict_output_changes,
 };
 use parking_lot::Mutex;
 use rayon::prelude::*;
@@ -28,7 +29,11 @@ use crate::{CutSearches, Snapshot};
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct OutputLoss {
     pub output: OutputRef,
+    /// Whether the object holds no data, and no further stack needs it.
+    pub is_small: bool,
     pub row: RowRef,
+    /// Whether `count` or `for_each` loses its key.
+    is_dropped: bool,
 }
 
 /// An output of the stack that decides a value.
@@ -68,7 +73,7 @@ impl GivenOutputs {
 #[derive(Default)]
 struct LaterPlan {
     /// The rows that its usual plan does not remove.
-    removed: Vec<RowId>,
+    removed: Vec<(RowId, Action)>,
     /// Its own outputs, and the names of those that its usual plan does not know.
     outputs: Option<(NextOutputs, BTreeSet<ArcStr>)>,
     limits: ExceededLimits,
@@ -77,7 +82,8 @@ struct LaterPlan {
 /// Most edits of an owner leave its outputs as they are.
 type LastPlan = Mutex<Option<(Vec<GivenOutputs>, Arc<LaterPlan>)>>;
 
-/// The losses of objects that hold data, or that further stacks need. Sorted.
+/// The losses of objects that hold data, or that further stacks need, and all dropped instances.
+/// Sorted.
 pub(crate) fn find_output_losses(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<OutputLoss> {
     let reached = find_reached_readers(snapshot, cuts);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
@@ -93,7 +99,10 @@ pub(crate) fn find_output_losses(snapshot: &Snapshot, cuts: &mut CutSearches) ->
         losses.extend(result.found);
         cuts.add(reader, &result.limits);
     }
-    losses.retain(|loss| is_great_loss(snapshot, loss.row));
+    losses.retain_mut(|loss| {
+        loss.is_small = !is_great_loss(snapshot, loss.row);
+        loss.is_dropped || !loss.is_small
+    });
     losses.sort_unstable();
     losses
 }
@@ -177,8 +186,9 @@ pub(crate) fn is_great_loss(snapshot: &Snapshot, row: RowRef) -> bool {
         || is_needed_by_others(snapshot, row)
 }
 
-/// Decides without a plan whether [`is_great_loss`] can hold for a row of a stack.
-pub(crate) fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+/// Decides without a plan whether [`is_great_loss`] can hold for a row of a stack, or whether its
+/// instances may be unknown.
+fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes
         .flat_map(|node| node.module.resources())
@@ -186,6 +196,11 @@ pub(crate) fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     stack.state.is_some()
         && (blocks
             .any(|(mode, name, _)| mode == Mode::Managed && ResourceType::find(name).has_content())
+            || stack
+                .outline
+                .coverage
+                .gaps
+                .contains_key(&GapReason::UnknownValue)
             || snapshot.claims.is_linked_by_state(stack.id)
             || snapshot
                 .dependencies_on_stack(stack.id)
@@ -224,12 +239,17 @@ fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss
     let later = plan_later(snapshot, stack, &given);
     limits.extend(later.limits.clone());
     let mut losses = Vec::new();
-    for &row in &later.removed {
+    for &(row, action) in &later.removed {
         let row = RowRef {
             stack: stack.id,
             row,
         };
-        losses.extend(blame(snapshot, row, &given).map(|output| OutputLoss { output, row }));
+        losses.extend(blame(snapshot, row, &given).map(|output| OutputLoss {
+            output,
+            row,
+            is_small: false,
+            is_dropped: action == Action::Destroy,
+        }));
     }
     Limited {
         found: losses,
@@ -321,7 +341,10 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     }
     let usual = stack.force();
     let later = plan_with(snapshot, usual, given);
-    let removed = list_further_removals(snapshot, usual, &later);
+    let removed = list_further_removals(snapshot, usual, &later).into_iter();
+    let removed = removed
+        .map(|row| (row, later.rows.change(row).action))
+        .collect();
     let (changes, own) = (
         predict_output_changes(&later),
         find_output_changes(snapshot, stack.id).list_telling(),

@@ -14,6 +14,7 @@ use gantrycd_plan::{
     NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
 };
 
+use super::uses::argument_ids;
 use crate::{CutSearches, Snapshot, SnapshotDiff};
 
 /// The outputs that the stacks of a snapshot read from each other.
@@ -299,18 +300,32 @@ fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRow
     let stack = snapshot.stacks.get_lazy(stack)?;
     let (mut states, mut owners) = (stack.readable_states.clone(), BTreeSet::new());
     for (address, state) in stack.readable_states.iter() {
-        if let Some(lasting) = &find_output_changes(snapshot, state.owner).lasting {
-            states.replace_outputs(
-                address,
-                state.owner,
-                ReadableOutputs::Shapes(lasting.clone()),
-            );
+        let lasting = match address {
+            StateAddress::Parameter(_) if is_parameter_kept(snapshot, state.owner, address) => None,
+            StateAddress::Parameter(_) => Some(Default::default()),
+            _ => find_output_changes(snapshot, state.owner).lasting.clone(),
+        };
+        if let Some(lasting) = lasting {
+            states.replace_outputs(address, state.owner, ReadableOutputs::Shapes(lasting));
             owners.insert(state.owner);
         }
     }
     (!owners.is_empty()).then(|| UnstableRows {
         rows: (stack.force()).find_rows_that_need_outputs(states, &snapshot.registry),
         owners,
+    })
+}
+
+/// Whether a parameter carries one object before and after the next apply.
+fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddress) -> bool {
+    let carried = &argument_ids(snapshot, snapshot.stacks.lazy(owner)).carried;
+    let ids = &snapshot.claims.facts(owner).ids;
+    let mut objects = carried.iter().filter(|it| it.carrier.state == *parameter);
+    objects.any(|it| {
+        it.is_unchanged
+            && it
+                .recorded
+                .is_some_and(|(row, _)| ids.lost_by_row(row).is_none())
     })
 }
 

@@ -2,7 +2,7 @@
 //!
 //! No state keeps such a value here, so only a second evaluation of the reader shows that.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
@@ -18,7 +18,7 @@ use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::cut_searches::SearchResult;
-use super::output_values::{is_great_loss, list_further_removals, may_lose_much};
+use super::output_values::{is_great_loss, list_further_removals};
 use crate::{CutSearches, Snapshot};
 
 /// The harm that the value of `owner` does to a reader.
@@ -41,9 +41,9 @@ struct ValueRead {
     owner: RowRef,
 }
 
-/// The rows of an owner whose value is known, each with whether a reader can take that value apart.
+/// The rows of an owner whose value is known.
 #[derive(Serialize, Deserialize)]
-struct KnownValues(Limited<BTreeMap<RowId, bool>>);
+struct KnownValues(Limited<BTreeSet<RowId>>);
 
 /// Most edits of an owner leave its values as they are.
 type LastTrial = Mutex<Option<(Vec<(ValueRead, Value)>, Limited<Vec<ValueHarm>>)>>;
@@ -72,16 +72,14 @@ fn find_in_reader(
     cuts: &mut CutSearches,
 ) -> Vec<ValueHarm> {
     let reads = list_reads(snapshot, stack, cuts);
-    let may_fail = reads.iter().any(|(_, has_parts)| *has_parts);
-    if reads.is_empty() || !may_fail && !may_lose_much(snapshot, stack) {
+    if reads.is_empty() {
         return Vec::new();
     }
-    let reads = Vec::from_iter(reads.into_iter().map(|(read, _)| read));
     let owners = BTreeSet::from_iter(reads.iter().map(|read| read.owner.stack));
     let digests = owners
         .into_iter()
         .map(|owner| snapshot.stacks.lazy(owner).cacheable_digest());
-    let find = || try_values(snapshot, stack, &reads, may_fail);
+    let find = || try_values(snapshot, stack, &reads);
     let harms = match digests.collect::<Option<Vec<_>>>() {
         Some(digests) => snapshot.query(("value harms", Digest::new(digests)), stack, find),
         None => find(),
@@ -90,12 +88,8 @@ fn find_in_reader(
     harms.found
 }
 
-/// The reads of known values. The flag is that of [`KnownValues`].
-fn list_reads(
-    snapshot: &Snapshot,
-    stack: &LazyStack,
-    cuts: &mut CutSearches,
-) -> Vec<(ValueRead, bool)> {
+/// The reads of known values.
+fn list_reads(snapshot: &Snapshot, stack: &LazyStack, cuts: &mut CutSearches) -> Vec<ValueRead> {
     let mut reads = Vec::new();
     let dependencies = snapshot.dependencies_of(stack.id).iter();
     for dependency in dependencies.filter(|it| it.timing == Timing::Always) {
@@ -112,24 +106,19 @@ fn list_reads(
         }
         let KnownValues(known) = find_known_values(snapshot, snapshot.stacks.lazy(owner.stack));
         cuts.add(owner.stack, &known.limits);
-        if let Some(has_parts) = known.found.get(&owner.row) {
-            reads.push((ValueRead { reader, owner }, *has_parts));
+        if known.found.contains(&owner.row) {
+            reads.push(ValueRead { reader, owner });
         }
     }
     reads
 }
 
 fn find_known_values<'a>(snapshot: &Snapshot, owner: &'a LazyStack) -> &'a KnownValues {
-    let has_parts = |value: &Value| {
-        value
-            .as_text()
-            .is_some_and(|it| it.contains([',', '{', '[', '\n']))
-    };
     let find = || {
         let PassedValues(values) = list_values(owner);
-        let rows = values.found.iter();
+
         KnownValues(Limited {
-            found: rows.map(|(row, value)| (*row, has_parts(value))).collect(),
+            found: values.found.keys().copied().collect(),
             limits: values.limits.clone(),
         })
     };
@@ -148,7 +137,6 @@ fn try_values(
     snapshot: &Snapshot,
     stack: &LazyStack,
     reads: &[ValueRead],
-    may_fail: bool,
 ) -> Limited<Vec<ValueHarm>> {
     let find_value = |owner: RowRef| {
         list_values(snapshot.stacks.lazy(owner.stack))
@@ -169,7 +157,7 @@ fn try_values(
         return harms.clone();
     }
     let mut limits = ExceededLimits::new();
-    let mut find = |values: &[_]| find_effects(snapshot, stack, values, may_fail, &mut limits);
+    let mut find = |values: &[_]| find_effects(snapshot, stack, values, &mut limits);
     let effects = find(&values);
     let mut harms = Vec::new();
     for effect in effects {
@@ -196,7 +184,7 @@ fn find_effects(
     snapshot: &Snapshot,
     stack: &LazyStack,
     values: &[(ValueRead, Value)],
-    may_fail: bool,
+
     limits: &mut ExceededLimits,
 ) -> Vec<ValueEffect> {
     let usual = stack.force();
@@ -207,12 +195,13 @@ fn find_effects(
         read_values: Some(Arc::new(by_address.collect())),
         ..usual.without_plan()
     };
-    if may_fail && let Some(location) = find_value_failure(&input, limits) {
+    if let Some(location) = find_value_failure(&input, limits) {
         return vec![ValueEffect::Fails(
             stack.id,
             snapshot.written_location(location),
         )];
     }
+
     let later = plan_stack(input, &snapshot.registry, None);
     limits.extend(later.exceeded_limits());
     let removed = list_further_removals(snapshot, usual, &later).into_iter();

@@ -226,10 +226,12 @@ impl<'a> ConcernSearch<'a> {
         {
             self.owners.insert(new);
             let owner = NameOwner::declared(older.claims.facts(old), name);
-            if !current
-                .claims
-                .users_of_name(owner, configured_uses(current))
-                .is_empty()
+            let mut carried = configured_uses(current).carried_from(new.into()).iter();
+            if carried.any(|it| it.address == name.block.address)
+                || !current
+                    .claims
+                    .users_of_name(owner, configured_uses(current))
+                    .is_empty()
             {
                 addresses.extend(Address::parse(&name.block.address));
             }

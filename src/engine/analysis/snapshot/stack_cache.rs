@@ -106,8 +106,8 @@ impl<'a> StackCache<'a> {
 
     /// `free_key` is the key for a stack that has read the listed states.
     fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalysedStack {
-        let read = stack.read_states();
-        let key = if read == states.listed {
+        let read = stack.read_states.clone();
+        let key = if *read == *states.listed {
             free_key
         } else {
             states.result_key(&read)

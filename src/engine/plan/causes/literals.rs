@@ -4,9 +4,7 @@ use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
 
-use crate::evaluation::{
-    BlockInstance, Evaluation, EvaluationScope, ModuleSymbol, Repetition, named_symbol,
-};
+use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope};
 use crate::model::Stack;
 
 /// The search visits at most this many expressions.
@@ -93,7 +91,13 @@ impl EvaluationScope<'_> {
                 let is_true = self.evaluation.evaluate_in(self, condition).as_bool()?;
                 self.find_edits(if is_true { then } else { otherwise }, wanted, search)
             }
-            _ => self.find_edits_in_definition(&named_symbol(expression)?, wanted, search),
+            _ => {
+                let (instance, symbol) = self.evaluation.find_symbol(self.instance, expression)?;
+                let definition = self.evaluation.find_definition(instance, &symbol)?;
+                definition
+                    .scope()
+                    .find_edits(&definition.argument.value, wanted, search)
+            }
         }
     }
 
@@ -128,35 +132,6 @@ impl EvaluationScope<'_> {
             }
         }
         Some(())
-    }
-
-    /// Follows a local, or the input of a called module.
-    fn find_edits_in_definition(
-        &self,
-        symbol: &ModuleSymbol,
-        wanted: &str,
-        search: &mut LiteralSearch,
-    ) -> Option<()> {
-        let evaluation = self.evaluation;
-        match symbol {
-            ModuleSymbol::Local(name) => {
-                let node = &evaluation.tree.nodes()[evaluation.module_node(self.instance)];
-                let local = node.module.local(name)?;
-                let scope = EvaluationScope {
-                    repetition: &Repetition::Single,
-                    file: local.file,
-                    ..*self
-                };
-                scope.find_edits(&local.value, wanted, search)
-            }
-            ModuleSymbol::Variable(name) => {
-                let call = evaluation.calling_block(self.instance)?;
-                let input = call.block.attribute(name)?;
-                let scope = evaluation.scope(&call, input.file);
-                scope.find_edits(&input.value, wanted, search)
-            }
-            ModuleSymbol::Output(_) => None,
-        }
     }
 }
 

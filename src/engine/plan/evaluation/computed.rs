@@ -39,10 +39,8 @@ impl Evaluation<'_> {
             return Some(outputs);
         }
         let known = ResourceType::find(resource_type);
-        if let Some(values) = &self.stack.read_values
-            && known.passed_values.contains(&name)
-        {
-            return values.get(&self.instance_address(resource)?).cloned();
+        if known.passed_values.contains(&name) {
+            return self.parameter_value(resource);
         }
         let source = known.placement.as_ref()?;
         if !source.attributes.contains(&name)

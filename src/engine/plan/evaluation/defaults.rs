@@ -177,6 +177,14 @@ impl<'a> Evaluations<'a> {
         }
     }
 
+    /// Whether a limit has made a value unknown. It takes the record of the limits.
+    pub(crate) fn has_cut_values(&self) -> bool {
+        self.with_defaults
+            .take_exceeded_limits()
+            .keys()
+            .any(|limit| limit.hides_values())
+    }
+
     /// Takes the record of everything that the results so far depend on.
     pub(crate) fn take_footprint(&self) -> Footprint {
         let (both, other) = (self.with_defaults, self.without_defaults);

@@ -2,7 +2,7 @@
 
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
-use super::patterns::named_symbol;
+use super::definitions::named_symbol;
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol};
 
 /// Two calls of these can have different results. A template can call the others.
@@ -45,24 +45,20 @@ impl Evaluation<'_> {
                 _ => false,
             };
         };
-        let module = &self.tree.nodes()[self.module_node(instance)].module;
-        let definition = match (&symbol, self.calling_block(instance)) {
-            (ModuleSymbol::Local(name), _) => module.local(name).zip(Some(instance)),
-            (ModuleSymbol::Variable(name), Some(call)) => {
-                call.block.attribute(name).zip(Some(call.module_instance))
-            }
-            (ModuleSymbol::Variable(name), None) => {
-                return module.variables.get(name).is_some_and(|variable| {
+        if let (InstanceId::ROOT, ModuleSymbol::Variable(name)) = (instance, &symbol) {
+            return self
+                .tree
+                .root_module()
+                .variables
+                .get(name)
+                .is_some_and(|variable| {
                     let default = variable.attribute("default");
                     default
                         .is_none_or(|it| it.value.literal().is_some_and(|(it, _)| !it.is_empty()))
                 });
-            }
-            (ModuleSymbol::Output(_), _) => None,
-        };
-        definition.is_some_and(|(argument, instance)| {
-            steps > 0 && self.is_set(instance, &argument.value, steps - 1)
-        })
+        }
+        self.find_definition(instance, &symbol)
+            .is_some_and(|it| steps > 0 && self.is_set(it.instance, &it.argument.value, steps - 1))
     }
 }
 

@@ -3,14 +3,16 @@
 //! `"shop-${var.env}"` is unknown in two stacks, yet it probably names one object. Such a text proves
 //! nothing: it only makes a link possible.
 
+use std::cell::OnceCell;
 use std::sync::Arc;
 
-use gantrycd_identity::PlacementPart;
-use gantrycd_identity::mention::Guess;
+use gantrycd_identity::mention::{Guess, PlainName};
+use gantrycd_identity::{IdHash, PlacementPart};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Type, Value};
+use rustc_hash::FxHashSet;
 
-use super::{Evaluation, Evaluations};
+use super::{Evaluation, Evaluations, InstanceId};
 
 /// Stand for an unknown account and an unknown region. They have the forms of real ones.
 pub(crate) const ANY_ACCOUNT: &str = "999999999999";
@@ -21,6 +23,7 @@ pub(crate) struct Guesses<'a> {
     /// `None` unless the code needs an unknown Terraform workspace.
     workspace: Option<Evaluation<'a>>,
     equal_inputs: Evaluation<'a>,
+    bare_inputs: OnceCell<FxHashSet<IdHash>>,
 }
 
 impl<'a> Guesses<'a> {
@@ -41,7 +44,27 @@ impl<'a> Guesses<'a> {
         Self {
             workspace: needs_workspace.then(|| guess(proven, Guess::Workspace)),
             equal_inputs: guess(evaluations.with_defaults, Guess::EqualInputs),
+            bare_inputs: OnceCell::new(),
         }
+    }
+
+    /// Whether a name is the whole value of a root variable or of the workspace. Unrelated objects are
+    /// named after one environment, so a guess needs a literal text beside it.
+    pub(crate) fn is_bare_input(&self, name: IdHash) -> bool {
+        let evaluation = &self.equal_inputs;
+        let inputs = self.bare_inputs.get_or_init(|| {
+            let variables = evaluation.tree.root_module().variables.names();
+            let texts = variables.filter_map(|name| {
+                evaluation
+                    .variable_value(InstanceId::ROOT, name)?
+                    .to_visible_text()
+            });
+            let texts = texts.chain(evaluation.workspace().map(Arc::from));
+            texts
+                .filter_map(|text| Some(PlainName::find(&text)?.id))
+                .collect()
+        });
+        inputs.contains(&name)
     }
 
     pub(crate) fn equal_inputs(&self) -> &Evaluation<'a> {

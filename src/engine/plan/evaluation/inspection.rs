@@ -199,7 +199,7 @@ impl Evaluation<'_> {
         let given = match &node.caller {
             Some((_, call)) => call.attribute(name).map(|argument| {
                 let is_passed_on = matches!(
-                    super::patterns::named_symbol(&argument.value),
+                    super::named_symbol(&argument.value),
                     Some(ModuleSymbol::Variable(_))
                 );
                 (!is_passed_on).then(|| Location::new(&argument.file.path, argument.value.span))

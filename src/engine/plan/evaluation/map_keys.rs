@@ -4,7 +4,7 @@
 use gantrycd_language::eval::ValueData;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
-use super::patterns::named_symbol;
+use super::definitions::named_symbol;
 use super::{Evaluation, InstanceId};
 
 impl Evaluation<'_> {

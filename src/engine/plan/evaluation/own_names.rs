@@ -1,11 +1,11 @@
 //! Evaluates the names that a block gives to its object.
 
 use gantrycd_identity::mention::{
-    Guess, KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
+    KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
 };
 use gantrycd_identity::search::{SearchType, TextHash};
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{Address, IdHash, Mode};
+use gantrycd_identity::{Address, IdHash, Mode, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 
 use super::{BlockInstance, Evaluation, Evaluations, Guesses};
@@ -25,9 +25,22 @@ impl Evaluations<'_> {
             }
             let guessed;
             (guessed, is_complete) = find(evaluation);
-            add_guessed_names(&mut names, guessed, guess);
+            for name in guessed {
+                if !guesses.is_bare_input(name.id) && names.iter().all(|known| known.id != name.id)
+                {
+                    let form = NameForm::Guessed(guess);
+                    names.push(OwnName { form, ..name });
+                }
+            }
         }
         names
+    }
+
+    /// The parent of the object of a resource or a data source, if all variables keep their defaults.
+    pub(crate) fn find_parent(&self, address: &Address, block: &MergedBlock) -> Option<IdHash> {
+        let rules = ReferringType::new(Mode::Managed, &address.resource_type);
+        self.with_defaults
+            .find_parent_name(&self.with_defaults.instance_at(address, block)?, &rules)
     }
 
     /// The names of the object of a resource, with the tags by which a search may find it.
@@ -57,7 +70,12 @@ impl Evaluations<'_> {
             };
             let (mut names, mut is_complete) = evaluation.read_names(&resource, &paths);
             if !names.is_empty() {
-                let parent = evaluation.find_parent_name(&resource, &rules);
+                ResourceType::find(resource_type).mark_host_names(&mut names, |name| {
+                    evaluation.argument(&resource, name).to_visible_text()
+                });
+                let parent = evaluation
+                    .find_parent_name(&resource, &rules)
+                    .or_else(|| self.find_parent(address, block));
                 names.iter_mut().for_each(|name| name.parent = parent);
             }
             if SearchType::find(resource_type).is_some() {
@@ -65,15 +83,6 @@ impl Evaluations<'_> {
             }
             (names, is_complete)
         })
-    }
-}
-
-fn add_guessed_names(names: &mut Vec<OwnName>, guessed: Vec<OwnName>, guess: Guess) {
-    for name in guessed {
-        if names.iter().all(|known| known.id != name.id) {
-            let form = NameForm::Guessed(guess);
-            names.push(OwnName { form, ..name });
-        }
     }
 }
 
@@ -100,8 +109,8 @@ impl Evaluation<'_> {
     /// The name of the object within which the names of a resource are unique.
     fn find_parent_name(&self, resource: &BlockInstance, rules: &ReferringType) -> Option<IdHash> {
         let mut arguments = rules.list_parent_arguments().into_iter();
-        let argument = arguments.find(|name| resource.block.attribute(name).is_some())?;
-        if let Some(text) = self.argument(resource, argument).to_visible_text() {
+        let argument = arguments.find(|name| !self.argument_at(resource, name).is_null())?;
+        if let Some(text) = self.argument_at(resource, argument).to_visible_text() {
             return read_parent(&text);
         }
         // A state has the generated id of a parent, which its name would not equal.

@@ -69,22 +69,17 @@ impl Evaluation<'_> {
         instance: InstanceId,
         symbol: &ModuleSymbol,
     ) -> Option<TextPattern> {
-        let called = self.instance_data(instance);
-        let node = &self.tree.nodes()[called.module_node];
-        match symbol {
-            ModuleSymbol::Local(name) => {
-                let local = node.module.local(name)?;
-                Some(self.pattern_in(instance, &Repetition::Single, local.file, &local.value))
-            }
-            ModuleSymbol::Variable(name) => {
-                let (input, caller) = (node.caller.as_ref()?.1.attribute(name)?, called.parent?);
-                let constraint = node.module.variables.get(name)?.attribute("type");
-                constraint
-                    .is_none_or(|it| keeps_text(&it.value))
-                    .then(|| self.pattern_in(caller, &called.repetition, input.file, &input.value))
-            }
-            ModuleSymbol::Output(_) => None,
+        let module = &self.tree.nodes()[self.module_node(instance)].module;
+        let constraint = match symbol {
+            ModuleSymbol::Variable(name) => module.variables.get(name)?.attribute("type"),
+            ModuleSymbol::Output(name) => module.outputs.get(name)?.attribute("type"),
+            ModuleSymbol::Local(_) => None,
+        };
+        if constraint.is_some_and(|it| !keeps_text(&it.value)) {
+            return None;
         }
+        let definition = self.find_definition(instance, symbol)?;
+        Some(definition.scope().pattern(&definition.argument.value))
     }
 }
 
@@ -100,22 +95,6 @@ fn known_or(value: Option<&Value>, parts: impl FnOnce() -> Option<TextPattern>) 
         None => parts()
             .filter(TextPattern::has_text)
             .unwrap_or_else(TextPattern::unknown),
-    }
-}
-
-/// The variable or the local that an expression names.
-pub(crate) fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
-    let ExpressionKind::Attribute(source, name) = &expression.kind else {
-        return None;
-    };
-    match &source.kind {
-        ExpressionKind::Variable(root) if **root == *"var" => {
-            Some(ModuleSymbol::Variable(name.text.clone()))
-        }
-        ExpressionKind::Variable(root) if **root == *"local" => {
-            Some(ModuleSymbol::Local(name.text.clone()))
-        }
-        _ => None,
     }
 }
 
@@ -148,9 +127,10 @@ impl EvaluationScope<'_> {
             && !template.parts.iter().any(is_directive)
         {
             self.append_template(&template.parts, pattern);
-        } else if let Some(symbol) = named_symbol(expression) {
-            self.evaluation
-                .append_symbol(self.instance, symbol, pattern);
+        } else if let Some((instance, symbol)) =
+            self.evaluation.find_symbol(self.instance, expression)
+        {
+            self.evaluation.append_symbol(instance, symbol, pattern);
         } else {
             let value = self.evaluation.evaluate_in(self, expression);
             pattern.append(&known_or(Some(&value), || self.known_parts(expression)));

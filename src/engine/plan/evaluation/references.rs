@@ -10,6 +10,14 @@ use super::instances::{BlockInstances, Repetition, is_repeated};
 use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, block_key};
 
 impl Evaluation<'_> {
+    /// An evaluation in which a search for sources also finds the resource behind a known name.
+    pub(crate) fn without_resources(&self) -> Self {
+        Self {
+            hides_resources: true,
+            ..self.with_inputs(self.inputs)
+        }
+    }
+
     /// The value of one `attribute` of a resource, or of the whole resource, as far as the
     /// configuration defines it.
     pub(super) fn resource_value(
@@ -80,14 +88,8 @@ impl Evaluation<'_> {
         let mut names = resource.attribute_names();
         if let Some((Mode::Data, data_type, _)) = resource.base().resource() {
             names.extend(computed_attributes(data_type).iter().map(|it| (*it).into()));
-            if self.stack.read_values.is_some() {
-                names.extend(
-                    ResourceType::find(data_type)
-                        .passed_values
-                        .iter()
-                        .map(|it| (*it).into()),
-                );
-            }
+            let passed = &ResourceType::find(data_type).passed_values;
+            names.extend(passed.iter().map(|it| (*it).into()));
         }
         if let Some((mode, resource_type, _)) = resource.base().resource() {
             let recorded = self.recorded_attributes(mode, resource_type);
@@ -120,7 +122,10 @@ impl Evaluation<'_> {
         resource: &MergedBlock,
         attribute: &str,
     ) -> Value {
-        if META_ARGUMENTS.contains(&attribute) {
+        let mode = resource.base().resource().map(|it| it.0);
+        if META_ARGUMENTS.contains(&attribute)
+            || self.hides_resources && mode == Some(Mode::Managed)
+        {
             return Value::unknown();
         }
         let computed = || {
@@ -139,7 +144,6 @@ impl Evaluation<'_> {
         let Some(argument) = resource.attribute(attribute) else {
             return computed();
         };
-        let mode = resource.base().resource().map(|it| it.0);
         // With `ignore_changes`, the value in the state counts.
         if resource.may_ignore_changes(&|name, _| name == attribute) {
             return Value::unknown();

@@ -24,6 +24,7 @@ use super::{Evaluation, InstanceId, ModuleSymbol};
 const STEPS_PER_ENTRY: usize = 20;
 
 /// The scope of an expression in a block of a module instance.
+#[derive(Clone, Copy)]
 pub(crate) struct EvaluationScope<'a> {
     pub(crate) evaluation: &'a Evaluation<'a>,
     pub(crate) instance: InstanceId,

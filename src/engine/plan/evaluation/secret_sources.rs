@@ -15,7 +15,7 @@ use gantrycd_language::syntax::{Body, Expression, ExpressionKind, TemplatePart};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::ModuleSymbol;
-use super::patterns::named_symbol;
+use super::definitions::named_symbol;
 
 /// A longer path is cut, which hides more. That also ends a cycle such as `a = local.a.b`.
 const MAX_KEYS: usize = 4;

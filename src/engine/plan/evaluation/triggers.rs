@@ -91,6 +91,7 @@ impl Evaluation<'_> {
         };
         let instances = keys.iter().map(|key| {
             Some(SourceAttribute {
+                flow: Default::default(),
                 address: self.instance_address(&self.block_instance(instance, block, key))?,
                 path: path.to_vec(),
             })

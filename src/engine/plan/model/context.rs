@@ -24,7 +24,7 @@ use super::answers::Answers;
 pub struct StackContext {
     pub input: StackInput,
     /// The rows of the state. The workspace shares that state, so it must not keep them unpacked.
-    pub(super) records: RecordedRows,
+    pub(crate) records: RecordedRows,
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,

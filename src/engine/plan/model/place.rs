@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use gantrycd_identity::mention::WordHash;
+use gantrycd_identity::mention::{Fit, TypeWords, WordHash};
 use gantrycd_identity::search::TextHash;
-use gantrycd_identity::{Address, CLOUDS, LOCATION_ARGUMENTS, ProviderRules, ResourceType};
+use gantrycd_identity::{
+    Address, CLOUDS, LOCATION_ARGUMENTS, Mention, ProviderRules, ResourceType,
+};
 use serde::{Deserialize, Serialize};
 
 /// The account and the region of an object. A search sees only one of each.
@@ -22,6 +24,8 @@ pub struct Place {
     pub scope: Option<PlaceScope>,
     /// It is none if it is unknown, or if a name holds in all regions.
     pub region: WordHash,
+    /// The name of the parent in which a data source asks, such as a namespace. It can be none.
+    pub parent: WordHash,
 }
 
 /// An account, a project, a subscription or a server.
@@ -96,6 +100,18 @@ impl Place {
         };
         if !is_regional {
             self.region = WordHash::default();
+        }
+        self
+    }
+
+    /// The place in which a block looks for a name. Its parent holds only for objects of its own type.
+    pub(crate) fn for_mention(mut self, block: &Address, mention: &Mention) -> Self {
+        if !self.parent.is_none()
+            && mention
+                .pointer
+                .is_none_or(|it| it.fit(TypeWords::new(&block.resource_type)) != Fit::Type)
+        {
+            self.parent = WordHash::default();
         }
         self
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
+use arcstr::ArcStr;
 use gantrycd_identity::{
     Address, IdHash, IdentityRegistry, Mode, ProviderRules, Realm, ResourceType, TagScheme,
 };
@@ -66,6 +67,8 @@ pub struct Stack {
     pub provider_configs: Vec<ProviderConfig>,
     /// The address of its own state, if that is known.
     pub state_address: Option<StateAddress>,
+    /// The states whose outputs or parameters it may evaluate, sorted.
+    pub read_states: Arc<[StateAddress]>,
     /// The states whose outputs its data sources read.
     pub remote_states: Vec<RemoteState>,
     /// Its references to the outputs of these states, sorted by location.
@@ -102,6 +105,7 @@ pub(crate) struct StackPlan {
     pub servers: RowServers,
     pub provider_places: Vec<Place>,
     pub ended_names: Vec<(RowId, IdHash)>,
+    pub read_parameters: Vec<ArcStr>,
     pub new_reads: Vec<NewRead>,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
@@ -167,7 +171,7 @@ impl Stack {
         mut plan: StackPlan,
         outputs: StackOutputs,
     ) -> Self {
-        let read_states = list_read_states(&context, &plan.remote_states);
+        let read_states = list_read_states(&context, &plan);
         context.input.readable_states = context.readable_states.select(&read_states);
         plan.resource_configs.shrink_to_fit();
         for (position, config) in (0..).zip(&plan.resource_configs) {
@@ -208,6 +212,7 @@ impl Stack {
             new_reads: plan.new_reads.into(),
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,
+            read_states,
             remote_states: plan.remote_states,
             output_reads: plan.output_reads,
             possible_reads: plan.possible_reads,
@@ -246,11 +251,6 @@ impl Stack {
     pub(crate) fn unpacked_row_count(&self) -> usize {
         let records = self.records.unpacked_count();
         records.max(self.rows.unpacked_count())
-    }
-
-    /// The states whose outputs it may evaluate, sorted.
-    pub fn read_states(&self) -> Box<[StateAddress]> {
-        list_read_states(self, &self.remote_states)
     }
 
     /// The evaluated tags of a row, if the plan needed them.
@@ -370,7 +370,7 @@ fn uses_emulator(stack: &StackContext, providers: &[ProviderConfig]) -> bool {
         })
 }
 
-fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<[StateAddress]> {
+fn list_read_states(stack: &StackContext, plan: &StackPlan) -> Arc<[StateAddress]> {
     let units = stack
         .unit
         .iter()
@@ -378,6 +378,12 @@ fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<
     let dependencies = units.flat_map(|unit| &unit.dependencies);
     let addresses = dependencies
         .map(|dependency| StateAddress::Unit(dependency.directory.to_path_buf()))
-        .chain(remote_states.iter().map(|read| read.address.clone()));
+        .chain(plan.remote_states.iter().map(|read| read.address.clone()))
+        .chain(
+            plan.read_parameters
+                .iter()
+                .cloned()
+                .map(StateAddress::Parameter),
+        );
     BTreeSet::from_iter(addresses).into_iter().collect()
 }

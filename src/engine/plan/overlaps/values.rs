@@ -2,7 +2,7 @@
 
 use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
 pub(super) use gantrycd_identity::template::{at_path, known, split_path, unknown};
-use gantrycd_identity::{IdOrigin, Identity, ProviderRules, StateRow};
+use gantrycd_identity::{IdOrigin, Identity, Mode, ProviderRules, ResourceType, StateRow};
 use gantrycd_language::eval::{Value, ValueData};
 
 /// The values that a recorded row has itself.
@@ -17,7 +17,13 @@ pub(super) fn recorded<'a>(
         }
         KeyInput::Placement(part) => {
             let behavior = ProviderRules::behavior_for(&row.provider);
-            known(behavior.recorded_placement(row, part))
+            // The result of a data source shows where it has asked.
+            let found = || match row.address.mode {
+                Mode::Data => ResourceType::find(&row.address.resource_type)
+                    .find_placement(row.attributes.full_id()?, part),
+                Mode::Managed => None,
+            };
+            known(behavior.recorded_placement(row, part).or_else(found))
         }
         KeyInput::Id => provider_id(claim),
         KeyInput::Provider(_) | KeyInput::Host | KeyInput::Service => KeyValues::new(),

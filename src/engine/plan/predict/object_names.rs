@@ -2,12 +2,12 @@
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::is_name_argument;
-use gantrycd_inputs::config::ConfigFile;
-use gantrycd_inputs::project::StackInput;
 use gantrycd_language::eval::{TextPattern, Value};
 use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
-use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId, Repetition};
+use crate::evaluation::{
+    BlockInstance, Evaluation, EvaluationScope, Evaluations, InstanceId, ModuleSymbol,
+};
 use crate::model::Doubt;
 
 /// A name with more expressions than this gets no template. This also ends a cycle of locals.
@@ -48,15 +48,14 @@ pub(super) fn unknown_name(
 ) -> UnknownName {
     let evaluation = evaluations.without_defaults;
     let mut writer = TemplateWriter {
-        stack: evaluations.stack,
-        evaluation,
         text: String::new(),
         first_variable: None,
         expression_count: 0,
     };
-    let scope = (instance.module_instance, &instance.repetition);
+
     let name = instance.block.attribute(argument);
-    let written = name.and_then(|name| writer.write(scope, name.file, &name.value));
+    let written =
+        name.and_then(|name| writer.write(&evaluation.scope(instance, name.file), &name.value));
     let pattern = evaluation.argument_pattern(instance, argument);
     UnknownName {
         pattern: pattern.unwrap_or_else(TextPattern::unknown),
@@ -69,71 +68,48 @@ pub(super) fn unknown_name(
 }
 
 /// Writes a name with its known values in place, and follows locals and the inputs of modules.
-struct TemplateWriter<'a> {
-    stack: &'a StackInput,
-    evaluation: &'a Evaluation<'a>,
+struct TemplateWriter {
     text: String,
     first_variable: Option<ArcStr>,
     expression_count: usize,
 }
 
-impl TemplateWriter<'_> {
+impl TemplateWriter {
     /// `None` if the expression has an unknown part that is no root variable.
-    fn write(
-        &mut self,
-        scope @ (instance, repetition): (InstanceId, &Repetition),
-        file: &ConfigFile,
-        expression: &Expression,
-    ) -> Option<()> {
+    fn write(&mut self, scope: &EvaluationScope, expression: &Expression) -> Option<()> {
         self.expression_count += 1;
         if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {
             return None;
         }
-        let evaluation = self.evaluation;
-        let value = evaluation.evaluate_expression(instance, repetition, file, expression);
+        let value = scope.evaluation.evaluate_in(scope, expression);
         if value.is_known() {
             self.text += &value.to_visible_text()?;
             return Some(());
         }
         match &expression.kind {
-            ExpressionKind::Parenthesis(inner) => self.write(scope, file, inner),
+            ExpressionKind::Parenthesis(inner) => self.write(scope, inner),
             ExpressionKind::Template(template) => {
                 template.parts.iter().try_for_each(|part| match part {
                     TemplatePart::Literal(text, _) => {
                         self.text += text;
                         Some(())
                     }
-                    TemplatePart::Interpolation(inner) => self.write(scope, file, inner),
+                    TemplatePart::Interpolation(inner) => self.write(scope, inner),
                     TemplatePart::If(..) | TemplatePart::For(_) => None,
                 })
             }
-            ExpressionKind::Attribute(source, name) => match &source.kind {
-                ExpressionKind::Variable(root) => self.write_symbol(instance, root, &name.text),
-                _ => None,
+            _ => match scope.evaluation.find_symbol(scope.instance, expression)? {
+                (InstanceId::ROOT, ModuleSymbol::Variable(name)) => {
+                    self.text.extend(["${var.", &name, "}"]);
+                    self.first_variable
+                        .get_or_insert_with(|| name.as_str().into());
+                    Some(())
+                }
+                (instance, symbol) => {
+                    let definition = scope.evaluation.find_definition(instance, &symbol)?;
+                    self.write(&definition.scope(), &definition.argument.value)
+                }
             },
-            _ => None,
-        }
-    }
-
-    fn write_symbol(&mut self, instance: InstanceId, root: &str, name: &str) -> Option<()> {
-        let evaluation = self.evaluation;
-        match (root, evaluation.calling_block(instance)) {
-            ("local", _) => {
-                let module = self.stack.node_module(evaluation.module_node(instance));
-                let local = module.local(name)?;
-                self.write((instance, &Repetition::Single), local.file, &local.value)
-            }
-            ("var", Some(call)) => {
-                let input = call.block.attribute(name)?;
-                let scope = (call.module_instance, &call.repetition);
-                self.write(scope, input.file, &input.value)
-            }
-            ("var", None) => {
-                self.text.extend(["${var.", name, "}"]);
-                self.first_variable.get_or_insert_with(|| name.into());
-                Some(())
-            }
-            _ => None,
         }
     }
 }

@@ -331,7 +331,7 @@ impl<'a> SignFinder<'a> {
         let Some(triggers) = self.likely.find_triggers(resource) else {
             return add(unknown());
         };
-        for SourceAttribute { address, path } in triggers {
+        for SourceAttribute { address, path, .. } in triggers {
             // The creation of a resource triggers nothing.
             let Some(other) = self.references.find_row(&address) else {
                 continue;

@@ -70,7 +70,7 @@ impl StackOutline {
             has_harmful_imports: stack.imports.harmful().next().is_some(),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),
-            read_states: stack.read_states(),
+            read_states: stack.read_states[..].into(),
             shown_scopes: stack.shown_scopes.clone(),
         }
     }

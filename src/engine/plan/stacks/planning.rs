@@ -55,6 +55,7 @@ fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> Stac
     plan.footprint = evaluations.take_footprint();
     // An unknown value in these leaves no resource out, so it must not become a gap.
     plan.provider_places = evaluations.list_provider_places();
+    plan.read_parameters = evaluations.with_defaults.list_read_parameters();
     plan.ended_names = find_ended_names(evaluations, &plan);
     let more = evaluations.take_footprint();
     plan.footprint.data_files.extend(more.data_files);

@@ -1,6 +1,5 @@
 //! Lists the names and objects in an argument that does not show a recorded id.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -8,7 +7,7 @@ use gantrycd_identity::mention::{FoundId, IdFinder};
 use gantrycd_identity::naming::{id_segments, is_name_argument};
 use gantrycd_identity::stand_in::last_name;
 use gantrycd_identity::{Address, IdHash, Mention, Mode, ResourceType};
-use gantrycd_language::eval::{Value, value_to_json};
+use gantrycd_language::eval::Value;
 
 use crate::evaluation::{Evaluations, SourceAttribute};
 use crate::model::{Doubt, Stack};
@@ -29,8 +28,6 @@ pub struct ArgumentContent {
     pub(crate) doubt: Option<Doubt>,
     /// The objects whose ids are its unknown parts. Empty if it has other unknown parts.
     pub(crate) objects: Vec<SuppliedObject>,
-    /// The type and the question of each data source in it. `None` if it has other unknown sources.
-    pub(crate) reads: Option<BTreeSet<(ArcStr, String)>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -85,24 +82,6 @@ impl ArgumentContent {
             FutureUse::Ends
         }
     }
-
-    /// Whether an edit has taken away a source that may have supplied the id.
-    pub fn has_lost_source(&self, before: &FutureUse) -> bool {
-        match (before, &self.reads) {
-            (FutureUse::DependsOnObject(before), Some(reads)) => {
-                before.reads.as_ref().is_some_and(|old| {
-                    // An output in place of a parameter is mostly another way to the same id.
-                    let has_old_types = reads
-                        .iter()
-                        .all(|(new, _)| old.iter().any(|(it, _)| it == new));
-                    has_old_types && !old.is_subset(reads)
-                })
-            }
-            // Only a default makes the argument unknown, and that default no longer has the id.
-            (FutureUse::Stays, Some(reads)) => reads.is_empty(),
-            _ => false,
-        }
-    }
 }
 
 /// `value` is that of the argument, without the defaults of variables.
@@ -123,7 +102,6 @@ pub(super) fn read_content(
         content.doubt = Some(Doubt::UnknownArgument(format!("{address}.{name}").into()));
         content.objects =
             find_supplied_objects(evaluations, stack, address, mention).unwrap_or_default();
-        content.reads = describe_reads(evaluations, address, name);
     }
     content
 }
@@ -136,7 +114,7 @@ fn find_supplied_objects(
 ) -> Option<Vec<SuppliedObject>> {
     let evaluation = evaluations.without_defaults;
     let sources = evaluation.find_sources(&evaluation.resource_at(address)?, &mention.attribute);
-    // One unknown element hides all known ones in the result of `jsonencode`.
+    // One unknown element hides all known ones in the result of most functions.
     let has_id = sources
         .known
         .iter()
@@ -193,43 +171,6 @@ fn find_supplied_object(
     let (_, name) = name_argument(evaluation, &evaluation.resource_at(address)?)?;
     object.name = Some(name.to_visible_text()?);
     has_predictable_id(&address.resource_type).then_some(object)
-}
-
-/// See [`ArgumentContent::reads`].
-fn describe_reads(
-    evaluations: &Evaluations,
-    address: &Address,
-    argument: &str,
-) -> Option<BTreeSet<(ArcStr, String)>> {
-    let (evaluation, mut reads) = (evaluations.with_defaults, BTreeSet::new());
-    let resource = evaluation.resource_at(address)?;
-    if evaluation
-        .argument_or_blocks(&resource, argument)
-        .is_wholly_known()
-    {
-        return Some(reads);
-    }
-    let sources = evaluation.find_sources(&resource, argument);
-    for SourceAttribute { address, path } in sources
-        .attributes
-        .iter()
-        .filter(|it| it.address.mode == Mode::Data)
-    {
-        let data = evaluation.resource_at(address)?;
-        let question = match name_argument(evaluation, &data) {
-            Some((_, name)) => name,
-            None => {
-                let names = data.block.provider_arguments().into_iter();
-                Value::tuple(Vec::from_iter(
-                    names.map(|name| evaluation.argument_or_blocks(&data, &name)),
-                ))
-            }
-        };
-        // `value` and `insecure_value` are one answer, but two outputs of a state are not.
-        let question = format!("{} {:?}", value_to_json(&question)?, path.get(1..)?);
-        reads.insert((address.resource_type.clone(), question));
-    }
-    (!sources.has_other_source && !sources.is_transformed && !reads.is_empty()).then_some(reads)
 }
 
 fn add_texts(key: &Arc<str>, value: &Value, texts: &mut Vec<(Arc<str>, Arc<str>)>) {

@@ -46,6 +46,7 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
             place,
             is_new: false,
             is_read: true,
+            is_carried: false,
             doubt: None,
             guess: None,
             location: block.location.clone(),

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::mention::{Guess, NameForm, OwnName, PlainName, TypeWords};
+use gantrycd_identity::mention::{Guess, NameForm, OwnName, PlainName, ReferringType, TypeWords};
 use gantrycd_identity::search::TextHash;
-use gantrycd_identity::{Address, IdHash, PlacementPart, ResourceType};
+use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::saved_plan::ResourceAction;
 use gantrycd_language::eval::Location;
@@ -16,6 +16,9 @@ use crate::model::{Action, Place, Stack};
 
 use super::object_names::{ObjectName, RecordedPlaces, complete_by_plan, list_recorded_names};
 use super::using_blocks::{UsingBlock, UsingInstance};
+
+/// The only argument of an unread module that counts as the name of its objects.
+pub(super) const CALL_NAME: &str = "name";
 
 /// A name or an id that an object has only after the next apply. Without a state, these are all.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -71,11 +74,12 @@ impl NameSearch<'_, '_> {
             return Vec::new();
         }
         let place = self.evaluations.find_place(address, block.block);
-        Vec::from_iter(
-            names
-                .iter()
-                .map(|name| ObjectName::new(name, address, place)),
-        )
+        let rules = ReferringType::new(Mode::Managed, &address.resource_type);
+        let needs_parent = !rules.list_parent_arguments().is_empty();
+        Vec::from_iter(names.iter().map(|name| ObjectName {
+            has_unknown_parent: needs_parent && name.parent.is_none(),
+            ..ObjectName::new(name, address, place)
+        }))
     }
 
     /// The ids of a new object. It also gets those with any account, for users whose account is unknown.
@@ -129,18 +133,17 @@ impl NameSearch<'_, '_> {
         instance: &UsingInstance,
         place: Place,
     ) -> Vec<ObjectName> {
-        let mut arguments = Vec::from_iter(block.block.provider_arguments());
-        arguments.retain(|name| block.names_own_object(name));
-        let paths = Vec::from_iter(arguments.iter().map(|name| &**name));
         let names = self
             .evaluations
             .prove_or_guess_names(self.guesses, |evaluation| {
                 let Some(call) = evaluation.instance_at(&instance.address, block.block) else {
                     return (Vec::new(), true);
                 };
-                let (mut names, is_complete) = evaluation.read_names(&call, &paths);
+                let (mut names, is_complete) = evaluation.read_names(&call, &[CALL_NAME]);
+                // Nothing shows the type of the object, so a single word says too little.
+                names.retain(|name| name.form == NameForm::Compound);
                 // Modules for networks put their name into this tag.
-                if let Some(text) = evaluation.argument(&call, "name").to_visible_text() {
+                if let Some(text) = evaluation.argument(&call, CALL_NAME).to_visible_text() {
                     let tag = PlainName::for_name_tag(TextHash::new(&text));
                     names.push(OwnName::given(tag, ArcStr::new()));
                 }

@@ -3,7 +3,6 @@
 use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
 use gantrycd_language::eval::Value;
-use gantrycd_language::syntax::ExpressionKind;
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
@@ -42,8 +41,12 @@ pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
 }
 
 fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
-    if value.is_sensitive() && !shows_sensitive {
+    let outline = value.outline();
+    if value.is_sensitive() && !shows_sensitive && outline.is_none_or(|it| !it.omits_secrets) {
         return Json::Null;
+    }
+    if let Some(outline) = outline {
+        return outline.fill_gaps().into();
     }
     let read = |part| known_texts(part, shows_sensitive);
     match (value.as_text(), value.as_integer(), value.entries()) {
@@ -77,25 +80,6 @@ pub(super) fn to_mentions(
     mentions.sort_unstable();
     mentions.dedup();
     mentions
-}
-
-/// The value of an argument. One unknown part makes the text of `jsonencode` unknown, so the document
-/// before its encoding takes its place.
-pub(super) fn evaluate_document(
-    evaluation: &Evaluation,
-    instance: &BlockInstance,
-    name: &str,
-) -> Value {
-    let value = evaluation.argument_or_blocks(instance, name);
-    if !value.is_known()
-        && let Some(argument) = instance.block.attribute(name)
-        && let ExpressionKind::Call(call) = &argument.value.kind
-        && let ("jsonencode", [document]) = (call.name.text.as_str(), &call.arguments[..])
-    {
-        let (module, repetition) = (instance.module_instance, &instance.repetition);
-        return evaluation.evaluate_expression(module, repetition, argument.file, document);
-    }
-    value
 }
 
 /// The ids in the known sources of an argument. Its value may have any of them. A name does not count,

@@ -14,7 +14,7 @@ use crate::model::{Action, Doubt, IdentityAfter, ResolvedRow, Stack};
 use crate::predict::with_evaluations;
 
 use super::argument_contents::{ArgumentContent, read_content};
-use super::found_ids::{evaluate_document, has_hash};
+use super::found_ids::has_hash;
 use super::mentioned_ids::{RowMention, StackIds};
 use super::questions::{Question, find_unchanged_question};
 use super::using_blocks::find_argument;
@@ -75,6 +75,19 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
             evaluations.tree.editable_location(id.module_node, location)
         });
         uses.insert((row, mention), (future, location));
+    }
+    if evaluations.has_cut_values() {
+        // A value that a limit has hidden looks like one that no longer has the id.
+        for ((row, mention), (future, _)) in &mut uses {
+            if matches!(future, FutureUse::Ends | FutureUse::DependsOnObject(_)) {
+                let argument = format!(
+                    "{}.{}",
+                    stack.rows[*row].planned_address(),
+                    mention.attribute
+                );
+                *future = FutureUse::MayStay(Doubt::UnknownArgument(argument.into()));
+            }
+        }
     }
     uses
 }
@@ -183,7 +196,7 @@ fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
     let instance = evaluation.resource_at(used.row.planned_address());
     instance.is_some_and(|instance| {
         has_hash(
-            &evaluate_document(evaluation, &instance, argument),
+            &evaluation.argument_or_blocks(&instance, argument),
             used.mention.id,
         )
     })

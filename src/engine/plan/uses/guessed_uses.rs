@@ -1,6 +1,6 @@
 //! Finds the mentions of a block that no state has, and that hold only under a [`Guess`].
 
-use gantrycd_identity::mention::{Guess, PlainName, Pointer, find_names_in_ids, replace_accounts};
+use gantrycd_identity::mention::{Guess, PlainName, Pointer, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
 use gantrycd_language::eval::Value;
@@ -13,7 +13,7 @@ use super::using_blocks::UsingBlock;
 pub(super) fn find_guessed_mentions(
     guesses: &Guesses,
     is_unknown: bool,
-    (argument, proven): (&str, &[IdHash]),
+    proven: &[IdHash],
     evaluate: impl Fn(&Evaluation) -> Value,
     find: impl Fn(&Value) -> Vec<Mention>,
 ) -> Vec<(Mention, Guess)> {
@@ -33,40 +33,8 @@ pub(super) fn find_guessed_mentions(
                 guessed.push((mention, guess));
             }
         }
-        if guess == Guess::EqualInputs {
-            let mut ids = Vec::new();
-            collect_names_in_ids(&value, &mut ids);
-            ids.sort_unstable();
-            ids.dedup();
-            guessed.extend(ids.into_iter().map(|id| {
-                let mention = Mention {
-                    id,
-                    attribute: argument.into(),
-                    kind: MentionKind::Use,
-                    pointer: None,
-                };
-                (mention, Guess::NameInId)
-            }));
-        }
     }
     guessed
-}
-
-/// The object of an unread module has no predicted id, but the call shows its name.
-fn collect_names_in_ids(value: &Value, ids: &mut Vec<IdHash>) {
-    if value.is_sensitive() {
-        return;
-    }
-    ids.extend(
-        value
-            .as_text()
-            .into_iter()
-            .flat_map(find_names_in_ids)
-            .map(|name| name.id),
-    );
-    value
-        .children()
-        .for_each(|child| collect_names_in_ids(child, ids));
 }
 
 fn to_any_account(value: Value) -> Value {

@@ -22,10 +22,12 @@ use crate::model::{Doubt, ExceededLimits, NewRead, Place, PlaceScope, Stack};
 use crate::predict::with_evaluations;
 
 use super::backend_uses::find_backend_uses;
+use super::carried_objects::{CarriedObject, find_carried_objects};
 use super::declared_names::{DeclaredName, LinkedBlock, NameSearch, list_planned_names};
-use super::found_ids::{evaluate_document, find_source_ids, to_mentions};
+use super::found_ids::{find_source_ids, to_mentions};
 use super::guessed_uses::{find_guessed_mentions, find_wanted_tag};
 use super::new_reads::find_name_argument;
+use super::references::{Reference, find_references};
 use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
 use super::using_blocks::{
     BlockKind, UsingBlock, UsingInstance, asks_by_name_or_id, find_argument, list_using_blocks,
@@ -39,6 +41,10 @@ pub struct ArgumentIds {
     pub unknown: Vec<UnknownId>,
     /// Those that it gives to objects.
     pub declared: Arc<[DeclaredName]>,
+    /// The objects that its outputs and parameters pass on.
+    pub carried: Vec<CarriedObject>,
+    /// Its arguments that read an output or a parameter.
+    pub references: Vec<Reference>,
     pub limits: ExceededLimits,
 }
 
@@ -62,6 +68,8 @@ pub struct IdArgument {
     pub is_new: bool,
     /// Whether the block is a data source, which fails without the object.
     pub is_read: bool,
+    /// Whether its last apply got the id through an output or a parameter.
+    pub is_carried: bool,
     /// The reason why the block may not exist, or may get another value.
     pub doubt: Option<Doubt>,
     pub guess: Option<Guess>,
@@ -106,8 +114,9 @@ pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             unknown: Vec::new(),
             declared: list_planned_names(stack),
         };
-        for block in list_using_blocks(evaluations) {
-            search.add_block(&block);
+        let blocks = list_using_blocks(evaluations);
+        for block in &blocks {
+            search.add_block(block);
         }
         search
             .known
@@ -116,6 +125,8 @@ pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             known: search.known.into(),
             unknown: search.unknown,
             declared: search.declared.into(),
+            carried: find_carried_objects(evaluations, stack),
+            references: find_references(evaluations, stack, &blocks),
             limits: evaluations.with_defaults.take_exceeded_limits(),
         }
     });
@@ -150,13 +161,10 @@ impl SearchedBlock<'_> {
     fn end(&self, evaluations: &Evaluations) -> &(Arc<LinkedBlock>, Place) {
         self.end.get_or_init(|| {
             let (block, address) = (self.block, &self.instance.address);
-            let header = block.block.base().header_location();
-            let linked = LinkedBlock {
-                address: block.describe_instance(address).into(),
-                location: evaluations.tree.editable_location(block.node, header),
-            };
-            let place = block.find_place(evaluations, address);
-            (Arc::new(linked), place)
+            (
+                block.to_link_end(evaluations, address),
+                block.find_place(evaluations, address),
+            )
         })
     }
 }
@@ -164,7 +172,9 @@ impl SearchedBlock<'_> {
 impl IdSearch<'_, '_> {
     fn add_block(&mut self, block: &UsingBlock) {
         let (evaluations, stack) = (self.evaluations, self.stack);
-        if block.is_unused_alias(evaluations, stack) {
+        // A real plan has the values of all resources, also of those in unread modules.
+        let is_planned = stack.plan.is_some() && block.manages_objects();
+        if is_planned || block.is_unused_alias(evaluations, stack) {
             return;
         }
         let mode = match block.kind {
@@ -293,7 +303,7 @@ impl IdSearch<'_, '_> {
         let (address, is_recorded) = (&instance.address, searched.is_recorded);
         let evaluate = |evaluation: &Evaluation| match evaluation.instance_at(address, block.block)
         {
-            Some(found) => evaluate_document(evaluation, &found, name),
+            Some(found) => evaluation.argument_or_blocks(&found, name),
             None => Value::unknown(),
         };
         let find = |value: &Value| block.find_mentions(searched.rules, name, value);
@@ -350,7 +360,7 @@ impl IdSearch<'_, '_> {
                 .filter(|(_, evidence)| **evidence != Evidence::Possible);
             let proven = Vec::from_iter(proven.map(|(mention, _)| mention.id));
             for (mention, guess) in
-                find_guessed_mentions(self.guesses, is_unknown, (name, &proven), evaluate, find)
+                find_guessed_mentions(self.guesses, is_unknown, &proven, evaluate, find)
             {
                 self.push(searched, mention, Evidence::Used, Some(guess));
             }
@@ -369,8 +379,10 @@ impl IdSearch<'_, '_> {
     ) {
         let (block, instance, name) = (searched.block, searched.instance, &*mention.attribute);
         let is_gap = evidence == Evidence::Possible || instance.is_off_by_default;
-        // A guess about a block that is probably off says too little.
-        if is_gap && guess.is_some() {
+        let is_read = block.kind == BlockKind::Reader && !block.is_document();
+        // A guess says too little about a block that is probably off, or that only passes an input on.
+
+        if guess.is_some() && (is_gap || !is_read && self.guesses.is_bare_input(mention.id)) {
             return;
         }
         let mut doubt = instance.doubt.clone();
@@ -380,6 +392,7 @@ impl IdSearch<'_, '_> {
             ));
         }
         let (linked, place) = searched.end(self.evaluations).clone();
+        let place = place.for_mention(&instance.address, &mention);
         let location = find_argument(block.block, name);
         self.known.push(IdArgument {
             row: if block.kind == BlockKind::Resource {
@@ -391,7 +404,8 @@ impl IdSearch<'_, '_> {
             place,
             // No state shows whether a provider block is new.
             is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
-            is_read: block.kind == BlockKind::Reader && !block.is_document(),
+            is_read,
+            is_carried: false,
             doubt,
             guess,
             location: location
@@ -445,7 +459,7 @@ fn list_possible_mentions(
     let Some(instance) = evaluation.instance_at(address, block.block) else {
         return Vec::new();
     };
-    let value = evaluate_document(evaluation, &instance, name);
+    let value = evaluation.argument_or_blocks(&instance, name);
     let mut mentions = block.find_mentions(searched.rules, name, &value);
     // The statements of a document decide which of its ids count.
     if !value.is_wholly_known() && !block.is_document() {

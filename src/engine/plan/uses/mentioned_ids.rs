@@ -215,7 +215,10 @@ fn read_state(stack: &Stack) -> RecordedIds {
         if !compared[id.index()] || row.attributes.mentions.is_empty() {
             continue;
         }
-        let place = places.find(row);
+        let mut place = places.find(row);
+        if row.address.mode == Mode::Data {
+            place.parent = row.find_parent().map(Into::into).unwrap_or_default();
+        }
         for (position, mention) in (0..).zip(&row.attributes.mentions) {
             // A resource that adopts an object needs the stack whose object has created it.
             let is_own =
@@ -227,7 +230,7 @@ fn read_state(stack: &Stack) -> RecordedIds {
                 .iter()
                 .any(|it| it.id == mention.id && it.form == NameForm::Generated);
             if !is_own && (is_own_name || !own_names.has_meant_object(mention, place)) {
-                foreign.push((id, position, place));
+                foreign.push((id, position, place.for_mention(&row.address, mention)));
             }
         }
     }
@@ -352,7 +355,13 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
     let is_decided = is_found_object(attribute)
         || known.is_read_by_name()
         || row.lookup.is_some() && !asks_for_name;
-    if known.placement.is_some() || has_rule && is_decided {
+    // No stack may manage the found object, yet it goes with its parent.
+    let is_parent = || {
+        ReferringType::new(Mode::Managed, resource_type)
+            .list_parent_arguments()
+            .contains(&attribute)
+    };
+    if known.placement.is_some() || has_rule && is_decided && !is_parent() {
         return false;
     }
     if is_found_object(attribute) {

@@ -20,6 +20,8 @@ pub struct ObjectName {
     pub id: IdHash,
     /// See [`OwnName::parent`].
     pub parent: Option<IdHash>,
+    /// Whether it is unique only within a parent that its block does not show.
+    pub has_unknown_parent: bool,
     pub form: NameForm,
     pub words: TypeWords,
     pub is_global: bool,
@@ -31,6 +33,7 @@ impl ObjectName {
         Self {
             id: name.id,
             parent: name.parent,
+            has_unknown_parent: false,
             form: name.form,
             words: TypeWords::new(&address.resource_type),
             is_global: ResourceType::find(&address.resource_type).has_global_name,
@@ -42,7 +45,9 @@ impl ObjectName {
     pub fn is_served_by(&self, other: &Self) -> bool {
         self.id == other.id
             && (self.form == NameForm::Generated
-                || self.words == other.words && !self.is_apart_from(other.place, other.parent))
+                || self.words == other.words
+                    && (self.form != NameForm::Host || other.form == NameForm::Host)
+                    && !self.is_apart_from(other.place, other.parent))
     }
 
     /// Whether an equal name certainly means another object in this place and parent.
@@ -93,6 +98,8 @@ pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectNam
         return Vec::new();
     }
     let mut names = row.own_names().into_owned();
+    ResourceType::find(&row.address.resource_type)
+        .mark_host_names(&mut names, |name| row.attributes.text(name));
     let parent = LazyCell::new(|| row.find_parent());
     for name in &mut names {
         if name.form != NameForm::Generated {

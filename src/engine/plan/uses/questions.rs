@@ -4,7 +4,8 @@
 //! data source asks for, and that its old object had too.
 
 use gantrycd_identity::mention::ReferringType;
-use gantrycd_identity::{IdHash, Mode, StateRow, can_mention};
+use gantrycd_identity::naming::id_has_name;
+use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, StateRow, can_mention};
 use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashSet;
 
@@ -134,24 +135,28 @@ fn list_written_texts(evaluation: &Evaluation, resource: &BlockInstance) -> FxHa
     texts
 }
 
-/// Whether the code of a stack has a key that ends with a name, as in `local.settings["/shop/db"]` or
-/// `local.settings.db`.
-pub fn may_select_entry(stack: &Stack, name: &str) -> bool {
-    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let mut files = nodes.flat_map(|node| &node.module.files);
-    let is_in_word = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
-    !name.is_empty()
-        && files.any(|file| {
-            let text = file.source().text();
-            text.match_indices(name).any(|(at, _)| {
-                let (before, after) = (&text[..at], &text[at + name.len()..]);
-                let is_key = before.ends_with(['"', '/']) && after.starts_with('"')
-                    || before.ends_with('.') && !after.starts_with(is_in_word);
-                // A comment selects nothing.
-                is_key
-                    && file
-                        .attribute_at(at as u32)
-                        .is_some_and(|it| it.value.span.touches(at as u32))
-            })
-        })
+/// Whether an argument selects an object from the list of a data source by its name, as
+/// `local.settings["/shop/db"]` and `local.settings.db` do.
+pub fn selects_entry(stack: &Stack, list: RowId, id: &str) -> bool {
+    let SelectedKeys(keys) = stack.answers.get_or_init(|| {
+        SelectedKeys(with_evaluations(&stack.temporary(), list_selected_keys).unwrap_or_default())
+    });
+    keys.iter().any(|(source, key)| {
+        source == stack.rows[list].planned_address()
+            && matches!(key, InstanceKey::Name(name) if id_has_name(id, name))
+    })
+}
+
+/// The keys that select from a value which is built from a data source, each after that data source.
+struct SelectedKeys(Vec<(Address, InstanceKey)>);
+
+fn list_selected_keys(evaluations: &Evaluations) -> Vec<(Address, InstanceKey)> {
+    let mut keys = Vec::new();
+    for (node, _) in evaluations.tree.current_nodes() {
+        for source in evaluations.with_defaults.find_module_sources(node) {
+            let selected = source.flow.selection.into_iter().flatten();
+            keys.extend(selected.map(|key| (source.address.clone(), key)));
+        }
+    }
+    keys
 }

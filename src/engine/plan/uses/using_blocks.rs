@@ -2,9 +2,9 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use gantrycd_identity::mention::{IdFinder, Pointer, ReferringType, has_objects};
-use gantrycd_identity::naming::{is_id_argument, is_name_argument};
 use gantrycd_identity::{Address, Mention, Mode, ModulePath, ResourceType, can_mention};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
@@ -14,6 +14,7 @@ use gantrycd_language::syntax::{Expression, ExpressionKind};
 use crate::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
 use crate::model::{Action, Doubt, IdentityAfter, Place, Stack};
 
+use super::declared_names::{CALL_NAME, LinkedBlock};
 use super::found_ids::{find_document_mentions, find_ids_in, to_mentions};
 
 /// The kinds of blocks that can need an object.
@@ -49,8 +50,6 @@ pub(super) struct UsingInstance {
 
 pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingBlock<'a>> {
     let stack = evaluations.stack;
-    // A real plan has the values of all resources, also of those in unread modules.
-    let is_predicted = stack.plan.is_none();
     let mut blocks = Vec::new();
     for (node, module_node) in evaluations.tree.current_nodes() {
         let module = &module_node.module;
@@ -67,9 +66,7 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
         for (position, block) in module.resources().iter().enumerate() {
             let resource = Some(ResourceId::new(node, position));
             match block.base().resource() {
-                Some((Mode::Managed, ..)) if is_predicted => {
-                    add(BlockKind::Resource, block, resource)
-                }
+                Some((Mode::Managed, ..)) => add(BlockKind::Resource, block, resource),
                 Some((Mode::Data, ..)) if is_reader(block) => {
                     add(BlockKind::Reader, block, resource)
                 }
@@ -83,7 +80,7 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
             add(BlockKind::Provider, block, None);
         }
         for (name, call) in module.calls.iter() {
-            if is_predicted && Doubt::for_call(stack, node, name).is_some() {
+            if Doubt::for_call(stack, node, name).is_some() {
                 add(BlockKind::UnreadCall, call, None);
             }
         }
@@ -119,7 +116,7 @@ impl UsingBlock<'_> {
             BlockKind::Resource => can_mention(self.label(), name),
             BlockKind::Reader => name == "id" || can_mention("", name),
             BlockKind::Provider => can_mention("", name),
-            BlockKind::UnreadCall => can_mention("", name) && !self.names_own_object(name),
+            BlockKind::UnreadCall => can_mention("", name) && name != CALL_NAME,
         };
         let mut names = Vec::from_iter(self.block.provider_arguments());
         names.retain(|name| {
@@ -133,18 +130,20 @@ impl UsingBlock<'_> {
         self.block.base().block().label().unwrap_or_default()
     }
 
-    /// Whether an argument of an unread module probably names an object that this module creates:
-    /// `name`, or `cluster_name` in a module whose source has the word `cluster`.
-    pub(super) fn names_own_object(&self, argument: &str) -> bool {
-        let source = self.block.attribute("source");
-        let source = source.as_ref().and_then(|it| it.value.literal());
-        let name = source
-            .map_or("", |(text, _)| text)
-            .replace(['-', '/', '.'], "_");
-        let mut starts = name.match_indices('_').map(|(end, _)| &name[..end]);
-        !is_id_argument(argument)
-            && (is_name_argument(&name, argument)
-                || starts.any(|it| is_name_argument(it, argument)))
+    pub(super) fn manages_objects(&self) -> bool {
+        matches!(self.kind, BlockKind::Resource | BlockKind::UnreadCall)
+    }
+
+    pub(super) fn to_link_end(
+        &self,
+        evaluations: &Evaluations,
+        address: &Address,
+    ) -> Arc<LinkedBlock> {
+        let header = self.block.base().header_location();
+        Arc::new(LinkedBlock {
+            address: self.describe_instance(address).into(),
+            location: evaluations.tree.editable_location(self.node, header),
+        })
     }
 
     pub(super) fn list_instances(
@@ -279,7 +278,14 @@ impl UsingBlock<'_> {
 
     pub(super) fn find_place(&self, evaluations: &Evaluations, address: &Address) -> Place {
         match self.kind {
-            BlockKind::Resource | BlockKind::Reader => evaluations.find_place(address, self.block),
+            BlockKind::Resource => evaluations.find_place(address, self.block),
+            BlockKind::Reader => Place {
+                parent: evaluations
+                    .find_parent(address, self.block)
+                    .map(Into::into)
+                    .unwrap_or_default(),
+                ..evaluations.find_place(address, self.block)
+            },
             BlockKind::UnreadCall if self.block.attribute("providers").is_none() => {
                 evaluations.find_default_place(self.find_type(evaluations))
             }

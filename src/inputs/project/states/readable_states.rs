@@ -138,6 +138,14 @@ impl ReadableState {
         Some((state.output_shapes).to_value_with_addresses(&state.rows, to_address))
     }
 
+    /// The recorded value of the parameter with an id.
+    pub fn parameter_value(&self, id: &str) -> Option<Value> {
+        let (Some(state), ReadableOutputs::Recorded) = (&self.state, &self.outputs) else {
+            return None;
+        };
+        Some(state.passed_values.get(id)?.to_value(&state.rows, true))
+    }
+
     /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
     pub fn outputs(&self, keeps_sets: bool) -> Option<Value> {
         let state = self.state.as_ref();
@@ -179,6 +187,17 @@ impl StackInput {
     /// The state of this stack under each address by which others can read its outputs.
     pub fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
         let state = self.state.as_ref().map(|state| &state.file);
+        let parameters = state.into_iter().flat_map(|state| {
+            state.passed_values.iter().map(|(id, _)| {
+                let readable = ReadableState {
+                    owner: self.id,
+                    state: Some(Arc::clone(state)),
+                    addresses: None,
+                    outputs: ReadableOutputs::Recorded,
+                };
+                (StateAddress::Parameter(id.clone()), readable)
+            })
+        });
         let state = state.filter(|state| !state.output_shapes.is_empty());
         let readable = (state.is_some() || self.address_outputs.is_some()).then(|| ReadableState {
             owner: self.id,
@@ -186,9 +205,10 @@ impl StackInput {
             addresses: self.address_outputs.clone(),
             outputs: ReadableOutputs::Recorded,
         });
-        readable.into_iter().flat_map(|readable| {
+        let outputs = readable.into_iter().flat_map(|readable| {
             let addresses = self.find_state_address().into_iter();
             (addresses.chain(self.unit_address())).map(move |address| (address, readable.clone()))
-        })
+        });
+        outputs.chain(parameters)
     }
 }

@@ -6,6 +6,7 @@ mod reader;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use arcstr::ArcStr;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::config::BackendConfig;
@@ -22,6 +23,8 @@ pub enum StateAddress {
     Remote(#[serde(serialize_with = "serialize_without_query")] Box<[Box<str>]>),
     /// The state of the Terragrunt unit in this directory, wherever it is stored.
     Unit(PathBuf),
+    /// The state that manages the parameter with this id. Its value is read like an output.
+    Parameter(ArcStr),
 }
 
 /// The query of a URL can have a token. The error keeps each result with such an address out of the
@@ -82,6 +85,7 @@ impl StateAddress {
     pub fn describe(&self, root: &Path) -> String {
         match self {
             Self::File(path) | Self::Unit(path) => relative(root, path).into(),
+            Self::Parameter(id) => id.to_string(),
             Self::Remote(values) => {
                 let names = values.iter().skip(2).filter(|it| !it.is_empty());
                 // The query of a URL can have a token.

@@ -71,6 +71,27 @@ impl OutputShape {
         }
     }
 
+    /// Each reference after the keys that lead to it. The key of an element is its index as a text.
+    pub fn list_references(&self) -> Vec<(Vec<KeyHash>, &RowReference)> {
+        let (mut references, mut pending) = (Vec::new(), vec![(Vec::new(), self)]);
+        while let Some((path, shape)) = pending.pop() {
+            let below = |key| [&path[..], &[key]].concat();
+            match shape {
+                Self::Reference(reference) => references.push((path, reference)),
+                Self::Sequence(_, shapes) => {
+                    for (index, shape) in shapes.iter().enumerate() {
+                        pending.push((below(KeyHash::new(&index.to_string())), shape));
+                    }
+                }
+                Self::Keyed(entries) => {
+                    pending.extend(entries.iter().map(|(key, shape)| (below(*key), shape)))
+                }
+                _ => {}
+            }
+        }
+        references
+    }
+
     /// An object or a map with entries in any order.
     pub fn keyed(entries: impl IntoIterator<Item = (KeyHash, Self)>) -> Self {
         let mut entries: Box<[_]> = entries.into_iter().collect();

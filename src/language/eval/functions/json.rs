@@ -20,6 +20,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         }
         match serde_json::from_str(text) {
             Ok(json) => Ok(json_to_value(&json)),
+            Err(_) if !may_start_json(text.trim_start()) => Err(EvalError),
             // Terraform accepts half surrogate pairs, huge numbers and a bracket after the value
             Err(_) if text.contains(|c: char| r"\]}0123456789".contains(c)) => Ok(Value::unknown()),
             Err(_) => Err(EvalError),
@@ -38,6 +39,13 @@ pub(in crate::eval) const ROUND_TRIP: Function = fixed(
     ANY,
     |_, args| Ok(args[0].map_all(&mut to_json_type)),
 );
+
+fn may_start_json(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_digit() || r#"{["-"#.contains(first))
+        || ["true", "false", "null"]
+            .iter()
+            .any(|word| text.starts_with(word))
+}
 
 fn to_json_type(value: Value) -> Value {
     match value.data {
@@ -102,7 +110,7 @@ pub fn encode(value: &Value) -> Option<String> {
 }
 
 /// A JSON string. Go also escapes characters that have a meaning in HTML or JavaScript.
-pub(super) fn quote(text: &str) -> String {
+pub(in crate::eval) fn quote(text: &str) -> String {
     let mut quoted = Json::from(text).to_string();
     for c in ['<', '>', '&', '\u{2028}', '\u{2029}'] {
         if quoted.contains(c) {

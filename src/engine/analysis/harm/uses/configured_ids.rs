@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{ConfiguredUses, SharedKey, User};
+use gantrycd_claims::{ConfiguredUses, RowRef, SharedKey, User};
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::{ArgumentIds, find_argument_ids};
+use gantrycd_plan::uses::{ArgumentIds, Reference, find_argument_ids};
 use rayon::prelude::*;
 
 use crate::harm::stack_moves::has_state_file;
@@ -27,8 +27,25 @@ pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     get_or_compute(&snapshot.overview.configured_uses, || {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
         let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
-        ConfiguredUses::new(found.collect::<Vec<_>>())
+        ConfiguredUses::new(&found.collect::<Vec<_>>(), |stack, reference| {
+            is_applied(snapshot, stack, reference)
+        })
     })
+}
+
+/// A reference that the change under review adds gets the value after the owner's apply.
+fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> bool {
+    let Some(revision) = snapshot.revision.as_ref().filter(|it| it.edits(stack)) else {
+        return true;
+    };
+    let older = revision
+        .edited
+        .get(&stack)
+        .map(|old| &argument_ids(snapshot, old).references);
+    older
+        .into_iter()
+        .flatten()
+        .any(|old| old.carrier.overlaps(&reference.carrier))
 }
 
 /// Call this before you search some keys side by side. Otherwise each thread would list all uses.
@@ -52,8 +69,7 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
         return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    let ids = stacks.flat_map(|stack| argument_ids(snapshot, stack).hashes());
-    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
+    Vec::from_iter(stacks.flat_map(|stack| list_loss_keys(snapshot, argument_ids(snapshot, stack))))
 }
 
 /// The part of [`find_configured_losses`] that a search has found already. A finding can name
@@ -61,8 +77,35 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
 pub fn known_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
     let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
-    let ids = answers.flat_map(ArgumentIds::hashes);
-    Vec::from_iter(ids.flat_map(|id| snapshot.claims.loss_keys_of_id(id)))
+    Vec::from_iter(answers.flat_map(|ids| list_loss_keys(snapshot, ids)))
+}
+
+fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
+    let claims = &snapshot.claims;
+    let mut keys = Vec::from_iter(ids.hashes().flat_map(|id| claims.loss_keys_of_id(id)));
+    let read = BTreeSet::from_iter(ids.references.iter().map(|it| &it.carrier.state));
+    if read.is_empty() && ids.carried.is_empty() {
+        return keys;
+    }
+    for stack in snapshot.stacks.iter_lazy() {
+        // A stack without this answer is edited, so its losses are checked anyway.
+        let Some(owner) = stack.answers.get::<ArgumentIds>() else {
+            continue;
+        };
+        let objects = owner
+            .carried
+            .iter()
+            .filter(|it| std::ptr::eq(owner, ids) || read.contains(&it.carrier.state));
+        for (row, _) in objects.filter_map(|it| it.recorded) {
+            if claims.has_stack(stack.id) && claims.facts(stack.id).ids.lost_by_row(row).is_some() {
+                keys.push(claims.loss_key(RowRef {
+                    stack: stack.id,
+                    row,
+                }));
+            }
+        }
+    }
+    keys
 }
 
 pub(crate) fn argument_ids<'a>(snapshot: &Snapshot, stack: &'a LazyStack) -> &'a ArgumentIds {
@@ -88,7 +131,12 @@ pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool 
     }
     before.answers.get::<ArgumentIds>().is_some_and(|old| {
         let new = argument_ids(snapshot, snapshot.stacks.lazy(before.id));
-        !list_uses(old).eq(list_uses(new))
+        let [before, after] = [old, new].map(|ids| {
+            ids.references
+                .iter()
+                .map(|it| (&it.carrier, &it.block.address))
+        });
+        !list_uses(old).eq(list_uses(new)) || old.carried != new.carried || before.ne(after)
     })
 }
 

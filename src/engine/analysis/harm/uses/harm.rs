@@ -6,11 +6,12 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{
-    ClaimIndex, ConfiguredUses, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User,
-    Victim, WeakUse,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, Reader, RowRef, Timing, User, Victim, WeakUse,
 };
-use gantrycd_identity::{IdHash, Mention, ResourceType};
+use gantrycd_identity::mention::{NameForm, ReferringType};
+use gantrycd_identity::{IdHash, Mention, Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
+use gantrycd_plan::uses::ObjectName;
 use gantrycd_plan::{Action, Doubt};
 
 use crate::Snapshot;
@@ -35,11 +36,12 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         .with_key(claims.removed_object(owner));
     let configured = configured_uses(snapshot);
     let users = claims.users_of(&object, configured);
+    let former = list_former_users(snapshot, claims, owner, &users);
     // Most objects have none, and their row then stays packed.
-    if users.is_empty() {
+    if users.is_empty() && former.is_empty() {
         return Vec::new();
     }
-    let [lost, emptied] = list_lost_hashes(claims, configured, owner);
+    let [lost, emptied] = list_lost_hashes(snapshot, claims, owner);
     // A new resource has put no data into the old object.
     let is_lost = |mention: &Mention, is_new: bool| {
         lost.contains(&mention.id) || !is_new && emptied.contains(&mention.id)
@@ -52,6 +54,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         resource_type,
         full_id.unwrap_or_default(),
     );
+    ids.leaving = former;
     let (mut readers, mut searches) = (Vec::new(), BTreeSet::new());
     let (mut mentions, mut arguments) = (Vec::new(), Vec::new());
     for user in users {
@@ -116,20 +119,23 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
 
 /// The ids and names that no longer serve the users of a row's object after its apply. The second list
 /// has the names that a new object gets, but without the data.
-fn list_lost_hashes(
-    claims: &ClaimIndex,
-    configured: &ConfiguredUses,
-    owner: RowRef,
-) -> [Vec<IdHash>; 2] {
+fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> [Vec<IdHash>; 2] {
     let Some(lost) = claims.lost_ids(owner) else {
         return Default::default();
     };
     let (mut gone, mut emptied) = (lost.ids.to_vec(), Vec::new());
+    if may_copy_ids(snapshot, owner) {
+        gone.retain(|id| !has_other_owner(snapshot, *id));
+    }
     let is_emptied = claims.empties_object(owner);
-    for name in claims.facts(owner.stack).ids.names_of_row(owner.row) {
-        let mut new = configured.names_with(name.id);
-        let is_passed_on =
-            new.any(|(stack, new)| stack == owner.stack && name.is_served_by(&new.name));
+    let names = || claims.facts(owner.stack).ids.names_of_row(owner.row);
+    let has_heir = |name: ObjectName| {
+        let mut new = configured_uses(snapshot).names_with(name.id);
+        new.any(|(stack, new)| stack == owner.stack && name.is_served_by(&new.name))
+    };
+    for name in names() {
+        // The block of a record often has only the start of its host.
+        let is_passed_on = has_heir(name) || name.form == NameForm::Host && names().any(has_heir);
         if lost.names.contains(&name.id) && !is_passed_on {
             gone.push(name.id);
         } else if is_emptied {
@@ -137,6 +143,43 @@ fn list_lost_hashes(
         }
     }
     [gone, emptied]
+}
+
+fn may_copy_ids(snapshot: &Snapshot, row: RowRef) -> bool {
+    ReferringType::new(Mode::Managed, &snapshot.address(row).resource_type).may_copy_ids()
+}
+
+/// Whether an object has an id that is certainly no copy.
+fn has_other_owner(snapshot: &Snapshot, id: IdHash) -> bool {
+    snapshot
+        .stacks
+        .ids()
+        .filter(|it| snapshot.claims.has_stack(*it))
+        .any(|stack| {
+            let mut owned = snapshot.claims.facts(stack).ids.owned.ids.iter();
+            owned.any(|&(row, own)| own == id && !may_copy_ids(snapshot, RowRef { stack, row }))
+        })
+}
+
+/// The users that only the older revision shows, because no state has their use.
+fn list_former_users(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    owner: RowRef,
+    users: &[User],
+) -> Vec<Victim> {
+    let retired = snapshot
+        .revision
+        .iter()
+        .flat_map(|it| it.retirements.users.get(&owner));
+    let former = retired.flatten().filter(|old| {
+        claims.compares(owner.stack, old.party.stack)
+            && !users.iter().any(|user| {
+                matches!(user, User::Mention(row, ..) if old.party == (*row).into())
+                    || matches!(user, User::Argument(party, ..) if old.party == *party)
+            })
+    });
+    former.cloned().collect()
 }
 
 /// The stack and the address of each reader that asks for the object by its name or id.

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use arcstr::ArcStr;
 use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, User, Victim, WeakUse};
-use gantrycd_identity::stand_in::last_name;
 use gantrycd_identity::{MentionKind, is_echo};
 use gantrycd_plan::uses::{
-    FutureUse, IdArgument, Question, RowMention, future_use, may_select_entry,
+    FutureUse, IdArgument, Question, RowMention, UseEdit, find_use_edit, future_use, selects_entry,
 };
 use gantrycd_plan::{Action, Doubt};
 
@@ -26,7 +25,7 @@ pub(crate) struct IdUsers<'a> {
     /// The users that keep the use, by party and attribute.
     staying: BTreeMap<(RowOrStack, Option<ArcStr>), Victim>,
     /// The users whose own next apply ends the use.
-    leaving: Vec<Victim>,
+    pub(super) leaving: Vec<Victim>,
 }
 
 impl<'a> IdUsers<'a> {
@@ -56,19 +55,29 @@ impl<'a> IdUsers<'a> {
         let is_gone = (snapshot.stacks.get_lazy(row.stack))
             .is_some_and(|stack| stack.orphaned_copy().is_some());
         let is_permission = used.mention.kind == MentionKind::Permission;
-        let (mut future, mut is_edited) = (find_future_use(snapshot, row, used, &mut user), false);
+        let mut future = find_future_use(snapshot, row, used, &mut user);
         if let FutureUse::DependsOnObject(content) = &future {
-            is_edited = find_older_use(snapshot, row, used)
-                .is_some_and(|before| content.has_lost_source(&before));
             future = content.decide(self.resource_type, self.full_id);
         }
+        let mut edit = None;
+        if let FutureUse::MayStay(Doubt::UnknownArgument(_)) = future {
+            edit = find_edit(snapshot, row, used);
+        }
+        if edit == Some(UseEdit::Ends) {
+            future = FutureUse::Ends;
+        }
+        // A change that removes an object and its name elsewhere shows that the name has meant it.
+        let is_meant = !grade.is_possible()
+            || snapshot.revision.as_ref().is_some_and(|it| {
+                it.edits(row.stack) && self.owner.is_some_and(|owner| it.edits(owner.stack))
+            });
         user.doubt = match future {
             FutureUse::Echo => return,
             FutureUse::MayStay(_) if self.is_attached_by_owner(row, used) => return,
             FutureUse::Found(question) if self.finds_other_object(used, &question) => return,
             // A permission stays valid without its object, and an edited data source reads another
             // one. So these need no order of applies.
-            FutureUse::Ends if is_permission || used.is_read || grade.is_possible() => return,
+            FutureUse::Ends if is_permission || used.is_read || !is_meant => return,
             FutureUse::Ends => return self.leaving.push(user),
             _ if grade.is_possible() => to_doubt(grade),
             FutureUse::Found(_) if self.is_unselected_entry(row, used) => {
@@ -77,7 +86,7 @@ impl<'a> IdUsers<'a> {
             _ if is_gone => Some(HarmDoubt::Weak(WeakUse::NoDirectory)),
             _ if is_permission => Some(HarmDoubt::Weak(WeakUse::Permission)),
             FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
-            FutureUse::MayStay(_) if is_edited => Some(HarmDoubt::Weak(WeakUse::Edited)),
+            FutureUse::MayStay(_) if edit.is_some() => Some(HarmDoubt::Weak(WeakUse::Edited)),
             FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
             FutureUse::Stays | FutureUse::Found(_) | FutureUse::DependsOnObject(_) => None,
         };
@@ -128,7 +137,7 @@ impl<'a> IdUsers<'a> {
         entries.any(|it| {
             it.mention.attribute == used.mention.attribute
                 && claims.rows_losing(it.mention.id).next().is_none()
-        }) && !may_select_entry(self.snapshot.stack(row), last_name(self.full_id))
+        }) && !selects_entry(self.snapshot.stack(row), row.row, self.full_id)
     }
 
     pub(crate) fn add_argument(&mut self, party: RowOrStack, argument: &IdArgument, grade: Grade) {
@@ -184,17 +193,14 @@ fn is_list(used: &RowMention) -> bool {
     used.mention.attribute.ends_with('s')
 }
 
-/// The future of a mention in the older revision. `None` if a real plan decides instead.
-fn find_older_use(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<FutureUse> {
-    let (old, new) = (
-        snapshot.revision.as_ref()?.edited.get(&row.stack)?,
-        snapshot.stacks.lazy(row.stack),
-    );
-    if new.plan.is_some() || !old.has_same_state(new) {
+/// The effect of the change under review on a use.
+fn find_edit(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<UseEdit> {
+    let old = snapshot.revision.as_ref()?.edited.get(&row.stack)?;
+    let new = snapshot.stacks.lazy(row.stack);
+    if !old.has_same_state(new) {
         return None;
     }
-    let (future, _) = future_use(old.force(), used)?;
-    Some(future.clone())
+    find_use_edit([old.force(), new.force()], used)
 }
 
 /// Also locates the argument of the user.

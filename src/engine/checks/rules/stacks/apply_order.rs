@@ -199,6 +199,18 @@ impl Finding {
         }
     }
 
+    /// Whether it shows that all victims of another finding give up the object. Only the older revision
+    /// can prove that for a partly unknown argument.
+    pub fn ends_uses_of(&self, other: &Self) -> bool {
+        let (Some(own), Some(other)) = (&self.conflict, &other.conflict) else {
+            return false;
+        };
+        let leaving = own.victim_stacks();
+        self.code == CHECK.code
+            && (&own.subject, &own.causes) == (&other.subject, &other.causes)
+            && other.victim_stacks().iter().all(|it| leaving.contains(it))
+    }
+
     /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.
     pub fn stops_apply(&self) -> bool {
         self.is_about_order() && self.severity == Severity::Error

@@ -223,7 +223,16 @@ impl MalformedRealm {
             Some(realm) => realm.to_owned(),
             None => {
                 let refused = templates::find_refused(snapshot, scheme, &origin.location);
-                refused.first()?.character.to_string()
+                // The outline also has the values of inputs.
+                let known = origin
+                    .outline()
+                    .into_iter()
+                    .flat_map(|it| it.known_parts())
+                    .flat_map(str::chars);
+                let mut characters = refused.iter().map(|it| it.character).chain(known);
+                characters
+                    .find(|it| templates::is_refused(scheme, *it))?
+                    .to_string()
             }
         };
         let error = scheme.parse_realm(&text).err()?;

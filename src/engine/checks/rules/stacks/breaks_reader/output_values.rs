@@ -1,5 +1,4 @@
-//! With the next value of an output, another stack destroys an object that holds data or that others
-//! need.
+//! With the next value of an output, another stack destroys an object.
 
 use std::sync::Arc;
 
@@ -21,6 +20,8 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
+    // A warning names only the great losses, which come first.
+    let losses = losses.chunk_by(|a, b| a.is_small == b.is_small).next()?;
     let (output, first) = (&losses[0].output, losses[0].row);
     let (owner, name) = (&snapshot.stacks[output.owner], &output.name);
     let victims = losses.iter().map(|loss| Victim {
@@ -65,7 +66,11 @@ fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
     let objects = losses.iter().map(|loss| snapshot.describe_party(loss.row));
     let mut finding = CHECK
         .finding(location.or_else(|| owner.location())?, title)
-        .with_severity(Severity::Warning)
+        .with_severity(if losses[0].is_small {
+            Severity::Information
+        } else {
+            Severity::Warning
+        })
         .with_label(label)
         .with_note(format!(
             "no plan fails, but with this value the next apply destroys or replaces {}",

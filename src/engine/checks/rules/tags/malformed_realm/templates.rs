@@ -44,7 +44,7 @@ pub(super) fn find_refused(
     search.found
 }
 
-fn is_refused(scheme: &TagScheme, character: char) -> bool {
+pub(super) fn is_refused(scheme: &TagScheme, character: char) -> bool {
     scheme.parse_realm(&character.to_string()).is_err()
 }
 

@@ -1,0 +1,123 @@
+//! Finds the edited stacks that have used an object which another stack now destroys.
+//!
+//! A state lacks many uses, such as an id in a script. After the edit, only the older revision has them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_claims::{RowOrStack, RowRef, Victim};
+use gantrycd_identity::MentionKind;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
+
+use crate::Snapshot;
+use crate::harm::uses::{argument_ids, configured_uses};
+
+use super::Revision;
+
+#[derive(Default)]
+pub struct Retirements {
+    /// Each pair is an owner and a user. The user should be applied first, also in doubt.
+    pub stacks: BTreeSet<(StackId, StackId)>,
+    /// The applied resources that have needed each destroyed object.
+    pub(crate) users: BTreeMap<RowRef, Vec<Victim>>,
+}
+
+pub(super) fn find_retirements(
+    revision: &Revision,
+    [older, current]: [&Snapshot; 2],
+) -> Retirements {
+    let mut found = Retirements::default();
+    // The rows of both revisions must be the same ones.
+    let edited = revision
+        .edited
+        .iter()
+        .filter(|(id, old)| old.id == **id && old.has_same_state(current.stacks.lazy(**id)));
+    let edited = Vec::from_iter(edited.map(|(id, _)| *id));
+    if edited.len() < 2 {
+        return found;
+    }
+    let deleted = BTreeMap::from_iter(
+        edited
+            .iter()
+            .map(|id| (*id, list_deleted_blocks(*id, [older, current]))),
+    );
+    if deleted
+        .iter()
+        .all(|(id, blocks)| blocks.is_empty() && !current.stacks.lazy(*id).outline.removes_objects)
+    {
+        return found;
+    }
+    let is_recorded =
+        |row: &RowRef| row.row.index() < current.stacks.lazy(row.stack).record_count();
+    let is_destroyed = |owner: RowOrStack, address: &str| {
+        deleted.get(&owner.stack).is_some_and(|blocks| {
+            blocks.contains(address)
+                || owner
+                    .row()
+                    .filter(is_recorded)
+                    .is_some_and(|row| current.row(row).change.action == Action::Destroy)
+        })
+    };
+    for link in older.claims.links_from(&edited, configured_uses(older)) {
+        let (owner, user) = (link.owner.party, link.user.party);
+        let address = match &link.owner.block {
+            Some(block) => Some(block.address.to_string()),
+            None => owner
+                .row()
+                .and_then(|row| Some(older.claims.address(row)?.to_string())),
+        };
+        if !is_destroyed(owner, &address.unwrap_or_default()) {
+            continue;
+        }
+        // A reader of an output that now has another object needs the owner's apply first.
+        let mut carried = configured_uses(current).carried_from(owner).iter();
+        if !carried.any(|it| it.user == user && it.is_certain()) {
+            found.stacks.insert((owner.stack, user.stack));
+        }
+        if let Some((owner, user)) = owner
+            .row()
+            .filter(is_recorded)
+            .zip(user.row().filter(is_recorded))
+            && link.kind != MentionKind::Permission
+            && !link.is_read
+        {
+            found.users.entry(owner).or_default().push(Victim {
+                part: Some(link.attribute),
+                grade: link.grade,
+                ..Victim::new(user, false)
+            });
+        }
+    }
+    for used in &configured_uses(older).carried {
+        if used.owner.row().is_none()
+            && is_destroyed(used.owner, &used.address)
+            && deleted.contains_key(&used.user.stack)
+        {
+            found.stacks.insert((used.owner.stack, used.user.stack));
+        }
+    }
+    found
+}
+
+/// For a stack without a state: the addresses of its deleted objects. It is empty if the stack also
+/// adds something, because its users may need that first.
+fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&str> {
+    if revisions[1].knows_all_rows(stack) {
+        return BTreeSet::new();
+    }
+    let [old, new] = revisions.map(|snapshot| {
+        let ids = argument_ids(snapshot, snapshot.stacks.lazy(stack));
+        let named = ids.declared.iter().map(|it| it.block.address.as_str());
+        let carried = ids.carried.iter().map(|it| it.address.as_str());
+        BTreeSet::from_iter(
+            named
+                .chain(carried)
+                .chain(snapshot.claims.facts(stack).outputs.planned()),
+        )
+    });
+    if new.is_subset(&old) {
+        &old - &new
+    } else {
+        BTreeSet::new()
+    }
+}

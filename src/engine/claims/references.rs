@@ -1,0 +1,146 @@
+//! Joins the arguments that read an output or a parameter with the objects that it carries.
+
+use arcstr::ArcStr;
+use gantrycd_identity::{Mention, MentionKind};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::Place;
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, Reference};
+use rustc_hash::FxHashMap;
+
+use super::{ClaimIndex, Grade, RowOrStack, StackFacts, Uncertainty, User};
+
+/// An argument gets the id or the name of an object through an output or a parameter.
+pub struct CarriedUse {
+    pub owner: RowOrStack,
+    /// The address of the object.
+    pub address: ArcStr,
+    pub user: RowOrStack,
+    /// `None` if no state has the object.
+    pub(super) argument: Option<(IdArgument, Grade)>,
+}
+
+impl CarriedUse {
+    pub fn is_certain(&self) -> bool {
+        self.argument
+            .as_ref()
+            .is_some_and(|(_, grade)| !grade.is_possible())
+    }
+}
+
+/// Sorted by owner. `is_applied` says whether the last apply of a stack had a reference.
+pub(super) fn join_references(
+    stacks: &[(StackId, &ArgumentIds)],
+    is_applied: impl Fn(StackId, &Reference) -> bool,
+) -> Vec<CarriedUse> {
+    let mut by_state = FxHashMap::<_, Vec<_>>::default();
+    for (owner, ids) in stacks {
+        for object in &ids.carried {
+            by_state
+                .entry(&object.carrier.state)
+                .or_default()
+                .push((*owner, object));
+        }
+    }
+    let mut uses = Vec::new();
+    for (user, ids) in stacks {
+        for reference in &ids.references {
+            let mut objects = by_state
+                .get(&reference.carrier.state)
+                .cloned()
+                .unwrap_or_default();
+            objects.retain(|(_, it)| it.carrier.overlaps(&reference.carrier));
+            if objects.is_empty() || !is_applied(*user, reference) {
+                continue;
+            }
+            let is_alone = objects
+                .iter()
+                .all(|(_, it)| it.address == objects[0].1.address);
+            for &(owner, object) in &objects {
+                uses.push(CarriedUse {
+                    owner: RowOrStack {
+                        stack: owner,
+                        row: object.recorded.map(|(row, _)| row),
+                    },
+                    address: object.address.clone(),
+                    user: RowOrStack {
+                        stack: *user,
+                        row: reference.row,
+                    },
+                    argument: to_argument(reference, object, is_alone),
+                });
+            }
+        }
+    }
+    uses.sort_by_key(|used| used.owner);
+    uses
+}
+
+/// `is_alone` says whether the part that the reference reads has no other object.
+fn to_argument(
+    reference: &Reference,
+    object: &CarriedObject,
+    is_alone: bool,
+) -> Option<(IdArgument, Grade)> {
+    let (_, carried) = object.recorded?;
+    let (read, held) = (reference.carrier.path.len(), object.carrier.path.len());
+    let arrives = !reference.is_selection && read <= held || is_alone && read >= held;
+    let grade = if reference.is_uncertain || !arrives {
+        Grade::Possible(Uncertainty::SeveralObjects)
+    } else if carried.is_name {
+        Grade::Named
+    } else {
+        Grade::Proven
+    };
+    let argument = IdArgument {
+        mention: Mention {
+            id: carried.id,
+            attribute: reference.argument.clone(),
+            kind: reference.kind,
+            pointer: None,
+        },
+        row: reference.row,
+        block: reference.block.clone(),
+        place: Place::default(),
+        is_new: false,
+        is_read: false,
+        is_carried: true,
+        doubt: reference.doubt.clone(),
+        guess: None,
+        location: reference.location.clone(),
+        gap: None,
+    };
+    Some((argument, grade))
+}
+
+impl ClaimIndex {
+    /// `None` also if the state of the user knows more than the reference.
+    pub(super) fn as_user<'a>(
+        &self,
+        used: &'a CarriedUse,
+        owner: &StackFacts,
+        row: RowId,
+    ) -> Option<User<'a>> {
+        let (argument, grade) = used.argument.as_ref()?;
+        let wanted = &argument.mention;
+        if !self.has_stack(used.user.stack) || !self.can_use_id(used.user, owner, row, wanted.id) {
+            return None;
+        }
+        let recorded = used.user.row.map_or(&[][..], |row| {
+            self.facts(used.user.stack).ids.mentions_of_row(row)
+        });
+        let mut ids = recorded
+            .iter()
+            .map(|it| &it.mention)
+            .filter(|it| it.is_id() && it.attribute == wanted.attribute);
+        // It shows which entry an argument has selected, and what a policy says of an id.
+        let is_decided = if grade.is_possible() || wanted.kind == MentionKind::Permission {
+            ids.next().is_some()
+        } else {
+            ids.any(|it| {
+                it.kind == MentionKind::Permission
+                    && owner.ids.owned.ids_of_row(row).any(|id| id == it.id)
+            })
+        };
+        (!is_decided).then_some(User::Argument(used.user, argument, *grade))
+    }
+}

@@ -1,0 +1,222 @@
+//! Finds the objects whose id or name an output or a parameter passes on to other stacks.
+//!
+//! The code shows them, whatever surrounds the id. The state adds those that an edit has taken out.
+
+use arcstr::ArcStr;
+use gantrycd_base::text::KeyHash;
+use gantrycd_identity::mention::{PlainName, ReferringType, has_objects};
+use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, StateRow, find_ids};
+use gantrycd_inputs::project::{RowId, StateAddress, StateIdentity};
+use gantrycd_inputs::state::OutputShape;
+use serde::{Deserialize, Serialize};
+
+use crate::evaluation::{BlockInstance, Evaluations, InstanceId, Repetition, SourceAttribute};
+use crate::model::Stack;
+
+/// An output or a parameter, or a part of its value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Carrier {
+    pub state: StateAddress,
+    /// The name of an output, then the keys in the value.
+    pub path: Vec<KeyHash>,
+}
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct CarriedObject {
+    pub carrier: Carrier,
+    pub address: ArcStr,
+    /// `None` if no state has the object.
+    pub recorded: Option<(RowId, CarriedId)>,
+    /// Whether both the state and the code have it there.
+    pub is_unchanged: bool,
+}
+
+/// The id or the name that the readers get. A new object can have the name of the old one.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub struct CarriedId {
+    pub id: IdHash,
+    pub is_name: bool,
+}
+
+impl Carrier {
+    pub(super) fn new(state: StateAddress, keys: &[InstanceKey]) -> Self {
+        Self {
+            state,
+            path: Vec::new(),
+        }
+        .join(keys)
+    }
+
+    /// Whether one of the two is a part of the other.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.path
+            .iter()
+            .zip(&other.path)
+            .all(|(own, key)| own == key)
+            && self.state == other.state
+    }
+
+    fn join(&self, keys: &[InstanceKey]) -> Self {
+        let mut part = self.clone();
+        part.path.extend(keys.iter().map(|key| match key {
+            InstanceKey::Name(name) => KeyHash::new(name),
+            InstanceKey::Index(index) => KeyHash::new(&index.to_string()),
+        }));
+        part
+    }
+}
+
+pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<CarriedObject> {
+    let evaluation = evaluations.with_defaults.without_resources();
+    let (state, mut found) = (stack.state.as_ref().map(|state| &state.file), Vec::new());
+    let own_state = StateIdentity::new(stack, stack.state_address.clone());
+    for (name, block) in evaluations.tree.root_module().outputs.iter() {
+        let output = BlockInstance {
+            block,
+            module_instance: InstanceId::ROOT,
+            repetition: Repetition::Single,
+        };
+        let shape = state.and_then(|state| state.output_shapes.get(name));
+        for address in own_state.addresses() {
+            let carrier = Carrier::new(address.clone(), &[InstanceKey::Name(name.into())]);
+            let sources = evaluation.find_sources(&output, "value").attributes;
+            found.extend(list_objects(evaluations, stack, &carrier, sources, shape));
+        }
+    }
+    for (address, parameter) in evaluations.with_defaults.list_parameters(Mode::Managed) {
+        let Some((id, parameter)) = evaluations
+            .with_defaults
+            .find_parameter(&parameter)
+            .zip(evaluation.resource_at(&address))
+        else {
+            continue;
+        };
+        let arguments = ResourceType::find(&address.resource_type)
+            .passed_values
+            .iter();
+        let written = arguments.filter(|name| !parameter.block.may_ignore_path(name));
+        let sources = written.flat_map(|name| evaluation.find_sources(&parameter, name).attributes);
+        let shape = state.and_then(|state| state.passed_values.get(&id));
+        let carrier = Carrier::new(StateAddress::Parameter(id), &[]);
+        found.extend(list_objects(
+            evaluations,
+            stack,
+            &carrier,
+            sources.collect(),
+            shape,
+        ));
+    }
+    found
+}
+
+/// The objects of one output or parameter, from the sources of its value and from its recorded shape.
+fn list_objects(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    carrier: &Carrier,
+    mut sources: Vec<SourceAttribute>,
+    shape: Option<&OutputShape>,
+) -> Vec<CarriedObject> {
+    sources.retain(is_object);
+    let mut found = Vec::new();
+    for (path, reference) in shape.into_iter().flat_map(OutputShape::list_references) {
+        let row = RowId::new(reference.row);
+        let text = reference.text(&stack.records);
+        let Some(id) = stack
+            .record(row)
+            .and_then(|it| choose_id(&it.row, "", text))
+        else {
+            continue;
+        };
+        let address = stack.rows[row].planned_address();
+        // The text `prod` can equal the name of an object by chance.
+        if text.is_none_or(|text| hash_id(text).is_some())
+            || sources
+                .iter()
+                .any(|it| it.address.resource_type == address.resource_type)
+        {
+            found.push(CarriedObject {
+                carrier: Carrier {
+                    state: carrier.state.clone(),
+                    path: [&carrier.path[..], &path].concat(),
+                },
+                address: address.to_string().into(),
+                recorded: Some((row, id)),
+                is_unchanged: sources.iter().any(|it| it.address == *address),
+            });
+        }
+    }
+    for source in sources.iter().filter(|it| !it.flow.is_uncertain) {
+        let (address, carrier) = (
+            ArcStr::from(source.address.to_string()),
+            carrier.join(source.flow.position()),
+        );
+        let is_one_of_several = source.flow.selection.is_some() && sources.len() > 1;
+        // The state knows the keys that a loop gives.
+        if !is_one_of_several
+            && !found
+                .iter()
+                .any(|it| it.address == address && it.carrier.path.starts_with(&carrier.path))
+        {
+            let recorded = find_row(evaluations, stack, &source.address).and_then(|row| {
+                Some((
+                    row,
+                    choose_id(&stack.record(row)?.row, source.attribute(), None)?,
+                ))
+            });
+            found.push(CarriedObject {
+                carrier,
+                address,
+                recorded,
+                is_unchanged: false,
+            });
+        }
+    }
+    found
+}
+
+/// Whether it is a whole resource, or an attribute that leads to its object, unlike a port.
+fn is_object(source: &SourceAttribute) -> bool {
+    let (resource_type, attribute) = (&source.address.resource_type, source.attribute());
+    source.address.mode == Mode::Managed
+        && has_objects(resource_type)
+        && (attribute.is_empty()
+            || source.names_object()
+            || ReferringType::new(Mode::Managed, resource_type).is_own_name(attribute))
+}
+
+fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Option<RowId> {
+    let mut rows = stack.rows_of_resource(evaluations.find_resource(address)?);
+    rows.find(|row| {
+        stack.rows[*row].planned_address() == address
+            && stack
+                .record(*row)
+                .is_some_and(|it| it.row.deposed.is_none())
+    })
+}
+
+/// The name that an attribute or a text is, or else the id of the object.
+fn choose_id(row: &StateRow, attribute: &str, text: Option<&str>) -> Option<CarriedId> {
+    let (names, written) = (
+        row.own_names(),
+        text.and_then(PlainName::find).map(|name| name.id),
+    );
+    let name = names
+        .iter()
+        .find(|name| name.path == attribute || Some(name.id) == written);
+    // Its other ids can be those of parts, which an update removes.
+    let full_id = row.attributes.full_id().and_then(|id| hash_id(id));
+    match (name, row.own_ids().min_by_key(|id| Some(*id) != full_id)) {
+        (None, Some(id)) => Some(CarriedId { id, is_name: false }),
+        _ => Some(CarriedId {
+            id: name.or(names.first())?.id,
+            is_name: true,
+        }),
+    }
+}
+
+fn hash_id(text: &str) -> Option<IdHash> {
+    let mut last = None;
+    find_ids(text, &mut |id, _| last = Some(id));
+    last
+}

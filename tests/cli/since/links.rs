@@ -1,0 +1,128 @@
+//! Without states, an equal text links two stacks only if nothing speaks against it.
+
+use super::*;
+
+fn block(header: &str, body: &str) -> String {
+    format!("{header} \"x\" {{\n{}\n}}\n", body.replace("; ", "\n"))
+}
+
+fn list_pairs(stacks: &[(&str, &str)]) -> Vec<String> {
+    let graph = json(&Repository::new(stacks).run("graph --format=json"));
+    let lines = graph["dependencies"].as_array().unwrap().iter();
+    lines
+        .map(|it| {
+            ["reader", "owner"]
+                .map(|end| it[end].as_str().unwrap())
+                .join(" ")
+        })
+        .collect()
+}
+
+#[track_caller]
+fn assert_only_first_links(owner: &str, [linked, other]: [String; 2]) {
+    assert_eq!(
+        list_pairs(&[("a", owner), ("b", &linked), ("c", &other)]),
+        ["b a"]
+    );
+}
+
+#[test]
+fn the_type_must_fit() {
+    let name = "name = \"web-shop\"";
+    assert_only_first_links(
+        &block("resource \"aws_cloudwatch_log_group\"", name),
+        [
+            "data \"aws_cloudwatch_log_group\"",
+            "data \"aws_ecr_repository\"",
+        ]
+        .map(|it| block(it, name)),
+    );
+    let [own, other] = [
+        "name = \"reloader\"",
+        "name = \"other\"; chart = \"reloader\"",
+    ]
+    .map(|it| block("resource \"helm_release\"", it));
+    assert!(list_pairs(&[("a", &own), ("b", &other)]).is_empty());
+}
+
+#[test]
+fn a_module_that_is_not_installed_owns_only_its_name() {
+    let call = block(
+        "module",
+        r#"source = "acme/api-management-api/azurerm"; name = "orders-api"; api_management_name = "shop-apim""#,
+    );
+    assert_only_first_links(
+        &call,
+        [
+            block(
+                "data \"azurerm_api_management_api\"",
+                "name = \"orders-api\"",
+            ),
+            block("data \"azurerm_api_management\"", "name = \"shop-apim\""),
+        ],
+    );
+}
+
+#[test]
+fn an_unknown_name_needs_a_literal_text() {
+    for (name, count) in [("\"shop-${var.env}\"", 1), ("var.env", 0)] {
+        let [owner, user] = ["resource", "data"].map(|it| {
+            block(
+                &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
+                &format!("name = {name}"),
+            )
+        });
+        assert_eq!(
+            list_pairs(&[("a", &owner), ("b", &user)]).len(),
+            count,
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn another_parent_has_another_object() {
+    let vault = block("data \"azurerm_key_vault\"", "name = \"PARENT\"");
+    for template in [
+        block(
+            "MODE \"kubernetes_secret\"",
+            r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
+        ),
+        block(
+            "MODE \"kubernetes_config_map_v1\"",
+            r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
+        ),
+        block(
+            "MODE \"aws_s3_object\"",
+            r#"key = "ca.pem"; bucket = "PARENT""#,
+        ),
+        vault
+            + &block(
+                "MODE \"azurerm_key_vault_secret\"",
+                r#"name = "login-url"; key_vault_id = data.azurerm_key_vault.x.id"#,
+            ),
+    ] {
+        let fill = |mode, parent| template.replace("MODE", mode).replace("PARENT", parent);
+        assert_only_first_links(
+            &fill("resource", "shop"),
+            [fill("data", "shop"), fill("data", "billing")],
+        );
+    }
+}
+
+#[test]
+fn of_several_guesses_only_a_nearer_one_links() {
+    let [owner, user] = ["resource", "data"].map(|it| {
+        block(
+            &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
+            "name = \"jobs-${var.env}\"",
+        )
+    });
+    let stacks = [
+        ("dev/base", &*owner),
+        ("prod/base", &owner),
+        ("prod/web", &user),
+        ("lab/web", &user),
+    ];
+    assert_eq!(list_pairs(&stacks), ["prod/web prod/base"]);
+}

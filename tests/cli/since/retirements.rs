@@ -1,0 +1,115 @@
+//! One change deletes an object, and ends its use in another stack.
+
+use super::*;
+
+const OUTPUT: &str = "output \"topic\" {\n  value = aws_sns_topic.sales.arn\n}\n";
+const KEPT: &str = "output \"id\" {\n  value = \"x\"\n}\n";
+const SCRIPT: &str = r#""publish ${data.terraform_remote_state.other.outputs.topic}""#;
+
+/// It also reads the state of the owner, which would put the owner first.
+fn user(entry: &str) -> String {
+    let state = remote_state("a");
+    format!(
+        r#"{state}variable "mode" {{}}
+variable "other" {{}}
+resource "aws_lambda_function" "f" {{
+  function_name = "f"
+  environment {{
+    variables = {{
+      MODE = var.mode
+      {entry}
+    }}
+  }}
+}}
+"#
+    )
+}
+
+/// `recorded` is the value of the entry in the state. Without it, no stack has a state.
+fn retire(value: &str, recorded: Option<&str>) -> Repository {
+    let owner = [TOPIC, OUTPUT, KEPT].concat();
+    let repository = Repository::new(&[("a", &owner), ("b", &user(&format!("SINK = {value}")))]);
+    if let Some(recorded) = recorded {
+        let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        repository.import_state(
+            "a",
+            &[
+                ("aws_sns_topic.sales", topic),
+                ("output.topic", json!(TOPIC_ARN)),
+                ("output.id", json!("x")),
+            ],
+        );
+        let function =
+            json!({ "function_name": "f", "environment": [{ "variables": { "SINK": recorded } }] });
+        repository.import_state("b", &[("aws_lambda_function.f", function)]);
+    }
+    repository.write("a/main.tf", KEPT);
+    repository.write("b/main.tf", user(""));
+    repository
+}
+
+fn order(repository: &Repository) -> String {
+    let result = repository.run("affected --order --since=HEAD");
+    assert_eq!(result.code, Some(0), "{result:?}");
+    result.out
+}
+
+#[test]
+fn the_user_goes_first_although_a_part_of_its_argument_is_unknown() {
+    let literal = format!("{TOPIC_ARN:?}");
+    for (value, recorded) in [
+        (&*literal, TOPIC_ARN),
+        (SCRIPT, "publish it"),
+        ("\"sales\"", "sales"),
+    ] {
+        let repository = retire(value, Some(recorded));
+        assert_eq!(
+            repository.new_findings(),
+            ["information apply-order a"],
+            "{value}"
+        );
+        assert_eq!(order(&repository), "b\na\n", "{value}");
+        let problems = editor::list_problems(&mut editor::start(&repository, json!({})));
+        assert!(problems.is_empty(), "{problems:?}");
+        assert_eq!(
+            order(&retire(value, None)),
+            "b\na\n",
+            "{value} without states"
+        );
+    }
+}
+
+#[test]
+fn a_new_unknown_part_may_still_have_the_id() {
+    let repository = retire(&format!("{TOPIC_ARN:?}"), Some(TOPIC_ARN));
+    repository.write("b/main.tf", user("SINK = var.other"));
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+    assert_eq!(order(&repository), "b\na\n");
+}
+
+#[test]
+fn the_owner_goes_first_if_the_edited_stack_has_not_used_the_object() {
+    let repository = retire("\"none\"", Some("none"));
+    assert!(repository.new_findings().is_empty());
+    assert_eq!(order(&repository), "a\nb\n");
+}
+
+#[test]
+fn only_an_applied_reader_of_an_output_suffers_from_a_new_object() {
+    for recorded in [Some("publish it"), None] {
+        for (before, expected) in [
+            (SCRIPT, &["warning breaks-reader a"][..]),
+            ("\"none\"", &[]),
+        ] {
+            let repository = retire(before, recorded);
+            repository.write(
+                "a/main.tf",
+                [TOPIC, OUTPUT, KEPT]
+                    .concat()
+                    .replace("= \"sales\"", "= \"orders\""),
+            );
+            repository.write("b/main.tf", user(&format!("SINK = {SCRIPT}")));
+            assert_eq!(repository.new_findings(), expected, "{before} {recorded:?}");
+        }
+    }
+}
