@@ -322,3 +322,14 @@ fn each_environment_has_its_own_merge() {
         assert!(text.contains(&title), "{text}");
     }
 }
+
+#[test]
+fn a_common_label_with_another_name_is_no_move() {
+    let pool = "resource \"aws_cognito_user_pool\" \"this\" {\n  name = \"customers\"\n}\n";
+    assert_eq!(paste(pool, pool).new_findings(), WARNINGS);
+    let findings = paste(pool, &pool.replace("customers", "staff")).new_findings();
+    assert!(
+        findings.iter().all(|it| it.starts_with("information")),
+        "{findings:?}"
+    );
+}

@@ -126,7 +126,7 @@ pub(super) fn compare_arguments(
     if !known.loses_nothing() {
         likeness.has_rare_value |= has_name_tag(row, &likely.argument(&block, "tags"));
     }
-    if names.is_empty() && !known.loses_nothing() && !known.has_content() {
+    if names.is_empty() && !known.loses_nothing() {
         // No rule shows the name of such an object, but its row has a hash of it.
         let old = row.own_names();
         let mut paths = Vec::from_iter(old.iter().map(|name| &*name.path));
