@@ -94,7 +94,7 @@ pub struct ResourceType {
     /// The argument and its text that make the passed value a secret.
     pub secret_if: Option<(&'static str, &'static str)>,
     /// Whether its full name can be that of a host.
-    pub(super) is_dns_record: bool,
+    pub is_dns_record: bool,
     /// The arguments of its data source that locate another state, and have no login.
     pub state_address: Vec<&'static str>,
     /// Whether its data source only builds a policy, and asks no cloud.

@@ -58,6 +58,9 @@ pub(crate) fn find_ended_names(
                     .filter(|name| is_ended(evaluations, (row, recorded), &resource, name)),
             );
         }
+        if !lost.is_empty() && may_omit_zone(evaluations, row, recorded) {
+            continue;
+        }
         // The provider builds its other names from the given ones.
         let is_renamed = lost.iter().any(|name| name.form != NameForm::Generated);
         if is_renamed || is_replaced {
@@ -73,6 +76,19 @@ pub(crate) fn find_ended_names(
     ended.sort_unstable();
     ended.dedup();
     ended
+}
+
+/// Whether a DNS record now has only the start of its recorded name. The provider adds the zone.
+fn may_omit_zone(evaluations: &Evaluations, row: &ResolvedRow, recorded: &StateRow) -> bool {
+    let evaluation = evaluations.with_defaults;
+    if ResourceType::find(&row.address.resource_type).is_dns_record
+        && let Some(old) = OverlapType::recorded_reference(&recorded.attributes, "name")
+        && let Some(record) = evaluation.resource_at(row.planned_address())
+        && let Some(new) = evaluation.argument(&record, "name").as_text()
+    {
+        return old.starts_with(&format!("{new}."));
+    }
+    false
 }
 
 fn is_argument(block: &MergedBlock, name: &OwnName) -> bool {
